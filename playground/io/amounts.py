@@ -43,7 +43,7 @@ def read_duration(text: str) -> int:
     """Parse "1.5s", "200ms", "-5us" or "0" as microseconds. Raises BadInput for fractions of a microsecond."""
     if _ZERO.fullmatch(text.strip()):
         return 0
-    return _read(text, DURATION_UNITS, "a time", "200ms", OFFSET)
+    return _read(text, DURATION_UNITS, "duration", "200ms", OFFSET)
 
 
 def write_duration(duration: int) -> str:
@@ -65,7 +65,7 @@ def read_latency(text: str) -> Latency:
     """Parse a link's latency: "3ms", "1ms..3ms" or "exponential 10ms from 2ms"."""
     found = _LATENCY.fullmatch(text.strip())
     if found is None:
-        raise BadInput(f'"{brief(text)}" is not a latency; write it like 3ms, 1ms..3ms or exponential 10ms from 2ms')
+        raise BadInput(f'invalid latency "{brief(text)}"; examples: 3ms, 1ms..3ms, exponential 10ms from 2ms')
     constant, shortest, longest, mean, floor = (read_duration(each) if each else 0 for each in found.groups())
     if found["mean"]:
         return Exponential(mean, floor)
@@ -87,7 +87,7 @@ def write_latency(latency: Latency) -> str:
 
 def read_size(text: str) -> int:
     """Bytes of "64kB" (1 kB is 1,000 bytes), or bytes per second of "64kB/s"."""
-    return _read(text, SIZE_UNITS, "a size", "64kB", SIZE)
+    return _read(text, SIZE_UNITS, "size", "64kB", SIZE)
 
 
 def write_size(size: int) -> str:
@@ -99,9 +99,9 @@ def write_size(size: int) -> str:
 def read_whole(text: str, allowed: Range = WHOLE) -> int:
     """Parse a whole number. Raises BadInput for other text, and for a number that is not `allowed`."""
     if not re.fullmatch(r"\s*[+-]?\d+(_\d+)*\s*", text):
-        raise BadInput(f'"{brief(text)}" is not a whole number; write one like 3')
+        raise BadInput(f'expected an integer, not "{brief(text)}"')
     if len(text) > LONGEST_NUMBER or int(text) not in allowed:
-        raise BadInput(f"{brief(text)} is out of range here; the range is {allowed.least} to {allowed.most}")
+        raise BadInput(f"{brief(text)} is out of range; valid range: {allowed.least} to {allowed.most}")
     return int(text)
 
 
@@ -121,17 +121,17 @@ def read_drift(text: str) -> int:
     """Parts per million of "+500ppm"."""
     digits = text.removesuffix("ppm")
     if len(digits) > LONGEST_NUMBER or int(digits) not in DRIFT:
-        raise BadInput(f"{brief(text)} is out of range; a drift is from {DRIFT.least}ppm to {DRIFT.most:+}ppm")
+        raise BadInput(f"{brief(text)} is out of range; valid range: {DRIFT.least}ppm to {DRIFT.most:+}ppm")
     return int(digits)
 
 
 def read_share(text: str, most: int = 100) -> float:
     """The probability of "20%": 0.2. Raises BadInput above `most` percent."""
     if not _SHARE.fullmatch(text.strip()):
-        raise BadInput(f'"{brief(text)}" is not a share; write it like 20%')
+        raise BadInput(f'expected a percentage such as 20%, not "{brief(text)}"')
     percent = Decimal(text.strip().removesuffix("%"))
     if percent > most:
-        raise BadInput(f"{brief(text)} is more than {most:,}%")
+        raise BadInput(f"{brief(text)} exceeds the maximum of {most:,}%")
     return float(percent / 100)
 
 
@@ -151,13 +151,14 @@ def time_ticks(since: int, until: int, most: int) -> list[tuple[int, str]]:
 def _read(text: str, units: dict[str, int], what: str, example: str, allowed: Range) -> int:
     found = _AMOUNT.fullmatch(text.strip())
     if found is None or found[3] not in units:
-        raise BadInput(f'"{brief(text)}" is not {what}; write it with its unit ({", ".join(units)}), like {example}')
+        expected = f"a number with a unit ({', '.join(units)}), such as {example}"
+        raise BadInput(f'invalid {what} "{brief(text)}"; expected {expected}')
     amount = Decimal(found[1] + found[2]) * units[found[3]]
     if not allowed.least <= amount <= allowed.most:
         unit = list(units)[-1]
-        raise BadInput(f"{brief(text)} is too much; the limit is {allowed.most // units[unit]}{unit}")
+        raise BadInput(f"{brief(text)} is out of range; the limit is {allowed.most // units[unit]}{unit}")
     if amount != int(amount):
-        raise BadInput(f"{brief(text)} is finer than the smallest unit, {next(iter(units))}")
+        raise BadInput(f"{brief(text)} is too precise; the resolution is 1{next(iter(units))}")
     return int(amount)
 
 

@@ -169,10 +169,10 @@ def _mismatch(environment: Environment) -> str:
     fact = f"Python {theirs} ({python}), but the playground runs on Python {ours}"
     if environment.version < OLDEST:
         create = as_command((sys.executable, "-m", "venv", "test-venv"))
-        return f"{fact}; install your libraries into a newer environment, and activate it. This creates one: {create}"
+        return f"{fact}; install your libraries into a newer environment, and activate it. To create one: {create}"
     install = ("uv", "pip", "install", "--python", python) if shutil.which("uv") else (python, "-m", "pip", "install")
     start = as_command((python, "-m", "playground"))
-    return f'{fact}; use "{start}" in place of "playground", after: {as_command((*install, _our_source()))}'
+    return f'{fact}; use "{start}" instead of "playground", after running: {as_command((*install, _our_source()))}'
 
 
 def _our_source() -> str:

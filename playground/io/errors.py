@@ -1,6 +1,6 @@
-"""The two errors that end a command early: bad input, and a bug of the playground. Each is reported in one sentence.
+"""The two errors that end a command early: bad input, and a bug of the playground.
 
-The sentence about bad input says what is wrong, where, and what the nearest valid word is. A traceback is only printed
+The message about bad input states what is wrong, where, and what the nearest valid word is. A traceback is only printed
 on request.
 """
 
@@ -24,7 +24,7 @@ LONGEST = 100
 
 
 class BadInput(Exception):
-    """Raised for input that cannot be used. The message is one sentence for the person who gave it. Exit code 2."""
+    """Raised for input that cannot be used. The message is written for the user. Exit code 2."""
 
 
 class NothingFails(BadInput):
@@ -69,7 +69,7 @@ def mistakes_in(error: Exception) -> list[str]:
 
 def how_to_install(extra: str) -> str:
     """The end of a sentence about a missing package. The playground is not on PyPI, so its name would not do."""
-    return f'to get it, run pip install ".[{extra}]" in a clone of the playground'
+    return f'to install it, run pip install ".[{extra}]" in a clone of the playground'
 
 
 def _is_short_for(word: str, name: str) -> bool:
@@ -80,6 +80,11 @@ def _is_short_for(word: str, name: str) -> bool:
 def nearest(word: str, known: Iterable[str]) -> str:
     """`; did you mean "..."?` with the known word most similar to `word`, or an empty text if none is similar."""
     return did_you_mean(closest(word, known))
+
+
+def valid_values(known: Iterable[str], plural: str = "values") -> str:
+    """Format the end of an error message that lists the valid alternatives."""
+    return f"; valid {plural}: {', '.join(known) or 'none'}"
 
 
 def did_you_mean(meant: str) -> str:

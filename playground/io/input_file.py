@@ -70,7 +70,7 @@ def _decoded(content: bytes, path: str | os.PathLike[str]) -> str:
     try:
         text = content.decode(encoding)
     except LookupError:
-        raise BadInput(f"{visible(str(path))} cannot be read: {encoding} is not a coding for text") from None
+        raise BadInput(f"{visible(str(path))} cannot be read: {encoding} is not a text encoding") from None
     except UnicodeDecodeError as error:
         line = content[: error.start].decode(encoding, "replace").count("\n") + 1
         raise BadInput(f"{visible(str(path))} cannot be read: line {line} is not {encoding.upper()} text") from None
@@ -112,10 +112,10 @@ def opened(path: str | os.PathLike[str]) -> Iterator[BinaryIO]:
 
 def _open(path: str | os.PathLike[str], name: str) -> BinaryIO:
     if "\0" in str(path):
-        raise BadInput(f"{name} cannot be read: it is not a path")
+        raise BadInput(f"{name} cannot be read: invalid path")
     mode = os.stat(path).st_mode
     if stat.S_ISDIR(mode):
-        raise BadInput(f"{name} cannot be read: it is a folder")
+        raise BadInput(f"{name} cannot be read: it is a directory")
     if not (stat.S_ISREG(mode) or stat.S_ISFIFO(mode)):
         raise BadInput(f"{name} cannot be read: it is neither a file nor a pipe")
     return _open_pipe(path, name) if stat.S_ISFIFO(mode) else open(path, "rb")

@@ -35,7 +35,7 @@ class Output:
         folder = os.path.dirname(path)
         if path == "-":
             instead = "" if sys.platform == "win32" else "; use /dev/stdout for standard output"
-            raise BadInput(f"{option} writes to a file, and - is not one{instead}")
+            raise BadInput(f"{option} requires a file path and does not accept -{instead}")
         for each in inputs:
             if _same(each, path):
                 raise BadInput(f"{option} {name} would overwrite its own input")
@@ -46,11 +46,11 @@ class Output:
             mode = 0
             self.is_device = False
         if not path or stat.S_ISDIR(mode):
-            raise BadInput(f"{option} needs the path of a file{f', and {name} is a folder' if path else ''}")
+            raise BadInput(f"{option} requires a file path{f', but {name} is a directory' if path else ''}")
         if folder and not os.path.isdir(folder):
-            raise BadInput(f"{name} cannot be written: there is no folder {visible(folder)}")
+            raise BadInput(f"{name} cannot be written: directory {visible(folder)} does not exist")
         if mode and not self.is_device and not force and not is_written_by(option, path):
-            raise BadInput(f"{name} exists and was not written by {option}; --force overwrites it")
+            raise BadInput(f"{name} exists and was not written by {option}; use --force to overwrite it")
 
     def write(self, content: bytes | Iterable[bytes]) -> None:
         """Write the file, perhaps in pieces. Raises BadInput if that fails."""

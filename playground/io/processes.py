@@ -90,7 +90,7 @@ class Processes(Workers):
         return future
 
     def _replace_pool(self, death: BrokenProcessPool) -> None:
-        self._losses.append("a process of the sweep has died, perhaps because memory ran out")
+        self._losses.append("a sweep worker died, possibly because it ran out of memory")
         self._pool.shutdown()
         while self._unfinished:  # Before Python 3.12, a pool may lose what is submitted while it breaks.
             self._unfinished.pop().set_exception(death)
@@ -154,7 +154,7 @@ def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> It
             while waiting:
                 yield result_of(waiting.popleft())
         except BrokenProcessPool:
-            raise BadInput("a process of the sweep was killed, perhaps because memory ran out; try --jobs 1") from None
+            raise BadInput("a sweep worker was killed, possibly because it ran out of memory; try --jobs 1") from None
 
 
 def result_of(future: Future[Done]) -> Done:

@@ -60,7 +60,7 @@ def stated_number(variable: str, example: int) -> int:
     """The number in an environment variable; 0 if it is not set. Raises BadInput."""
     stated = os.environ.get(variable)
     if stated and not (stated.isdecimal() and len(stated) < 10 and int(stated)):
-        raise BadInput(f"{variable} must be a whole number above 0, such as {example}")
+        raise BadInput(f"{variable} must be a positive integer, such as {example}")
     return int(stated or 0)
 
 

@@ -18,7 +18,7 @@ import msgspec
 
 from algorithms.machine import Microseconds, Record
 from playground.io.amounts import plain_rate, read_duration, read_share, read_size, write_duration
-from playground.io.errors import BadInput, nearest
+from playground.io.errors import BadInput, nearest, valid_values
 from playground.io.escaping import brief, visible, written
 from playground.io.ranges import TIME_OR_NONE, WHOLE, Range, Ranges, range_of
 
@@ -53,7 +53,7 @@ def _refuse_long_keys(source: str, where: str) -> None:
     """Refuse `a.a.a...`, for which tomllib takes quadratic time."""
     for number, line in enumerate(source.splitlines(), 1):
         if line.count(".") > DEEPEST and len(re.findall(r"[\w\"'][ \t]*\.", line.partition("=")[0])) > DEEPEST:
-            raise BadInput(f"{where}, line {number}: a key has at most {DEEPEST} parts")
+            raise BadInput(f"{where}, line {number}: a key can have at most {DEEPEST} parts")
 
 
 @lru_cache(maxsize=4)
@@ -102,10 +102,8 @@ class Table:
         for key in self.values:
             if key not in self._read:
                 name = ".".join((*self.path, key))
-                raise self.wrong(key, f'there is no setting "{brief(name)}"{nearest(key, self._read) or self._all()}')
-
-    def _all(self) -> str:
-        return f"; there are {', '.join(self._read)}"
+                hint = nearest(key, self._read) or valid_values(self._read, "settings")
+                raise self.wrong(key, f'unknown setting "{brief(name)}"{hint}')
 
     # ------------------------------------------------------------ values
 
@@ -118,7 +116,7 @@ class Table:
         if not self.has(key):
             if default is None:
                 self._blame_misspelling(key)
-                raise BadInput(f'{self.where}: "{".".join((*self.path, key))}" is missing; it is {what}')
+                raise BadInput(f'{self.where}: "{".".join((*self.path, key))}" is missing; expected {what}')
             return default
         value = self.values[key]
         if not isinstance(value, kind) or (isinstance(value, bool) and kind is not bool):
@@ -135,11 +133,11 @@ class Table:
         """Raise BadInput for a misspelt key if there is one that resembles the missing one."""
         strange = [each for each in self.values if each not in self._read and nearest(each, (key,))]
         if strange:
-            raise self.wrong(strange[0], f'there is no setting "{visible(strange[0])}"{nearest(strange[0], (key,))}')
+            raise self.wrong(strange[0], f'unknown setting "{visible(strange[0])}"{nearest(strange[0], (key,))}')
 
     def text(self, key: str, default: str | None = None) -> str:
         """A text. Without a default the key is required."""
-        return str(self._value(key, str, "a text in quotes", default))
+        return str(self._value(key, str, "a quoted string", default))
 
     def line(self, key: str, default: str | None = None) -> str:
         """A text for people, escaped to one line."""
@@ -147,7 +145,7 @@ class Table:
 
     def whole(self, key: str, default: int | None = None, allowed: Range = WHOLE) -> int:
         """A whole number."""
-        found = int(self._value(key, int, "a whole number", default))
+        found = int(self._value(key, int, "an integer", default))
         if key in self.values:
             self.within(key, found, allowed)
         return found
@@ -161,16 +159,17 @@ class Table:
         return bool(self._value(key, bool, "true or false", default))
 
     def texts(self, key: str, default: tuple[str, ...] | None = None) -> tuple[str, ...]:
-        found = self._value(key, list | tuple, 'a list of texts, like ["a", "b"]', default)  # type: ignore[arg-type]
+        found = self._value(key, list | tuple, 'a list of strings such as ["a", "b"]', default)  # type: ignore[arg-type]
         if not all(isinstance(each, str) for each in found):
-            raise self.wrong(key, f'"{key}" must be a list of texts, like ["a", "b"]')
+            raise self.wrong(key, f'"{key}" must be a list of strings such as ["a", "b"]')
         return tuple(found)
 
     def one_of(self, key: str, known: Iterable[str], default: str | None = None) -> str:
         """A text that must be one of `known`."""
         found = self.text(key, default)
         if found not in known:
-            raise self.wrong(key, f'"{key}" cannot be "{brief(found)}"{nearest(found, known) or _these(known)}')
+            hint = nearest(found, known) or valid_values(known)
+            raise self.wrong(key, f'invalid value "{brief(found)}" for "{key}"{hint}')
         return found
 
     def all_of(self, key: str, known: Iterable[str], default: tuple[str, ...] | None = None) -> tuple[str, ...]:
@@ -178,7 +177,8 @@ class Table:
         found = self.texts(key, default)
         for each in found:
             if each not in known:
-                raise self.wrong(key, f'"{key}" cannot contain "{brief(each)}"{nearest(each, known) or _these(known)}')
+                hint = nearest(each, known) or valid_values(known)
+                raise self.wrong(key, f'invalid value "{brief(each)}" in "{key}"{hint}')
         return found
 
     def amount(self, key: str, read: Callable[[str], Any], what: str, default: Any = None) -> Any:
@@ -196,14 +196,14 @@ class Table:
 
     def duration(self, key: str, default: int | None = None, allowed: Range = TIME_OR_NONE) -> int:
         """A time in microseconds."""
-        found = int(self.amount(key, read_duration, 'a time with its unit, like "150ms"', default))
+        found = int(self.amount(key, read_duration, 'a duration such as "150ms"', default))
         if key in self.values:
             self.within(key, found, allowed, write_duration)
         return found
 
     def share(self, key: str, default: float | None = None) -> float:
         """A probability, written as "20%"."""
-        return float(self.amount(key, read_share, 'a share, like "20%"', default))
+        return float(self.amount(key, read_share, 'a percentage such as "20%"', default))
 
     # ------------------------------------------------------------ tables in it
 
@@ -254,14 +254,14 @@ class Table:
             return self.one_of(key, known)
         found = self.whole(key)
         if found not in known:
-            raise self.wrong(key, f'"{key}" cannot be {found}{_these(map(str, known))}')
+            raise self.wrong(key, f'invalid value {found} for "{key}"{valid_values(map(str, known))}')
         return found
 
     def _fraction(self, key: str) -> float:
         """A plain number, or a percentage."""
         if isinstance(self.values[key], str):
             return self.share(key)
-        return float(self._value(key, (int, float), 'a number, or a share like "20%"', 0.0))
+        return float(self._value(key, (int, float), 'a number or a percentage such as "20%"', 0.0))
 
     def _number(self, key: str) -> int:
         """A count, or a size with its unit."""
@@ -276,12 +276,8 @@ class Table:
             return b64decode(self.text(key), validate=True)
         except ValueError:
             raise self.wrong(
-                key, f'"{key}" must be bytes as base64, like "AP8=", not {written(self.values[key])}'
+                key, f'"{key}" must be a base64 string such as "AP8=", not {written(self.values[key])}'
             ) from None
-
-
-def _these(known: Iterable[str]) -> str:
-    return f"; there are {', '.join(known)}"
 
 
 @cache

@@ -22,7 +22,7 @@ from playground.io.signals import handled
 BREAKPOINT = "breakpoint"
 """The kind of the remark about one that was passed over."""
 LEAVING = ("q", "quit", "exit")
-HELP = "Virtual time stands. n: next, s: step in, p NAME: print, l: list, c: go on, q: quit"
+HELP = "Virtual time is paused. n: next, s: step in, p NAME: print, l: list, c: continue, q: quit"
 
 
 class Stop(NamedTuple):
@@ -130,4 +130,4 @@ def chosen_hook() -> str:
 def passed_over(place: str, command: str) -> Remark:
     """`place` is like ` (server.py, line 5)`, and `command` is the user's file or command."""
     advice = f"to stop there, run: playground test {as_argument(command)} --pdb"
-    return Remark(BREAKPOINT, f"a breakpoint{place} was passed over", advice, ends_with_command=True)
+    return Remark(BREAKPOINT, f"a breakpoint{place} was skipped", advice, ends_with_command=True)

@@ -108,7 +108,7 @@ def unlimited_showcase() -> Spec:
 def named_cluster(name: str, where: str) -> Spec:
     """One of `CLUSTERS`. Raises BadInput."""
     if name not in CLUSTERS:
-        raise BadInput(f"{where}: {no_such('cluster', name, CLUSTERS, CLUSTERS)}")
+        raise BadInput(f"{where}: {no_such('preset', name, CLUSTERS, CLUSTERS)}")
     if name == PRODUCTION:
         return in_production(named_cluster(FOR_SCRIPTS, where))
     if name == LIMITED_SCREEN:

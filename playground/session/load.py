@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from nodes.world import World
     from playground.session.spec import Spec
 
-NO_CAPACITY = 'the servers have no capacity to change; give them one first, as with "set capacity=100"'
+NO_CAPACITY = 'the servers have no capacity limit to change; set one first, for example with "set capacity=100"'
 
 
 def busy_clients(spec: Spec) -> list[tuple[str, str]]:
@@ -68,7 +68,7 @@ def why_too_heavy(spec: Spec, factor: float) -> str:
     traffic = factor * spec.load.traffic
     if traffic in TRAFFIC:
         return ""
-    return f"the traffic can be {TRAFFIC.most:,} a second at most, and this load would make it {traffic:,.0f}"
+    return f"this load would raise traffic to {traffic:,.0f} req/s; the limit is {TRAFFIC.most:,} req/s"
 
 
 def set_load(world: World, spec: Spec, factor: float) -> None:

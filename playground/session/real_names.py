@@ -85,7 +85,7 @@ def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> 
     meanings = [each for each in meanings if _may_take(each, value)] or meanings[:1]
     if len(meanings) > 1:
         lines = " or ".join(f"{each.full_name}={brief(text_of(value))}" for each in meanings)
-        raise BadInput(f'"{key}" has {len(meanings)} meanings here; write {lines}')
+        raise BadInput(f'"{key}" is ambiguous; use {lines}')
     if (meaning := meanings[0] if meanings else ours) is None:
         return None
     try:

@@ -62,7 +62,7 @@ def read_real(kind: str, path: str, value: Any, notation: Notation) -> dict[str,
     if text.lower() in words:
         field = words[text.lower()]
     elif notation.only_words:
-        raise BadInput(f'cannot be "{brief(text)}" here; there are {", ".join(notation.words)}')
+        raise BadInput(f'cannot be "{brief(text)}"; valid values: {", ".join(notation.words)}')
     elif notation.read:
         field = notation.read(text)
     else:
@@ -90,7 +90,7 @@ def _read_time(text: str, unit: int) -> int:
         if size or text == "0":
             return min(int(number * size), CENTURY)  # People write the largest number for "never".
     names = {size: name for name, size in TIME_UNITS.items()}
-    wanted = f"a number of {names[unit]}, 0 or more" if unit else 'a time with its unit, like "150ms"'
+    wanted = f"a non-negative number of {names[unit]}" if unit else 'a duration such as "150ms"'
     raise BadInput(f'must be {wanted}, not "{brief(text)}"')
 
 

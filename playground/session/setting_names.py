@@ -166,21 +166,21 @@ def why_no_setting(key: str, spec: Spec) -> str:
         return ""
     for kind in (each for each in IMITATIONS if all(service.kind != each for service in spec.services)):
         if _without_prefixes(key, kind) & set(map(plain, real_names_of(kind))):
-            return f'"{brief(key)}" is a setting of {_product(kind)}, and this cluster has no service "{kind}"'
+            return f'"{brief(key)}" applies to {_product(kind)}, but this cluster has no service "{kind}"'
     if reason := why_unmodelled(key, spec):
         return reason
     name = min((split.name for split in _splits(key, spec)), key=len, default=key)
     if (name.isidentifier() and name != key) or _is_for_missing_client(key, spec):
         return ""
     if meant := _similar_name(name[:LONGEST], spec):
-        return f'there is no setting "{brief(key)}"{did_you_mean(key.removesuffix(name) + meant)}'
+        return f'unknown setting "{brief(key)}"{did_you_mean(key.removesuffix(name) + meant)}'
     first = name[:LONGEST].partition(".")[0]
     if name == key and first in other_names() and all(each.kind != other_names()[first] for each in spec.services):
         return f'this cluster has no service "{first}"; add it to "services"'
     ours = (*OF_THE_CLUSTER, *BUILT_IN, *(service.name for service in spec.services))
     if name.isalnum() or key.removesuffix(name).endswith(CLIENT) or get_close_matches(first, ours, cutoff=0.7):
         return ""
-    return f'there is no setting "{brief(key)}" here; "playground run FILE --show-settings" lists all that there are'
+    return f'unknown setting "{brief(key)}"; run "playground run FILE --show-settings" to list the valid settings'
 
 
 def _is_for_missing_client(key: str, spec: Spec) -> bool:
@@ -215,8 +215,8 @@ def why_unmodelled(key: str, spec: Spec) -> str:
     for split in _splits(key, spec):
         for pattern, advice in _unmodelled(split.name, split.service.kind):
             product = _product(split.service.kind)
-            sentence = f'"{brief(key)}" is a setting of {product} that the playground does not model'
-            sentence += f", so leave it out{advice and '; '}{advice}"
+            sentence = f'the playground does not model the {product} setting "{brief(key)}"'
+            sentence += f". Remove it{advice and '; '}{advice}."
             # Between several systems, its dots, hyphens or underscores decide.
             if fnmatchcase(split.name.removeprefix("--"), pattern):
                 return sentence

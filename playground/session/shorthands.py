@@ -45,7 +45,7 @@ def refuse_foreign_shorthand(key: str, where: str) -> None:
     """Raise BadInput if a key that no service has taken is the shorthand of a system that the cluster lacks."""
     for kind in IMITATIONS:
         if key in system_of(kind).machines.shorthands:
-            raise BadInput(f'{where}: "{key}" is a setting of the service "{kind}", which this cluster does not have')
+            raise BadInput(f'{where}: "{key}" applies to the "{kind}" service, which this cluster does not have')
 
 
 def _name_in(service: ServiceSpec, key: str) -> str:

@@ -83,7 +83,7 @@ def _of_all_systems() -> Any:
 def refuse_strange(table: Table, system: str, default: Any, workload: Any) -> None:
     """Raise BadInput if the workload uses an operation or a quorum that the system's `default` lacks."""
     if key := strange_to(default.__struct_fields__, workload):
-        raise table.wrong(key, f'a {system} workload has no "{key}"; its operations are {", ".join(default.MIX)}')
+        raise table.wrong(key, f'a {system} workload has no "{key}"; valid operations: {", ".join(default.MIX)}')
 
 
 def strange_to(known: Sequence[str], workload: Any) -> str:

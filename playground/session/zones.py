@@ -32,12 +32,12 @@ def read_zones(table: Table, nodes: tuple[str, ...]) -> tuple[str, ...]:
     if type(value) is int:
         return tuple(ascii_lowercase[: table.whole("zones", 0, ZONES)])
     if not isinstance(value, list):
-        raise table.wrong("zones", '"zones" must be a number, or a list with the zone of each node, like ["a", "b"]')
+        raise table.wrong("zones", '"zones" must be a number, or a list with the zone of each node, as in ["a", "b"]')
     zones = table.texts("zones")
     if any("=" in entry for entry in zones):
         named = _pairs(table, "zones", zones, "node", nodes)
         if missing := next((node for node in nodes if node not in named), None):
-            raise table.wrong("zones", f'"zones" has no zone for {missing}; name one for each node')
+            raise table.wrong("zones", f'"zones" has no zone for {missing}; specify one for each node')
         zones = tuple(named[node] for node in nodes)
     if wrong := [zone for zone in zones if not NAME.fullmatch(zone)]:
         raise table.wrong("zones", f'"zones" must be names such as "a" or "us-east-1", not {written(wrong[0])}')
@@ -68,11 +68,13 @@ def _pairs(
         if not zone:
             node = name if name in known else next(iter(known), what)
             zone = name if name in zones else next(iter(zones), "a")
-            raise table.wrong(key, f'"{key}": write a {what} with its zone, like "{node}={zone}", not {written(entry)}')
+            raise table.wrong(
+                key, f'"{key}": expected {what.upper()}=ZONE, such as "{node}={zone}", not {written(entry)}'
+            )
         if name not in known:
             raise table.wrong(key, f'"{key}": {no_such(what, name, known, known)}')
         if named.setdefault(name, zone) != zone:
-            raise table.wrong(key, f'"{key}": {name} is in two zones; a {what} is in one')
+            raise table.wrong(key, f'"{key}": {name} is assigned to more than one zone')
     return named
 
 

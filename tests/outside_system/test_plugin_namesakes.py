@@ -172,5 +172,5 @@ def test_a_fault_stays_a_fault_unless_the_plugins_service_is_named(with_verb):
 def test_two_plugins_with_the_same_names_are_refused(counters, monkeypatch):
     entry = catalogue._from_elsewhere()["counters"]
     monkeypatch.setitem(catalogue._from_elsewhere(), "twin", entry)
-    with pytest.raises(BadInput, match='there already is a rule or alias "increment"'):
+    with pytest.raises(BadInput, match='the rule or alias "increment" already exists'):
         started(["counters", "twin"]).do("increment x")

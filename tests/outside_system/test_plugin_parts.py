@@ -137,7 +137,7 @@ def test_help_and_completion_have_both_kinds_of_command():
         ("incremnt visits", 'did you mean "increment"'),
         ("raft: increment visits", 'raft has no command "increment"'),
         ("counters: put x 1", 'counters has no command "put"; it has increment, peek'),
-        ("peek visits", '"peek" follows the name of its service, as in "counters: peek KEY"'),
+        ("peek visits", '"peek" must be prefixed with a service name, as in "counters: peek KEY"'),
     ],
 )
 def test_a_wrong_command_is_explained(line, sentence):
@@ -162,8 +162,8 @@ def test_its_workload_has_its_own_fields_in_a_recording_and_a_fork():
     ("table", "sentence"),
     [
         ("step = 101", '"step" must be at most 100, not 101'),
-        ("increment = 0", "a workload needs a share above 0 for one of increment, peek"),
-        ("topic = 'a'", 'there is no setting "workload.topic"'),
+        ("increment = 0", "a workload needs a positive weight for one of increment, peek"),
+        ("topic = 'a'", 'unknown setting "workload.topic"'),
     ],
 )
 def test_a_wrong_workload_is_explained(table, sentence):

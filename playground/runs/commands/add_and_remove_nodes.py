@@ -62,7 +62,7 @@ def commands_to_add(session: Session, command: Ask, names: Container[str] = ()) 
     name = name_of(nodes_of(command.request)[0]) or free_name(session)
     is_new = name not in names and name not in session.world.names
     if _is_inside(session, command, name) and name not in removed_nodes(session):
-        raise BadInput(f"{name} is in the cluster already")
+        raise BadInput(f"{name} is already in the cluster")
     further = _further_commands(session, name) if is_new else _votes_for(session, command, name)
     return [write(command), *further]
 

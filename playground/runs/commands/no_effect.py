@@ -77,12 +77,12 @@ def why_void(fault: Fault, session: Session) -> str:
         return f"{fault.node} is {condition_of(world.node(fault.node))}"
     has_kinds = isinstance(fault, LinkFault) and world.network.link(fault.source, fault.target).kinds
     if has_kinds or isinstance(fault, faults.OfKind):
-        return "the faults of a whole link and those of one kind of message are set and ended separately"
+        return "faults on a whole link and faults on one message type are set and cleared separately"
     if isinstance(fault, faults.Calm):
-        return "there is no fault that calm ends"
+        return "there are no faults for calm to clear"
     if isinstance(fault, faults.Heal):
-        return "all links work"
-    return "that is so already"
+        return "all links are already healthy"
+    return "the cluster is already in that state"
 
 
 def why_clock_is_unread(node: Node) -> str:
@@ -90,7 +90,7 @@ def why_clock_is_unread(node: Node) -> str:
     machines = node.machines.values()
     if len(machines) < len(node.factories) or any(isinstance(each, WallClock) for each in machines):
         return ""
-    return f"nothing on {node.name} reads the time of day"
+    return f"nothing on {node.name} reads the wall clock"
 
 
 def condition_of(node: Node) -> str:

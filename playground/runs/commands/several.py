@@ -67,11 +67,11 @@ def _until_done(session: Callable[[], Session], asked_before: int, healthy_befor
     deadline = session().world.now + longest
     while reason := _why_unfinished(session(), asked_before, healthy_before):
         if session().world.now >= deadline:
-            raise BadInput(f"the other nodes were left as they are, since {reason} after {lasting(longest)}")
+            raise BadInput(f"the remaining nodes were skipped because {reason} after {lasting(longest)}")
         yield session().world.now + GRID
     for request, outcome in _requests_since(session(), asked_before):
         if isinstance(outcome, Failed | Unknown):
-            raise BadInput(f'the other nodes were left as they are, since "{request}" did not succeed')
+            raise BadInput(f'the remaining nodes were skipped because "{request}" did not succeed')
 
 
 def _requests_since(session: Session, asked_before: int) -> list[tuple[str, Record | None]]:
@@ -85,7 +85,7 @@ def _requests_since(session: Session, asked_before: int) -> list[tuple[str, Reco
 def _why_unfinished(session: Session, asked_before: int, healthy_before: list[str]) -> str:
     for request, outcome in _requests_since(session, asked_before):
         if outcome is None:
-            return f'"{request}" had no answer'
+            return f'"{request}" had received no response'
     healthy = _healthy_services(session)
     for name in healthy_before:
         if name not in healthy:

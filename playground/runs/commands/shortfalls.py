@@ -49,7 +49,7 @@ class Trouble(StrEnum):
     SLOW = "is still slow"
     SLOW_DISK = "still has a slow disk"
     STOPPED_SERVICE = "still has a stopped service"
-    LYING_DISK = "still has a lying disk"
+    LYING_DISK = "still has a disk that fakes syncs"
     DRIFT = "still has a drifting clock"
 
 
@@ -177,9 +177,11 @@ class Shortfalls:
             self._healed = line, world.now, left
         if strikes.are_void and not (isinstance(command, HealAll) and self._healed[2]):
             why = next(iter(strikes.void.values()))
-            self.note(line, "no effect", f'"{_brief(command)}" changed nothing at {world.now / 1e6:.1f} s: {why}')
+            self.note(line, "no effect", f'"{_brief(command)}" had no effect at {world.now / 1e6:.1f} s: {why}')
         if strikes.has_ended_partition:
-            self.note(line, "replaced partition", "this partition ends the earlier one, since they do not add up")
+            self.note(
+                line, "replaced partition", "this partition replaces the previous one; partitions are not cumulative"
+            )
         if isinstance(command, Partition):
             self._look_for_bridges(command, line)
         if skews := [fault for fault in strikes.void if isinstance(fault, Skew) and fault.offset]:
@@ -210,8 +212,8 @@ class Shortfalls:
             *first, last = partition.groups
             others = tuple(who for who in last if names_in((who,))[0] in clients)
             whole = Partition((*first, (Some(Choice.REST), *others)))
-            text = f"{they(bridges, 'is', 'are', MOST_NAMED)} in no group, and can still reach every side"
-            self.note(line, "bridge", text, "leave no server out", write(whole))
+            text = f"{they(bridges, 'is', 'are', MOST_NAMED)} not in any group and can still reach every side"
+            self.note(line, "bridge", text, "include every server", write(whole))
 
     def look(self) -> None:
         """See which faults of links have met a packet. Call it before faults end, which removes the evidence."""
@@ -236,8 +238,8 @@ class Shortfalls:
         clauses = [f"{they(down, 'is', 'are', MOST_NAMED)} still down", *others] if down else others
         way = (f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
         if left:
-            text = f"healing mends only links: {listed(clauses, MOST_NAMED)}"
-            yield Shortfall(line, at, "left by heal", text, *(("end all faults", "calm") if others else way))
+            text = f"heal restores only network links: {listed(clauses, MOST_NAMED)}"
+            yield Shortfall(line, at, "left by heal", text, *(("clear all faults", "calm") if others else way))
 
     def at_last_step(self) -> list[Shortfall]:
         """All of `so_far`, and the changes of members that are incomplete."""
@@ -287,7 +289,7 @@ def _left_outside(session: Session) -> Iterator[Shortfall]:
         text, remedy = inspection.left_outside(session.world, service.name, added, removed)
         if text:
             kind = ASSUMED if session.spec.production else NOT_ADDED
-            purpose = 'change that, put after the last "add node"'
+            purpose = 'change that, add this after the last "add node"'
             yield Shortfall(0, now, kind, text, purpose, remedy, topic="no-vote", service=service.name, nodes=added)
 
 
@@ -321,8 +323,8 @@ def _has_met(standing: Standing, world: World) -> bool:
 def _untouched(standing: Standing) -> Shortfall:
     command = standing.command
     assert isinstance(command, OnLinks), "Only faults of links await packets."
-    why = f"no {command.message or 'packet'} was sent there while it was in force"
-    return Shortfall(standing.line, standing.at, "untouched", f'"{_brief(command)}" touched nothing: {why}')
+    why = f"no {command.message or 'packet'} was sent on those links while the fault was active"
+    return Shortfall(standing.line, standing.at, "untouched", f'"{_brief(command)}" affected no traffic: {why}')
 
 
 def _brief(command: Command) -> str:

@@ -48,7 +48,7 @@ class TextQuestion:
         """The error for a wait that was in vain for `within` seconds."""
         self.refuse_if_impossible()
         state = explain(self._condition, self._session, named(self._names))
-        return TimeoutError(f"{self._text} did not come true within {within:g} s{': ' if state else ''}{state}")
+        return TimeoutError(f"{self._text} did not become true within {within:g} s{': ' if state else ''}{state}")
 
     def refuse_if_impossible(self) -> None:
         """Raise BadInput if no state of the cluster can change the outcome."""

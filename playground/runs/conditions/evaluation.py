@@ -123,7 +123,7 @@ def _misplaced_service(call: Call, session: Session) -> str:
     """A hint for `lag(broker)`, which asks for a group of that name."""
     question = question_for(call.function, ())
     names_service = any(call.arguments[:1] == (Word(service.name),) for service in session.spec.services)
-    return f"; the form is {question.form}" if names_service and question and "SERVICE" not in question.form else ""
+    return f"; usage: {question.form}" if names_service and question and "SERVICE" not in question.form else ""
 
 
 def with_unit(call: Call, value: Value) -> str:
@@ -168,7 +168,7 @@ def calls_in(condition: Condition) -> Iterator[Call]:
 def _word(text: str, bound: Bound) -> str:
     nodes = bound.get(text, (text,))
     if len(nodes) != 1:
-        raise BadInput(f'"{text}" means {len(nodes)} nodes, and one is wanted here')
+        raise BadInput(f'"{text}" selects {len(nodes)} nodes, but exactly one is required')
     return nodes[0]
 
 

@@ -1,6 +1,7 @@
 """Answers questions about the run so far: its traffic, its operations, its faults and its verdicts.
 
-The figures of the report come from the session's own meters, if it has them. All else comes from its `SecondRun`.
+Metrics and verdicts come from the session's own meters and checkers, if it has them. Everything else comes from
+its `SecondRun`.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from weakref import WeakKeyDictionary
 
 from algorithms.kv import Value
 from algorithms.units import MS
+from playground.checks.invariants import INVARIANTS
 from playground.figures.record import GroupFigures, ServiceFigures
 from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import LOOK, CheckedSession
@@ -32,6 +34,7 @@ Answer = Callable[..., Value]
 
 
 def _second(inquiry: Subjects) -> SecondRun:
+    CheckedSession.around(inquiry.session)  # With `measure=False`, this raises if a replay would diverge.
     return SecondRun.of(inquiry.session)
 
 
@@ -40,7 +43,7 @@ def _sent(column: int, inquiry: Subjects, service: str, message: str = "") -> in
     sent = _second(inquiry).traffic.sent[inquiry.service(service)]
     known = sorted(each.__name__ for each in inquiry.system(service).messaging.types)
     if message and known and message not in known:
-        raise BadInput(no_such(f"message of {service}", message, known, known))
+        raise BadInput(no_such(f"{service} message", message, known, known))
     return sum(counts[column] for name, counts in sent.items() if message in ("", name))
 
 
@@ -62,7 +65,7 @@ def _rate(inquiry: Subjects, service: str) -> int:
 
 
 def no_percentile(word: str) -> str:
-    return f'"{word}" is not a percentile; write p50, p99, p99.9 or p100'
+    return f'invalid percentile "{word}"; expected a value such as p50, p99, p99.9 or p100'
 
 
 def _latency(inquiry: Subjects, service: str, which: str) -> float | None:
@@ -121,7 +124,7 @@ def _outage(inquiry: Subjects, service: str = "", client: str = "") -> float | N
 def _served_within(inquiry: Subjects, service: str, time: str) -> float | None:
     """`time` has become a number of milliseconds."""
     if not re.fullmatch(r"\d+(\.\d+)?(e\+?\d{1,2})?", time, re.ASCII):
-        raise BadInput(f'"{time}" is not a time; write served-within({service}, 1s)')
+        raise BadInput(f'invalid duration "{time}"; example: served-within({service}, 1s)')
     (experience,) = _run(inquiry).experiences(inquiry.service(service)).values()
     return experience.served_within(round(float(time) * MS))
 
@@ -179,7 +182,7 @@ def _stale_reads(inquiry: Subjects, service: str = "") -> int | None:
 
 
 def no_such_work(service: str, work: str, counted: Iterable[str]) -> str:
-    return f'{service} counts no "{work}"; it counts {", ".join(counted) or "no work of recovery"}'
+    return f'unknown recovery counter "{work}" for {service}; valid counters: {", ".join(counted) or "none"}'
 
 
 def _recovery(inquiry: Subjects, service: str, work: str) -> int:
@@ -193,7 +196,11 @@ def _broken(inquiry: Subjects, check: str) -> bool:
     known = checks_of(inquiry.session.spec)
     if check not in known:
         raise BadInput(no_such("check", check, known, known))
-    return _second(inquiry).run.is_broken(check)
+    # The session's own checkers come first, because a replay misses a test's direct changes to a machine.
+    if _run(inquiry).is_broken(check):
+        return True
+    # A lean run does not check the invariants.
+    return check.rpartition(":")[2] == INVARIANTS and _second(inquiry).run.is_broken(check)
 
 
 class _Count(NamedTuple):

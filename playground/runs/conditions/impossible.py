@@ -141,12 +141,12 @@ class _Kinds:
                 wanted = NUMBER
                 rule = f"{term.function} takes numbers"
             case Call("count", (Word() | Constant() as counted,)):
-                yield f"count takes a question about nodes{self._as_question(write_term(counted))}"
+                yield f"count takes a function that returns nodes{self._as_question(write_term(counted))}"
                 return
             case Call("count", arguments):
                 parts = list(arguments)
                 wanted = NODE
-                rule = "count takes a question about nodes"
+                rule = "count takes a function that returns nodes"
             case _:
                 return
         for part in parts:
@@ -178,7 +178,7 @@ class _Kinds:
             return f'; did you mean "{word}({self._service_with(word)})"?'
         if word in self._nodes:
             return f'; did you mean "up({word})"?'
-        return next((f"; write {each.form}" for each in language().questions if each.name == word), "")
+        return next((f"; usage: {each.form}" for each in language().questions if each.name == word), "")
 
     def _service_with(self, role: str) -> str:
         return "SERVICE"
@@ -202,7 +202,7 @@ class _Examination(_Kinds):
 
     def _of_equality(self, asked: Term, other: Term) -> Iterator[str]:
         if isinstance(asked, Word) and asked.text not in self._nodes:
-            yield f'"{brief(asked.text)}" is neither a question nor a node{self._as_question(asked.text)}'
+            yield f'"{brief(asked.text)}" is neither a function nor a node{self._as_question(asked.text)}'
         elif isinstance(other, Word | Constant) and self._is_choice(asked, other):
             yield from self._of_value(asked, other)
         else:
@@ -215,7 +215,7 @@ class _Examination(_Kinds):
         if text in known:
             return
         if is_complete:
-            there = f"; it can be {', '.join(known)}" if known else ""
+            there = f"; possible values: {', '.join(known)}" if known else ""
             hint = self._as_question(text) if gives is NODE and text not in self._nodes else ""
             yield f"{write_term(asked)} is never {brief(text)}{hint or _suggestion(text, known) or there}"
         elif (meant := _misspelt(text, known)) and not self._was_written(text):

@@ -69,16 +69,16 @@ def _is_time(term: Term) -> bool:
 def _wrong_question(call: Call, other: Term | None, spec: Spec) -> str:
     """The table's row `served` is `availability`. One system has a question `served`, which is a count."""
     if call.function == "served-within" and not _is_time(deadline := call.arguments[-1]):
-        return f'the deadline "{write_term(deadline)}" is no time; write one such as 500ms'
+        return f'invalid deadline "{write_term(deadline)}"; expected a duration such as 500ms'
     if call.function in NEED_CAPACITY and not _has_limits(spec):
-        return f'{write_term(call)} needs servers that can be full; add "set capacity=100" at the top'
+        return f'{write_term(call)} requires a server capacity; add "set capacity=100" before the first step'
     kinds = {service.name: service.kind for service in spec.services}
     if call.function != "served" or not isinstance(subject := call.arguments[0], Word) or subject.text not in kinds:
         return ""
     forms = all_forms().get(kinds[subject.text])
     if forms and any(question.name == call.function for question in forms.questions) and not _is_percent(other):
         return ""
-    return f'the row "served" of the report has another name in conditions; write availability({subject.text})'
+    return f"to check the percentage of requests served, use availability({subject.text})"
 
 
 def _has_limits(spec: Spec) -> bool:
@@ -96,10 +96,10 @@ def _unit(call: Call, other: Term) -> str:
     if unit == "/s":
         return f"{write_term(call)} is a rate; compare it with a plain number such as 100" if other.with_unit else ""
     if unit == "ms":
-        return f"{write_term(call)} is a time; compare it with one such as 500ms" if _is_percent(other) else ""
+        return f"{write_term(call)} is a duration; compare it with a value such as 500ms" if _is_percent(other) else ""
     if not other.with_unit and 0 < other.value <= 1:
         meant = as_percent(other.value)
-        return f"{write_term(call)} is in percent, so {other.value:g} would be {other.value:g}%; write {meant}"
+        return f"{write_term(call)} is a percentage, so {other.value:g} means {other.value:g}%; write {meant}"
     if other.with_unit and not _is_percent(other):
-        return f"{write_term(call)} is in percent; compare it with a share such as 99%"
+        return f"{write_term(call)} is a percentage; compare it with a value such as 99%"
     return ""

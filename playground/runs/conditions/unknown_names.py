@@ -45,7 +45,7 @@ def unknown_names(step: Step, spec: Spec, given: Collection[str]) -> Iterator[st
         known = declared_names(spec, what)
         if known is None or name in known or name in given:
             continue
-        mistake = f'there is no {what.lower()} "{brief(name)}"'
+        mistake = f'unknown {what.lower()} "{brief(name)}"'
         if meant := closest(name, known) or next(iter(known), ""):
             mended = replace(call, arguments=(Word(meant + slash + number), *call.arguments[1:]))
             mistake += f"; did you mean {write_term(mended)}?"

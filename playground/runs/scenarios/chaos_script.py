@@ -155,13 +155,13 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     settings = list(map(ascii_setting, settings))
     texts = list(_lines_of(source))
     if len(texts) not in STEPS:
-        raise BadInput(f"{where}: a script has {STEPS.most} lines of steps at most, not {len(texts)}")
+        raise BadInput(f"{where}: a script can have at most {STEPS.most} lines of steps, not {len(texts)}")
 
     # The setting `fault`, which `--each-fault` uses, supplies a step of its own.
     step_texts = _without_header(texts)
     has_single_fault = FAULT in asked_by(settings)
     if not step_texts and not has_single_fault:
-        advice = 'write one on each line, such as "kill leader" and then "wait 2s"'
+        advice = 'write one per line, such as "kill leader" followed by "wait 2s"'
         if texts:
             advice += ", or run it with --each-fault"
         raise BadInput(f"{where} has no commands; {advice}")
@@ -294,9 +294,9 @@ def _read_header(texts: list[NumberedText], first_step_line: int, where: str) ->
 def _misplaced_header_line(keyword: str, name: str, place: str, first_step_line: int) -> BadInput:
     message = f'{place}: "{keyword}" applies to the whole run, so move it above line {first_step_line}'
     if step := _STEPS_FOR_SETTINGS.get(name):
-        message += f'; to change it later, use a step such as "{step}"'
+        message += f'. To change it during the run, use a step such as "{step}".'
     elif keyword == "set":
-        message += '; to write a key, use "put x 1"'
+        message += '. To write a key instead, use "put x 1".'
     return BadInput(message)
 
 
@@ -309,7 +309,7 @@ def _read_settle(text: str, place: str) -> int:
 def _read_seed(text: str, place: str) -> int:
     if _SEED.fullmatch(text) and int(text) in WHOLE:
         return int(text)
-    raise BadInput(f'{place}: a seed is a whole number of up to 64 bits, as in "seed 7"')
+    raise BadInput(f'{place}: the seed must be a 64-bit integer, as in "seed 7"')
 
 
 def _place_of_lines(numbers: Collection[int], where: str) -> str:
@@ -363,10 +363,10 @@ def _check_bare_sets(texts: Sequence[NumberedText], where: str, *, is_strict: bo
         is_other_name = is_other_name_of_setting(spec, name)
         is_own_name = name == SETTLE or is_setting(spec, name, value)
         if is_own_name or (is_other_name and is_strict):
-            advice = f"write {as_setting} for the setting, or {as_request} to write that key"
+            advice = f"missing equals sign; use {as_setting} to change the setting, or {as_request} to write a key"
             raise BadInput(f"{where}, line {number}: {advice}")
         if is_other_name:
-            yield f"Line {number} writes a key. For the setting, write {as_setting}"
+            yield f"Line {number} writes a key. To change the setting, use {as_setting}"
 
 
 # ---------------------------------------------------------------- the steps
@@ -397,7 +397,7 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
         else:
             place = f"{where}, line {number}"
             if spec.script_rules and len(spec.nodes) + len(names.added) > NODES.most:
-                mistakes.append(f"{place}: a cluster has {NODES.most} nodes at most, and this adds more")
+                mistakes.append(f"{place}: this step would exceed the limit of {NODES.most} nodes")
                 break
             if reason := _first_hopeless_step(steps, spec):
                 mistakes.append(f"{place}: {reason}")
@@ -425,7 +425,7 @@ def _parse_line(text: str, spec: Spec, where: str, number: int, names: Names) ->
         return steps, names
 
     if spec.script_rules and asks_nothing(step, names):
-        raise BadInput(f"{where}, line {number}: this asks no question, so its outcome can never change")
+        raise BadInput(f"{where}, line {number}: this condition is constant because it does not query the cluster")
     return [step], names_after(step, names, spec)
 
 
@@ -483,8 +483,8 @@ def _why_hopeless(step: Step, spec: Spec) -> str:
     if isinstance(step, Every) and step.duration < step.period:
         period = write_duration(step.period)
         duration = write_duration(step.duration)
-        reason = f"this never runs, since the loop ends after {duration} and its first turn is after {period}"
-        return f'{reason}; how long each fault lasts comes behind it, as in "every 2s for 10s kill n1 for 1s"'
+        reason = f"this loop never runs because its interval ({period}) is longer than its duration ({duration})"
+        return f'{reason}. Put the duration of a fault after the fault, as in "every 2s for 10s kill n1 for 1s".'
     if isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
         return next(misread(step.condition, spec), "")
     if isinstance(step, Show):

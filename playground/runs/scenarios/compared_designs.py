@@ -39,14 +39,14 @@ def read_alternatives(texts: Iterable[str], where: str) -> tuple[Alternatives, .
     values: dict[str, dict[str, None]] = {}
     for text in texts:
         if len(text) > LONGEST:
-            raise BadInput(f"{where}: the values to compare have {LONGEST:,} characters at most, not {len(text):,}")
+            raise BadInput(f"{where}: the values to compare are limited to {LONGEST:,} characters, not {len(text):,}")
         text = ascii_setting(text)
         if _PIECE.fullmatch(text):  # A single value cannot be compared, so a full-width comma is a separator.
             text = to_ascii(text)
         pieces = _PIECE.findall(re.sub(r"(?<=\w) ?= ?", "=", " ".join(text.split())))
         key = ""
         if not (pieces and _SETTING.fullmatch(pieces[0])):
-            raise BadInput(f'{where}: write a setting and its values, like {EXAMPLE}, not "{brief(text)}"')
+            raise BadInput(f'{where}: expected a setting and its values, such as {EXAMPLE}, not "{brief(text)}"')
         for piece in pieces:
             if setting := _SETTING.fullmatch(piece):
                 key = key_of(piece)
@@ -54,7 +54,7 @@ def read_alternatives(texts: Iterable[str], where: str) -> tuple[Alternatives, .
             values.setdefault(key, {}).update(dict.fromkeys([piece] if piece else []))
     for key, own in values.items():
         if len(own) < 2:
-            raise BadInput(f"{where}: {brief(key)} needs two or more different values to compare, like {EXAMPLE}")
+            raise BadInput(f"{where}: {brief(key)} needs two or more different values to compare, as in {EXAMPLE}")
     found = tuple(Alternatives(key, tuple(own)) for key, own in values.items())
     _refuse_too_many(found, where)
     return found
@@ -79,7 +79,7 @@ def first_design(alternatives: Sequence[Alternatives]) -> Design:
 
 def _refuse_too_many(alternatives: Sequence[Alternatives], where: str) -> None:
     if (count := prod(len(each.values) for each in alternatives)) > DESIGNS.most:
-        raise BadInput(f"{where}: a comparison has {DESIGNS.most} designs at most, and these values make {count:,}")
+        raise BadInput(f"{where}: these values produce {count:,} configurations; the limit is {DESIGNS.most}")
 
 
 def _short_name(key: str) -> str:

@@ -20,6 +20,9 @@ from playground.session.plugin.catalogue import (
     system_called,
 )
 
+MULTI_SYSTEM = "multi-system"
+"""The word that selects the scenarios with more than one system."""
+
 
 class Entry(NamedTuple):
     """A scenario in the list, with the different systems that it runs."""
@@ -33,6 +36,8 @@ class Entry(NamedTuple):
         """Whether the word is in its name or title. A system must be one that it runs, or a word of its name."""
         if word.casefold() in ("example", "examples"):
             return self.name in EXAMPLES
+        if word.casefold() == MULTI_SYSTEM:
+            return len(self.systems) > 1
         if system := system_called(word):
             return system in self.systems or word.casefold() in self.name.split("-")
         return word.casefold() in f"{self.name} {self.title}".casefold()
@@ -72,8 +77,11 @@ def example_list() -> str:
     for topic, names in TOPICS.items():
         lines.append(topic)
         lines += [f"  {name:<{width}}  {entry_of(name).title}" for name in names]
-    more = f"{len(all_names()) - len(EXAMPLES)} more:"
-    return "\n".join((*lines, "", *_uses(EXAMPLES[0]), f"{more:<16}playground list --all, playground list kafka"))
+    lines += ["", f"{len(all_names()) - len(EXAMPLES)} more scenarios, by group (playground list GROUP)"]
+    groups = {**INTRODUCTIONS, MULTI_SYSTEM: SEVERAL}
+    width = max(map(len, groups))
+    lines += [f"  {name:<{width}}  {group.summary}" for name, group in groups.items()]
+    return "\n".join((*lines, "", *_uses(EXAMPLES[0]), "List all:       playground list --all"))
 
 
 def _uses(name: str) -> list[str]:

@@ -29,7 +29,7 @@ def capacity_hint(spec: Spec, lines: Sequence[Line]) -> Iterator[str]:
         return  # Its assumptions say the same.
     is_heavy = any(usual_rate(spec, service) > HEAVY_RATE for service in unlimited)
     if spec.load.traffic or is_heavy or max(factors, default=1) > 1:
-        yield 'The servers have no capacity, so load costs them next to nothing. To give them one: "set capacity=100"'
+        yield 'Load has almost no effect because the servers have no capacity limit. To add one, use "set capacity=100"'
 
 
 def why_impossible(step: Step, spec: Spec) -> str:
@@ -82,5 +82,5 @@ def long_run_notice(requests: float) -> str:
     """Return what to say before so many requests are simulated; empty if that is quick."""
     if requests < MANY_REQUESTS:
         return ""
-    advice = "A shorter wait, or capacity and traffic divided by the same number, gives the same shapes sooner."
+    advice = "For a faster run with similar results, shorten the wait or scale down both capacity and traffic."
     return f"This simulates about {round(requests, -3):,.0f} requests, which can take minutes. {advice}"

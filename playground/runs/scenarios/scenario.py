@@ -69,7 +69,7 @@ from playground.runs.scenarios.toml_tables import (
 )
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import CLUSTERS, named_cluster
-from playground.session.editions import PRODUCTION_EDITION
+from playground.session.editions import FAULT_EDITION, FIRST, PRODUCTION_EDITION, ZONE_EDITION
 from playground.session.language import Ask, write_step
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
@@ -250,6 +250,11 @@ def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
     neutral_keys = [USE, "services"]
     if spec.production:
         neutral_keys.append(PRODUCTION_EDITION)
+    # Saved scripts pin these editions. A script that asks for the first one keeps the draws that it has always had.
+    if spec.fault_edition != FIRST:
+        neutral_keys.append(FAULT_EDITION)
+    if spec.zone_edition != FIRST:
+        neutral_keys.append(ZONE_EDITION)
     chaos = keeping(chaos, [setting for setting in scenario.stated if key_of(setting) not in neutral_keys])
 
     if spec.production and not profile_of(chaos).is_for_programs:
@@ -294,7 +299,7 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     if name.lower().endswith(".py"):
         # The user's server takes the place of those in the scenario that it declares.
         if node:
-            raise BadInput(f"{visible(name)} and --node both name the servers; leave one out")
+            raise BadInput(f"{visible(name)} and --node both specify the server code; use only one")
         declared_scenario, declared_changes = hosting().declared(name, changes)
         scenario = replace(_find(declared_scenario), name=visible(Path(name).name), typed=as_argument(name))
         node = name
@@ -332,11 +337,11 @@ def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
     system = system_called(name)
     if system and not os.path.isfile(name):
         introduction = INTRODUCTIONS[system].scenario
-        inform(f'"{name}" stands for the scenario {introduction}; "playground list {name}" shows the others')
+        inform(f'"{name}" is an alias for the scenario {introduction}; "playground list {name}" shows the others')
         return _find(introduction)
 
     if not os.path.exists(name):
-        raise BadInput(f'there is no scenario and no file "{visible(name)}"{_spelling_hint(name)}')
+        raise BadInput(f'no such scenario or file "{visible(name)}"{_spelling_hint(name)}')
     return _from_file(name, settings)
 
 
@@ -349,7 +354,7 @@ def _from_file(path: str, settings: Sequence[str]) -> Scenario:
     folder = str(Path(path).absolute().parent)
     if OPTIONS.get().node and is_hosted(scenario.spec):
         for rules_file in lab_rules(folder):
-            inform(f"the lab's rules in {visible(str(rules_file))} run with your rights")
+            inform(f"the lab's rules in {visible(str(rules_file))} run with your privileges")
     return _with_lab_rules(replace(scenario, typed=as_argument(path)), folder)
 
 
@@ -399,7 +404,7 @@ def _spelling_hint(name: str) -> str:
     if not candidates:
         candidates = get_close_matches(brief(meant), known, cutoff=SIMILAR)
     if not candidates:
-        return '; "playground list" shows the scenarios'
+        return '; run "playground list" to see the scenarios'
     return did_you_mean(candidates[0])
 
 
@@ -547,6 +552,6 @@ def _read_expectations(table: Table, checks: tuple[str, ...], usual_settle: int)
         shows=successors(table.texts("shows", ()), checks),
     )
     if expect.fails and not expect.because:
-        raise table.wrong("fails", 'a scenario that expects a check to fail says why, in "because"')
+        raise table.wrong("fails", 'a scenario that expects a check to fail must give the reason in "because"')
     table.finish()
     return expect

@@ -29,7 +29,7 @@ FAULT = "fault"
 SHUT_DOWN, KILL, PAUSE, ISOLATE = KINDS = ("shut down", "kill", "pause", "isolate")
 SHORTEST = 5 * SECOND
 """A fault lasts at least so long, since short timeouts leave little room for retries."""
-ONLY_FAULT = "--each-fault and the setting fault need a cluster without other faults"
+ONLY_FAULT = "--each-fault and the fault setting require a run with no other faults"
 
 
 class SingleFault(NamedTuple):
@@ -96,7 +96,7 @@ def with_fault(lines: tuple[Line, ...], spec: Spec, settings: Sequence[str], whe
     if (asked := asked_by(settings).get(FAULT)) is None:
         return lines
     if own := next((line for line in lines if _has_fault(line.step)), None):
-        raise BadInput(f'{where}, line {own.number}: {ONLY_FAULT}; leave out "{brief(write_step(own.step))}"')
+        raise BadInput(f'{where}, line {own.number}: {ONLY_FAULT}; remove "{brief(write_step(own.step))}"')
     steps = (Wait(_lead_time(spec)), *_steps_of(str(asked), spec), Wait(fault_duration(spec)))
     end = max((place for place, line in enumerate(lines, 1) if _takes_time(line.step)), default=0)
     preparation = [line for line in lines[:end] if not asks_for_figures(line.step)]
@@ -110,7 +110,9 @@ def _steps_of(text: str, spec: Spec) -> list[Step]:
     known = {str(fault): fault for fault in single_faults(spec)}
     if text not in known:
         hint = nearest(text, known) or f', as in "{KILL} {spec.nodes[0]}"'
-        raise BadInput(f"{FAULT}={brief(text)}: it shuts down, kills, pauses or isolates one server or zone{hint}")
+        raise BadInput(
+            f"{FAULT}={brief(text)}: the fault must shut down, kill, pause or isolate one server or zone{hint}"
+        )
     needs_flag = known[text].kind == SHUT_DOWN and not spec.script_rules
     return [parse_step(f"{text} --whole" if needs_flag else text, FAULT, 1, names_of(spec))]
 

@@ -34,7 +34,7 @@ from playground.session.spec import Spec
 from playground.session.spec_tables import read_names, read_production_edition
 from playground.session.variation import asked_by, varied
 
-NO_PROGRAMS = f'this profile aims at the programs of a service of kind "{PROGRAM}", and there are none'
+NO_PROGRAMS = f'this profile targets services of kind "{PROGRAM}", but this cluster has none'
 
 
 # ---------------------------------------------------------------- the cluster
@@ -114,7 +114,7 @@ def _refuse_shared_workload(workload: Table, base: Spec) -> None:
     keys_of_plain_values = (key for key, value in workload.values.items() if not isinstance(value, dict))
     if first_key := next(keys_of_plain_values, None):
         example = f"[workload.{base.services[0].name}]"
-        advice = f'with "use", each service has its own workload; set this in one such as {example}'
+        advice = f'with "use", each service has its own workload; move this setting to a table such as {example}'
         raise workload.wrong(first_key, advice)
 
 
@@ -150,7 +150,7 @@ def step_texts(root: Table) -> Iterator[tuple[int, str]]:
     key_line = root.line_of("steps")
     texts = root.text("steps", "").splitlines()
     if len(texts) not in STEPS:
-        raise root.wrong("steps", f"a scenario has {STEPS.most} lines of steps at most, not {len(texts)}")
+        raise root.wrong("steps", f"a scenario can have at most {STEPS.most} lines of steps, not {len(texts)}")
     return without_comments(texts, _first_line_of_text(root, key_line))
 
 
@@ -186,7 +186,7 @@ def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None, has_program
         profile=UNIFORM,
     )
     if not kinds:
-        raise table.wrong("without", "this leaves no kind of fault to inject")
+        raise table.wrong("without", "all fault types are excluded, so there is nothing to inject")
     return chaos
 
 
@@ -239,7 +239,7 @@ def _refuse_kinds_outside_profile(table: Table, chaos: Chaos) -> None:
     aimed_at = dict.fromkeys(target.kind for target in PROFILES[chaos.profile].targets)
     if aimed_at and not any(kind in aimed_at for kind in chaos.kinds):
         key = "only" if table.has("only") else "without"
-        sentence = f'the profile "{chaos.profile}" has none of these kinds of fault; it has {", ".join(aimed_at)}'
+        sentence = f'the profile "{chaos.profile}" has none of these fault types; valid types: {", ".join(aimed_at)}'
         raise table.wrong(key, sentence)
 
 

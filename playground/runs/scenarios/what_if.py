@@ -47,7 +47,7 @@ def load_edited(name: str | Path, settings: Sequence[str] = ()) -> Scenario:
     not have, or that makes a step impossible, raises `BadInput`.
     """
     if isinstance(settings, str | Mapping) or not all(isinstance(each, str) for each in settings):
-        raise BadInput(f'settings are a list of texts, as in ["nodes=3"], not {brief(repr(settings))}')
+        raise BadInput(f'settings must be a list of strings such as ["nodes=3"], not {brief(repr(settings))}')
     return edited(load(os.fspath(name), settings), settings, "settings")
 
 
@@ -62,7 +62,7 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
         if (in_edition := _in_edition(scenario, edition, where)) is not None:
             return edited(replace(in_edition, is_edition_typed=True), others, where)
     if scenario.chaos and FAULT in asked_by(settings):
-        raise BadInput(f"{scenario.where}: {ONLY_FAULT}; leave out its random faults ([chaos] or --profile)")
+        raise BadInput(f"{scenario.where}: {ONLY_FAULT}; remove the random faults ([chaos] or --profile)")
     changed = (
         _read_again(scenario, scenario.source, settings) if scenario.source else _varied(scenario, settings, where)
     )
@@ -102,8 +102,8 @@ def _read_again(scenario: Scenario, source: ScriptSource, settings: Sequence[str
 
 def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario:
     if USE in asked_by(settings) and (scenario.lines or scenario.chaos):
-        reason = "only a chaos script or the dashboard can move to another cluster"
-        raise BadInput(f'{scenario.name} states its own cluster; {reason}. In TOML, write use = "production"')
+        reason = "only a chaos script or the dashboard can switch to another preset"
+        raise BadInput(f'{scenario.name} defines its own cluster; {reason}. In TOML, write use = "production"')
     told = in_words(settings)
     settings = without_products(scenario.spec, settings)
     again = relative_settings(outline(scenario.spec, asked_by(settings)), scenario.stated)
@@ -148,7 +148,9 @@ def refuse_too_few_nodes(scenario: Scenario, where: str) -> None:
             groups = command.groups if isinstance(command, Partition) else (concerned(command),)
             if any(isinstance(who, AnyOf) and who.number > servers for who in chain(*groups)):
                 step = f'the scenario\'s step "{write_step(line.step)}"'
-                raise BadInput(f"{where}: {step} is impossible then: it has only {counted(servers, 'node')}")
+                raise BadInput(
+                    f"{where}: {step} cannot run with these settings: the cluster has only {counted(servers, 'node')}"
+                )
 
 
 def _check(scenario: Scenario, spec: Spec, where: str) -> None:
@@ -162,10 +164,8 @@ def _check(scenario: Scenario, spec: Spec, where: str) -> None:
             problem = problem_of(error)
             is_guess = problem.meant_word or problem.meant_line  # The step has no typing mistake.
             reason = problem.fact if is_guess else str(problem)
-            raise BadInput(f'{where}: the scenario\'s step "{text}" is impossible then: {reason}') from None
+            raise BadInput(f'{where}: the scenario\'s step "{text}" cannot run with these settings: {reason}') from None
         names = names_after(line.step, names, spec)
     checks = checks_of(spec)
     if gone := [each for each in scenario.expect.fails if each in checks_of(scenario.spec) and each not in checks]:
-        raise BadInput(
-            f"{where}: the scenario expects a check to fail, but {no_such('check', gone[0], checks, checks)}"
-        )
+        raise BadInput(f"{where}: the scenario expects a failure of {no_such('check', gone[0], checks, checks)}")

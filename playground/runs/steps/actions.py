@@ -115,7 +115,7 @@ def act_if_possible(
     except BadInput as error:
         script.left_out += 1
         if origin is not None:
-            text = f"a command was left out at {script.now / SECOND:.1f} s: {error}"
+            text = f"a command was skipped at {script.now / SECOND:.1f} s: {error}"
             script.shortfalls.note(origin.number, "left out", text)
 
 
@@ -228,7 +228,7 @@ def _track_outcome(script: ScriptState, line: Line, action: StepAction, done: Do
         )
         script.asked.append(request)
     elif action.refused:
-        claim(script, line, held=False, detail="it was not refused")
+        claim(script, line, held=False, detail="it was not rejected")
 
     if isinstance(action.command, OnPoint) and not action.command.always:
         script.awaited.append((line, done.text))

@@ -88,9 +88,9 @@ def _about_the_loop(script: ScriptState, line: Line, held: bool) -> str:
         return ""
     wait = write_step(Wait(loop.stop - script.now))
     if not held:
-        return f'; the loop above has not begun, so put "{wait}" before this line'
-    text = "this was checked before the loop above it had begun"
-    script.shortfalls.note(line.number, "early", text, "check it afterwards, put before it", wait)
+        return f'; the loop above has not started, so put "{wait}" before this line'
+    text = "this was checked before the loop above it had started"
+    script.shortfalls.note(line.number, "early", text, "check it after the loop, precede it with", wait)
     return ""
 
 

@@ -28,7 +28,7 @@ def expect_for(script: ScriptState, line: Line, condition: Condition, duration: 
             claim(script, line, True, f"for {write_duration(duration)}")
             return
         yield script.next_look(began + duration)
-    claim(script, line, False, f"not after {write_duration(script.now - began)}: {script.explain(condition)}")
+    claim(script, line, False, f"false after {write_duration(script.now - began)}: {script.explain(condition)}")
 
 
 def wait_until(script: ScriptState, line: Line, condition: Condition, within: int) -> Thread:
@@ -36,7 +36,7 @@ def wait_until(script: ScriptState, line: Line, condition: Condition, within: in
     began = script.now
     while not script.holds(condition):
         if script.now >= began + within:
-            claim(script, line, False, f"not within {write_duration(within)}: {script.explain(condition)}")
+            claim(script, line, False, f"timed out after {write_duration(within)}: {script.explain(condition)}")
             return
         yield script.next_look(began + within)
     claim(script, line, True, f"after {write_duration(script.now - began)}")

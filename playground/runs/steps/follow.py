@@ -49,7 +49,7 @@ def followed_lines(number: int, steps: Sequence[Step], is_followed: bool, where:
     """The steps of one line of a script, of which only the first is followed. Raises BadInput if it cannot be."""
     if is_followed and not isinstance(steps[0], Now | At | After | RollingRestart):
         examples = '"follow kill leader" or "at 2s follow put x 1"'
-        raise BadInput(f'{where}, line {number}: "follow" takes a command that is given once, as in {examples}')
+        raise BadInput(f'{where}, line {number}: "follow" requires a command that runs once, as in {examples}')
     return [Line(number, steps[0], is_followed=is_followed), *(Line(number, step) for step in steps[1:])]
 
 

@@ -77,7 +77,9 @@ def watch(script: ScriptState, line: Line, step: Changes) -> Thread:
         if not step.always:
             break
     if not has_fired:
-        script.shortfalls.note(line.number, "never", f"{write_who(step.who)} did not change, so this did nothing")
+        script.shortfalls.note(
+            line.number, "never", f"{write_who(step.who)} did not change, so this trigger never fired"
+        )
 
 
 def _node_or_nothing(script: ScriptState, who: Who) -> str:

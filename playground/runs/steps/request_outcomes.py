@@ -50,4 +50,4 @@ def complaint(asked: StepRequest, answers: Answers) -> str:
         return "" if may_be else f"refused: {found.reason}"
     if not asked.refused:
         return ""
-    return "it was not refused" if answers.outcome(asked.request_id) is not None else "it has not ended"
+    return "it was not rejected" if answers.outcome(asked.request_id) is not None else "it is still pending"

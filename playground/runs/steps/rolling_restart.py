@@ -51,4 +51,4 @@ def _why_halted(session: Session, node: Who | None) -> str:
     if node is None:
         return f"{within} at the end: {why}"
     name = write_who(node)
-    return f'{within} before {name}: {why}; to go on regardless, write "shut down {name} for 1s" for each server'
+    return f'{within} before {name}: {why}; to continue anyway, use "shut down {name} for 1s" for each server'

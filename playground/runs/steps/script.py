@@ -217,7 +217,7 @@ class Script(ScriptState):
         due_at = self.start + offset
         if self.now > due_at:
             elapsed = f"{(self.now - self.start) / SECOND:.3f} s"
-            self.shortfalls.note(line.number, "late", f"this ran at {elapsed}, when the steps above it had ended")
+            self.shortfalls.note(line.number, "late", f"this step ran late, at {elapsed}, after earlier steps finished")
         yield max(self.now, due_at)
 
     def _restart_one_by_one(self, line: Line, nodes: Group) -> Thread:
@@ -257,7 +257,7 @@ class Script(ScriptState):
         for line, command_text in self.awaited:
             faults = faults_of(parse(command_text))
             if any(isinstance(fault, When) and world.awaits(fault) for fault in faults):
-                claim(self, line, held=False, detail="that has never happened")
+                claim(self, line, held=False, detail="the trigger never fired")
 
     def reconsider(self, line: Line) -> None:
         """Evaluate an `expect` again after the final healing, and fail it if it no longer holds."""
@@ -265,7 +265,7 @@ class Script(ScriptState):
         condition = line.step.condition
         has_held = all(earlier.held for earlier in self.claims if earlier.line == line.number)
         if has_held and not self.holds(condition):
-            claim(self, line, held=False, detail=f"after the final healing, {self.explain(condition)}")
+            claim(self, line, held=False, detail=f"after all faults were cleared, {self.explain(condition)}")
 
     def checked_claims(self) -> list[Claim]:
         """Return all claims so far, and one for each request whose outcome its step either forbids or requires.

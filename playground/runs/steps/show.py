@@ -97,7 +97,7 @@ class Showing:
             shown.append(ReportBlock(at, label or HOLDINGS, (), (), (line,), is_of_holdings=True))
         else:
             kinds = " or ".join(each for each in names() if load_system(each).inspection.is_sharded)
-            raise BadInput(f"there are no holdings to show: no {kinds} has a server that is up")
+            raise BadInput(f"cannot show holdings: no {kinds} server is up")
         return shown
 
     def _with_summary(self, tables: list[ReportBlock], label: str, others: Sequence[str]) -> list[ReportBlock]:

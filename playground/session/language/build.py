@@ -119,7 +119,7 @@ class Builder(Words):
     def _ask(self, service: str | None, asked: Any, client: Token | None) -> values.Ask:
         if isinstance(asked, values.Ask):  # A group's request names its client itself.
             if client is not None:
-                raise GrammarError(client, f"the request already names its client: {asked.client}")
+                raise GrammarError(client, f"the request already specifies a client: {asked.client}")
             return values.Ask(asked.request, asked.client, service)
         request, reach = asked if isinstance(asked, tuple) else (asked, values.Reach())
         return values.Ask(request, client and self._node(client), service, reach)
@@ -144,7 +144,9 @@ class Builder(Words):
 
     def copies(self, count: Token) -> int:
         if not 0 < int(count) <= CAPACITY.most:
-            raise GrammarError(count, f"a capacity is from 1 to {CAPACITY.most:,} copies a second, not {count}")
+            raise GrammarError(
+                count, f"capacity must be from 1 to {CAPACITY.most:,} operations per second, not {count}"
+            )
         return int(count)
 
     def any_copies(self) -> int:
@@ -175,8 +177,8 @@ class Builder(Words):
     @v_args(inline=True, meta=True)
     def cut_between(self, meta: Meta, nodes: values.Group) -> values.Command:
         if len(nodes) != 2:
-            how = '"cut n1 n2" or "cut n1 -- n2 n3"; "isolate n1" cuts one node off'
-            raise GrammarError(meta, f"a cut needs two ends, as in {how}")
+            how = '"cut n1 n2" or "cut n1 -- n2 n3" ("isolate n1" disconnects one node)'
+            raise GrammarError(meta, f"cut requires two endpoints, as in {how}")
         return values.OnLinks("cut", nodes[:1], nodes[1:], True)
 
     def constant(self, latency: int) -> faults.Latency:
@@ -211,7 +213,7 @@ class Builder(Words):
 
     def load(self, factor: Token) -> values.Command:
         if float(factor) not in LOAD:
-            raise GrammarError(factor, f"the load is a factor from {LOAD.least:g} to {LOAD.most:g}, not {factor}")
+            raise GrammarError(factor, f"the load factor must be from {LOAD.least:g} to {LOAD.most:g}, not {factor}")
         return values.SetLoad(float(factor))
 
     # ------------------------------------------------------------ conditions
@@ -227,7 +229,7 @@ class Builder(Words):
 
     def compared(self, left: conditions.Term, operator: Token, right: conditions.Term) -> conditions.Condition:
         if conditions.Word("null") in (left, right):
-            advice = 'quote it to mean the text, or ask for a missing value as in "not value(x)"'
+            advice = 'quote it to compare with a string, or test for a missing value with "not value(x)"'
             raise GrammarError(operator, f"null is a reserved word and cannot be compared; {advice}")
         is_equality = operator in ("==", "!=")
         meant_left = _as_meant_beside(right, left, is_equality)
@@ -259,7 +261,7 @@ class Builder(Words):
             service.append(self._argument(function, last.text, "SERVICE"))
             own.pop()
         if not least <= len(own) <= most:
-            raise GrammarError(function, f"{function} takes other arguments; write {form}")
+            raise GrammarError(function, f"wrong number of arguments for {function}; usage: {form}")
         kinds = _ARGUMENT.findall(form.partition("(")[2])
         for place, (argument, kind) in enumerate(zip(own, kinds, strict=False)):
             if isinstance(argument, conditions.Word):
@@ -338,9 +340,9 @@ class Builder(Words):
             return steps.StepAction(replace(command, request=replace(said, arguments=words)))
         command = whole_shutdown(command) or command
         if not isinstance(command, values.SetLoad) and undoing(command) is None:
-            raise GrammarError(meta, 'only a fault that something can end takes "for", as in "kill n1 for 2s"')
+            raise GrammarError(meta, '"for" applies only to reversible faults, as in "kill n1 for 2s"')
         if not duration:
-            raise GrammarError(meta, 'a fault must last for some time, as in "kill n1 for 2s"')
+            raise GrammarError(meta, 'the fault duration must be greater than 0, as in "kill n1 for 2s"')
         return steps.StepAction(command, lasts=duration)
 
     def later(self, action: steps.StepAction, delay: int | None) -> steps.StepAction:
@@ -359,13 +361,13 @@ class Builder(Words):
     def every(self, meta: Meta, period: int, duration: int, actions: steps.StepActions) -> steps.Step:
         if period not in PERIOD:
             least = write_duration(int(PERIOD.least))
-            raise GrammarError(meta, f"every {write_duration(period)} is too often; the shortest interval is {least}")
+            raise GrammarError(meta, f"the interval {write_duration(period)} is too short; the minimum is {least}")
         return steps.Every(period, duration, actions)
 
     @v_args(inline=True, meta=True)
     def changes(self, meta: Meta, always: bool, who: values.Who, actions: steps.StepActions) -> steps.Step:
         if not isinstance(who, values.PlaceSelector) and not (isinstance(who, values.InRole) and who.role == "leader"):
-            raise GrammarError(meta, "only what denotes one node at a time can change, such as leader(SERVICE)")
+            raise GrammarError(meta, '"changes" requires a single-node selector such as leader(SERVICE)')
         return steps.Changes(who, actions, always)
 
     def rolling_restart(self, nodes: values.Group | None) -> steps.Step:
@@ -388,9 +390,9 @@ class Builder(Words):
 
     def let(self, name: Token, who: values.Who) -> steps.Step:
         if self._names is not None and name in self._names.taken:
-            raise GrammarError(name, f'"{name}" is already in use; give the node another name')
+            raise GrammarError(name, f'"{name}" is already in use; choose another name')
         if name in RESERVED:
-            raise GrammarError(name, f'"{name}" is a reserved word; give the node another name')
+            raise GrammarError(name, f'"{name}" is a reserved word; choose another name')
         return steps.Let(str(name), who)
 
     def show(self, what: conditions.Term, label: Token | None) -> steps.Step:
@@ -398,5 +400,5 @@ class Builder(Words):
 
     def shown(self, what: Token) -> conditions.Term:
         if what != HOLDINGS:
-            raise GrammarError(what, f'"{what}" cannot be shown; use {HOLDINGS} or a question')
+            raise GrammarError(what, f'cannot show "{what}"; expected "{HOLDINGS}" or a function such as term(n1)')
         return conditions.Word(str(what))

@@ -49,8 +49,8 @@ def read_draw(line: str, services: Sequence[str]) -> Draw:
     if service and service not in services:
         raise BadInput(no_such("service", service, services, services))
     if verb not in FORMS:
-        hint = nearest(verb, FORMS) or f"; there are {', '.join(FORMS)}"
-        raise BadInput(f'there is no kind of random choice "{brief(verb)}"{hint}')
+        hint = nearest(verb, FORMS) or f"; valid kinds: {', '.join(FORMS)}"
+        raise BadInput(f'unknown kind of random choice "{brief(verb)}"{hint}')
     if (found := re.fullmatch(_PATTERNS[verb], rest)) is None:
         form = FORMS[verb].format(**{name: name.upper() for name in _PARTS})
         raise BadInput(f'"{brief(text)}" must have the form {verb} {form}')

@@ -1,4 +1,4 @@
-"""Parses text into values, and explains a syntax error in one sentence.
+"""Parses text into values, and explains syntax errors.
 
 The grammar is `language.lark`. An error states the place, line, column and the nearest valid word. A line that it
 refuses may still have only one meaning; see `spellings`. The parser is built when the first line is read.
@@ -17,7 +17,7 @@ from typing import Any, Literal
 from lark import Lark, Token, Tree
 from lark.exceptions import UnexpectedCharacters, UnexpectedInput, UnexpectedToken, VisitError
 
-from playground.io.errors import BadInput, closest, did_you_mean, nearest
+from playground.io.errors import BadInput, closest, did_you_mean, nearest, valid_values
 from playground.io.escaping import brief
 from playground.io.problems import Problem, problem_of
 from playground.session.language.build import Builder
@@ -34,18 +34,18 @@ from playground.session.plugin.catalogue import all_forms, cached_per_language
 
 WORDS = {
     "NAME": "a name",
-    "STRING": "a quoted text",
+    "STRING": "a quoted string",
     "PATH": "a path",
     "ZNODE": "a path like /a",
-    "INTEGER": "a whole number",
+    "INTEGER": "an integer",
     "FLOAT": "a number",
-    "DURATION": "a time like 200ms",
-    "SIGNED_DURATION": "a time like +200ms",
+    "DURATION": "a duration like 200ms",
+    "SIGNED_DURATION": "an offset like +200ms",
     "PPM": "a clock rate like +500ppm",
-    "PERCENT": "a share like 20%",
+    "PERCENT": "a percentage like 20%",
     "RATE": "a bandwidth like 10kB/s",
     "SIZE": "a size like 64kB",
-    "MESSAGE": "a message's number like #48",
+    "MESSAGE": "a message number like #48",
     "ARROW": '"->" or "--"',
     "COMPARISON": "a comparison like ==",
 }
@@ -121,7 +121,7 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None):  
         if len(_QUOTED.sub('""', text)) <= LONGEST_SENTENCE:
             with suppress(UnexpectedInput, GrammarError):  # It would take too long to explain a mistake in it.
                 return _built(text, start, names)
-        fact = f"a line has {LONGEST_SENTENCE} characters at most, not {len(text)}"
+        fact = f"the line is too long ({len(text)} characters; the limit is {LONGEST_SENTENCE})"
         raise BadInput(Problem(fact, place=f"{where}, line {line}: ").message)
     try:
         return _as_meant(text, start, names)
@@ -206,7 +206,7 @@ def _refuse_added_keywords_as_names(tree: Tree[Token], respelt: str, typed: str)
     """A rule that writes a keyword means the keyword. Otherwise `kill n1, n2` would name a node called `then`."""
     for token in tree.scan_values(lambda each: isinstance(each, Token) and each.type == "NAME"):
         if token in keywords() and _is_added(token, respelt, typed):
-            raise GrammarError(token, f'"{token}" does not fit here')
+            raise GrammarError(token, f'unexpected "{token}"')
 
 
 def _is_added(word: Token, respelt: str, typed: str) -> bool:
@@ -238,7 +238,7 @@ def _tree(text: str, start: str, names: Names | None = None) -> Tree[Token]:
         level = [child for each in level for child in each.children if isinstance(child, Tree)]
         if not level:
             return tree
-    raise GrammarError(Token("", "", column=1), f"this is nested too deeply; the limit is {DEEPEST} levels")
+    raise GrammarError(Token("", "", column=1), f"the expression is nested too deeply; the limit is {DEEPEST} levels")
 
 
 def _tree_with_names(text: str, start: str, names: Names | None) -> Tree[Token]:
@@ -280,23 +280,25 @@ def _explain(error: UnexpectedInput, text: str, start: str, names: Names | None)
         case UnexpectedCharacters():
             return error.column, _unreadable(text[error.column - 1 :])
         case _:
-            return max(error.column, 1), Problem("this is not a sentence of the language")
+            return max(error.column, 1), Problem("invalid syntax")
 
 
 def _comma(amount: re.Match[str]) -> Problem:
     """In some countries the comma groups thousands, and in others it is the decimal point, so nothing is guessed."""
     either = " or ".join(amount[0].replace(",", sign) for sign in ("", "."))
-    return Problem(f'the amount "{amount[0]}" has a comma; write it without one, as in {either}', kind="comma")
+    return Problem(f'the comma in "{amount[0]}" is ambiguous; write {either}', kind="comma")
 
 
 def _unreadable(rest: str) -> Problem:
     """Explain text at which no token begins."""
     quantity = re.match(r"[+-]?\d[\w.%]*", rest)
     if quantity:
-        return Problem(f'"{brief(quantity[0])}" is not an amount; write one like 3, 1.5s, 200ms, 20% or 64kB')
+        return Problem(
+            f'invalid number or unit "{brief(quantity[0])}"; expected a value such as 3, 1.5s, 200ms, 20% or 64kB'
+        )
     if rest.startswith('"'):
         return Problem("the closing quotation mark is missing")
-    return Problem(f"{rest[0]!r} means nothing here", kind="unreadable")
+    return Problem(f"unexpected character {rest[0]!r}", kind="unreadable")
 
 
 def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Names | None) -> tuple[int, Problem]:
@@ -307,7 +309,7 @@ def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Name
     expected = set(error.accepts or error.expected)
     words = [literals()[each] for each in sorted(expected) if each in literals()]
     if before is None and ended:
-        return 1, Problem("the command is empty; one begins with a verb like kill or cut")
+        return 1, Problem("the command is empty; expected a command such as kill or cut")
     if before is not None and before.type == "NAME" and expected == {"COLON"}:
         return before.column or 1, _no_verb(before)
     if sentence := _lacks_unit(token, expected) or _wrong_flag(token, before, expected, text):
@@ -319,25 +321,25 @@ def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Name
         meant = closest(blamed, words)
         return blamed.column or 1, replace(_misfit(blamed, "", did_you_mean(meant)), meant_word=meant)
     if (early := token if token == "on" else _client_too_early(reading, names)) is not None:
-        return early.column or 1, Problem('"on CLIENT" comes last in a request', ', as in "put x 1 on c1"')
+        return early.column or 1, Problem('"on CLIENT" must come last in a request', ', as in "put x 1 on c1"')
     is_stranger = before is not None and before.type == "NAME" and names and before not in (*names.nodes, IT)
     if ended and before is not None and is_stranger and "STRING" not in expected:  # Or else a value is missing.
         return before.column or 1, _misfit(before, f"; expected {_listed(expected)}", _example(text))
     if ended:
         return len(text.rstrip()) + 1, Problem(
-            f"something is missing here: {_listed(expected)}", _example(text), "syntax"
+            f"unexpected end of line; expected {_listed(expected)}", _example(text), "syntax"
         )
     return token.column or 1, _misfit(token, f"; expected {_listed(expected)}", _example(text))
 
 
 def _misfit(token: Token, more: str, hint: str) -> Problem:
-    return Problem(f'"{brief(token)}" does not fit here{more}', hint, "syntax", word=brief(token))
+    return Problem(f'unexpected "{brief(token)}"{more}', hint, "syntax", word=brief(token))
 
 
 UNITS = {
     "DURATION": "{0}ms, {0}s or {0}min",
     "SIGNED_DURATION": "{0}ms, {0}s or {0}min",
-    "PERCENT": "a percent sign",
+    "PERCENT": "{0}%",
     "RATE": "{0}kB/s or {0}MB/s",
     "SIZE": "{0}kB or {0}MB",
     "PPM": "{0}ppm",
@@ -350,7 +352,9 @@ def _lacks_unit(token: Token, expected: set[str]) -> str:
     forms = [form for kind, form in UNITS.items() if kind in expected]
     if token.type not in ("INTEGER", "FLOAT") or not forms:
         return ""
-    return f"{brief(token)} needs a unit: {forms[0].format(brief(token))}"
+    if forms[0] == UNITS["PERCENT"]:  # 0.3 may mean 30%, so 0.3% is not suggested.
+        return f"expected a percentage, not {brief(token)}"
+    return f"{brief(token)} needs a unit ({forms[0].format(brief(token))})"
 
 
 def _wrong_flag(token: Token, before: Token | None, expected: set[str], text: str) -> str:
@@ -364,8 +368,8 @@ def _wrong_flag(token: Token, before: Token | None, expected: set[str], text: st
         return ""
     if values := here.get(found[0], ()):
         return f"{found[0]} needs a value, such as {values[0]}"
-    hint = nearest(found[0], here) or f"; there are {', '.join(here)}"
-    return f"there is no {found[0]} here{hint}"
+    hint = nearest(found[0], here) or valid_values(here, "flags")
+    return f"unknown flag {found[0]}{hint}"
 
 
 def _flags(terminals: set[str]) -> dict[str, tuple[str, ...]]:
@@ -394,7 +398,7 @@ def _quoting_hint(reading: Reading, text: str, start: str, names: Names | None) 
         Builder(names).transform(_tree(f'{text[: last.start_pos]}"{last}"{text[last.end_pos :]}', start))
     except (UnexpectedInput, VisitError, GrammarError):
         return ""
-    return f'; {last} is a reserved word, so quote it if it is meant as a name: "{last}"'
+    return f'; {last} is a reserved word, so quote it to use it as a name: "{last}"'
 
 
 def _misspelt(token: Token | None, words: list[str]) -> bool:
@@ -412,12 +416,12 @@ def _no_verb(token: Token) -> Problem:
     """Explain a name at the start of a command: only a service can stand there, and the colon is missing."""
     words = sorted({each.verb for each in (*language().commands, *STEPS)})
     if simple := next((each for each in language().commands if each.form.startswith(f"SERVICE: {token} ")), None):
-        return Problem(f'"{token}" follows the name of its service', f', as in "{simple.example}"')
+        return Problem(f'"{token}" must be prefixed with a service name', f', as in "{simple.example}"')
     if token in words:
-        return Problem(f'"{token}" is a step of scenarios, not a command', "", "unknown", "command", str(token))
+        return Problem(f'"{token}" is a scenario step, not a command', "", "unknown", "command", str(token))
     meant = typo_of(token, words)
-    hint = did_you_mean(meant) or "; see what there is under help"
-    return Problem(f'there is no command "{brief(token)}"', hint, "unknown", "command", brief(token), meant_word=meant)
+    hint = did_you_mean(meant) or '; type "help" for a list of commands'
+    return Problem(f'unknown command "{brief(token)}"', hint, "unknown", "command", brief(token), meant_word=meant)
 
 
 def _listed(expected: set[str]) -> str:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.io.errors import LONGEST, closest, did_you_mean
+from playground.io.errors import LONGEST, closest, did_you_mean, valid_values
 from playground.io.escaping import brief
 from playground.io.problems import Problem
 
@@ -61,15 +61,17 @@ def kinds_in(names: Names | None) -> dict[str, str]:
 
 def no_such(what: str, word: str, words: Iterable[str], known: Iterable[str]) -> str:
     """An error message that suggests the nearest of `words`, or else lists all `known` names."""
-    fact = f'there is no {what} "{brief(word)}"'
+    fact = f'unknown {what} "{brief(word)}"'
     meant = closest(word, words)
-    fact += "" if meant else f"; there are {', '.join(known)}"
+    if not meant:
+        has_regular_plural = what.isalpha() and not what.endswith(("s", "y"))
+        fact += valid_values(known, f"{what}s" if has_regular_plural else "values")
     return Problem(fact, did_you_mean(meant), "unknown", what, brief(word), meant_word=meant).message
 
 
 def no_such_zone(zone: str, known: tuple[str, ...]) -> str:
     """The error for a zone that the cluster does not have."""
-    return no_such("zone", zone, known, known) if known else "this cluster has no zones; set zones=3 gives it three"
+    return no_such("zone", zone, known, known) if known else 'this cluster has no zones; add them with "set zones=3"'
 
 
 def typo_of(word: str, known: Iterable[str]) -> str:

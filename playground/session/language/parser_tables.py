@@ -92,7 +92,7 @@ def load_parser() -> Lark:
             raise
         forget_plugins()  # The other clusters of this process still have a language.
         reason = " ".join(str(error).split())
-        raise BadInput(f"the commands of {' and '.join(plugins)} do not fit into the language: {reason}") from None
+        raise BadInput(f"the commands of {' and '.join(plugins)} cannot be added to the grammar: {reason}") from None
 
 
 def _misfit(plugin: str) -> str:
@@ -103,9 +103,9 @@ def _misfit(plugin: str) -> str:
     functions = {question.name for each in others for question in each.questions}
     functions |= {name for each in others for name in (*each.places, *each.roles)}
     if taken := next((each for each in _rules_of(own) if each in rules), ""):
-        return f'there already is a rule or alias "{taken}"; choose another name'
+        return f'the rule or alias "{taken}" already exists; choose another name'
     if taken := next((name for name in (*(each.name for each in own.questions), *own.places) if name in functions), ""):
-        return f'there already is a question or selector "{taken}"; choose another name'
+        return f'the question or selector "{taken}" already exists; choose another name'
     if _rules_of(own) and not own.verbs:
         return "its forms have a grammar, but name no module as `verbs`"
     return "its forms have questions, but name no module as `answers`" if own.questions and not own.answers else ""

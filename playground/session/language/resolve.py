@@ -198,7 +198,7 @@ class Resolution:
         self.eligible = tuple(name for name in self.servers if suits(self.world.node(name)))
         nodes = self.group(command.nodes)
         if not nodes:
-            raise BadInput("no node is left for this")
+            raise BadInput("no eligible nodes remain for this command")
         match command.fault:
             case "isolate":
                 return self.isolate(nodes)
@@ -222,14 +222,14 @@ class Resolution:
         if not self.spec.load.capacity:
             raise BadInput(NO_CAPACITY)
         if not all(self.world.node(name).work for name in names_in(nodes)):
-            raise BadInput('a worker keeps its capacity; for a slow one, use a setting such as slow_workers=["n2"]')
+            raise BadInput('worker capacity is fixed; to slow a worker down, use a setting like slow_workers=["n2"]')
 
     def on_point(self, command: OnPoint) -> OnPoint:
         """Selectors are resolved now, not when the point is reached, since only the world knows when that is."""
         if command.trigger in ("receives", "sends") and (known := messages_of(self.spec)):
             self._known("message", command.what, known)
         if isinstance(command.fault, OnNodes) and command.fault.fault == "disk wipe":
-            raise BadInput("a node that does something is up, and only a disk of a node that is down can be wiped")
+            raise BadInput("a trigger cannot wipe a disk, because the node must be down first")
         who = self.named(command.who)
         fault = bind(command.fault, {IT: (who,)})
         return replace(command, who=who, fault=Resolution(self.world, self.spec, self.rng).command(fault))
@@ -252,7 +252,7 @@ class Resolution:
         under_way = [*self.world.held, *(packet for _, packet in self.world.in_flight())]
         if all(packet.number != command.number for packet in under_way):
             told = ", ".join(map(self._message, under_way[:LISTED]))
-            raise BadInput(f"message #{command.number} is not under way; there are {told or 'none'}")
+            raise BadInput(f"message #{command.number} is not in flight; messages in flight: {told or 'none'}")
         return command
 
     def _message(self, packet: Arrival) -> str:
@@ -262,7 +262,7 @@ class Resolution:
     def isolate(self, nodes: Group) -> Command:
         others = tuple(Named(name) for name in self.servers if Named(name) not in nodes)
         if not others:
-            raise BadInput("there are no other servers to isolate these from")
+            raise BadInput("there are no other servers to isolate these nodes from")
         clients = tuple(Named(name) for name in self._zoned_clients if Named(name) not in nodes)
         return OnLinks("cut", nodes, (*others, *clients), True)
 
@@ -277,14 +277,14 @@ class Resolution:
             if not image.records(place):
                 words = dict.fromkeys(word for each in image.records() for word in each.words[:2] if not word.isdigit())
                 there = ", ".join(list(words)[:LISTED]) or "nothing"
-                raise BadInput(f'the disk of {who.name} has no "{place}" now; it has {there}')
+                raise BadInput(f'the disk of {who.name} has no "{place}"; current contents: {there}')
 
     def on_links(self, command: OnLinks) -> Command:
         if command.message and (known := messages_of(self.spec)):
             self._known("message", command.message, known)
         targets = self.group(command.targets)
         if not any(source != target for source in command.sources for target in targets):
-            raise BadInput("a link connects two different nodes")
+            raise BadInput("a link must connect two different nodes")
         return replace(command, targets=targets)
 
     def partition(self, groups: tuple[Group, ...]) -> Command:
@@ -299,13 +299,13 @@ class Resolution:
             else:
                 done[place] = self.group(group)
         if any(not group for group in done.values()):
-            raise BadInput("one of the groups would be empty")
+            raise BadInput("one of the partition groups would be empty")
         return Partition(tuple(done[place] for place in range(len(groups))))
 
     def ask(self, command: Ask) -> Command:
         clients = self.spec.clients
         if not clients:
-            raise BadInput("this cluster has no client that could send the request")
+            raise BadInput("this cluster has no client to send the request")
         client = self._known("client", command.client or clients[0], clients)
         if isinstance(command.request, Several):
             self._check_count(command, command.request)
@@ -338,20 +338,20 @@ class Resolution:
         row = request_of(type(several.request))
         assert row is not None, f"No command says {several.request}."
         if row.picks_client and command.client:
-            raise BadInput(f'this command chooses its clients itself; leave out "on {command.client}"')
+            raise BadInput(f'this command selects its own clients; remove "on {command.client}"')
         if row.check_count is not None:
             row.check_count(several.count, service, self)
 
     def _resolved_resizing(self, request: Record) -> Record:
         if getattr(request, "weight", 1) != 1:
-            raise BadInput("no service of this cluster gives its nodes a weight; leave out --weight")
+            raise BadInput("no service in this cluster supports node weights; remove --weight")
         request = self._resolved_request(request)
         self.servers_only(_named(names_in(nodes_of(request))))
         return request
 
     def _of_a_socket(self, command: Ask) -> Ask:
         if command.client not in self.spec.gateways:
-            remedy = hint('"playground serve" adds a client node that has', "a browser has none to give it")
+            remedy = hint('"playground serve" adds a client node with sockets', "they are unavailable in a browser")
             raise BadInput(f"{command.client} has no sockets; {remedy}")
         match command.request:
             case PluginRequest("socket-opened", (_, str(server), _)) | PluginRequest(
@@ -401,7 +401,7 @@ class Resolution:
         """Refuse clients, except those whose program is asked. Rings and brokers check their members themselves."""
         clients = (node.name for node in group if node.name in self.spec.clients)
         if client := next((name for name in clients if name not in self._with_programs), None):
-            raise BadInput(f"{client} is a client; this needs a server, one of {', '.join(self.servers)}")
+            raise BadInput(f"{client} is a client, not a server; valid servers: {', '.join(self.servers)}")
         return group
 
     def in_order(self, group: Group) -> tuple[Named, ...]:
@@ -417,9 +417,9 @@ class Resolution:
         if node in self.spec.clients:
             raise BadInput(f"{node} is a client; choose another name for the node")
         if node in (IT, *(each.name for each in self.spec.services)):
-            raise BadInput(f'a node cannot be called "{node}"')
+            raise BadInput(f'invalid node name "{node}"')
         if node not in self.servers and len(self.servers) >= NODES.most:
-            raise BadInput(f"there are {len(self.servers)} nodes, and a cluster has {NODES.most} at most")
+            raise BadInput(f"the cluster already has {len(self.servers)} nodes; the limit is {NODES.most}")
 
     def _known(self, what: str, name: str, known: tuple[str, ...]) -> str:
         if name not in known:
@@ -435,7 +435,7 @@ class Resolution:
     def one(self, who: Who) -> str:
         found = self.names(who)
         if len(found) != 1:
-            raise BadInput(f"this needs one node, not {len(found)}")
+            raise BadInput(f"this command requires exactly one node, not {len(found)}")
         return found[0]
 
     def group(self, group: Group) -> tuple[Named, ...]:
@@ -469,10 +469,10 @@ class Resolution:
         for service in self.spec.services:
             groups += system_of(service.kind).inspection.completions(self.world, service.name, "GROUP")
         if not groups:
-            raise BadInput(f"there is no consumer group at the moment, and so no {place}")
+            raise BadInput(f"no consumer group currently exists, so there is no {place}")
         if len(groups) > 1:
             example = write_who(PlaceSelector(place, groups[0]))
-            raise BadInput(f"the groups {listed(groups)} each have a {place}; name one, as in {example}")
+            raise BadInput(f"the groups {listed(groups)} each have a {place}; specify one, as in {example}")
         return groups[0]
 
     def names(self, who: Who) -> tuple[str, ...]:
@@ -516,7 +516,7 @@ class Resolution:
             pool = tuple(name for name in pool if name in self.servers) if isinstance(who, InZone) else pool
         free = [name for name in pool if name not in self.taken or not isinstance(who, InRole)]
         if len(free) < number:
-            raise BadInput(f"{number} nodes are wanted here, and {write_who(who)} has {len(free)} now")
+            raise BadInput(f"cannot select {number} nodes: {write_who(who)} currently matches {len(free)}")
         return tuple(name for _, name in sorted((self.rng.random(), name) for name in free)[:number])
 
     def _all_in_role(self, role: str, service: str) -> tuple[str, ...]:
@@ -530,7 +530,7 @@ class Resolution:
         free = tuple(name for name in found if name not in self.taken)
         if not free:
             error = NoLeader if role == "leader" and not found else BadInput
-            raise error(f"there is no {'other ' if found else ''}{role} of {service} now")
+            raise error(f"{service} currently has no {'other ' if found else ''}{role}")
         return free[0] if role == "leader" else self._any(free)
 
     def _placed(self, placed: PlaceSelector) -> str:
@@ -547,7 +547,7 @@ class Resolution:
             raise BadInput(no_such_zone(zone, known))
         self._zoned_clients = tuple(entry.partition("=")[0] for entry in self.spec.client_zones)
         if not (names := nodes_in(self.spec, zone, (*self.servers, *self._zoned_clients))):
-            raise BadInput(f"no node is in zone {zone} now")
+            raise BadInput(f"zone {zone} currently has no nodes")
         return names
 
     def _some(self, choice: Choice) -> tuple[str, ...]:
@@ -570,7 +570,7 @@ class Resolution:
     def _random(self) -> str:
         free = tuple(name for name in self.eligible if name not in self.taken)
         if not free:
-            raise BadInput("this applies to no node at the moment")
+            raise BadInput("no node is currently eligible for this command")
         return self._any(free)
 
     def _any(self, names: tuple[str, ...]) -> str:

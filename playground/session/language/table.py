@@ -18,30 +18,30 @@ from playground.session.plugin.forms import NUMBER, TRUTH, Form, Forms, Gives, Q
 
 _FAULTS: tuple[Form, ...] = (
     *(each.form for each in DESCRIPTIONS),
-    Form("load", "load FACTOR", "let all workloads send this many times their usual requests", "load 3"),
+    Form("load", "load FACTOR", "multiply the base request rate of all workloads by FACTOR", "load 3"),
 )
 _SELECTORS: tuple[Form, ...] = (
     Form(
         "leader",
         "leader(SERVICE)",
-        "the leader, or the newest of several; without (SERVICE), in the first service that has this role",
+        "the leader (the newest, if there are several); SERVICE defaults to the first service with this role",
         "leader(raft)",
     ),
     Form("follower", "follower(SERVICE)", "a random follower", "follower(raft)"),
     Form("candidate", "candidate(SERVICE)", "a random candidate", "candidate(raft)"),
     Form("random", "random", "a random server to which the command applies", "random"),
-    Form("majority", "majority", "a random smallest majority of the servers", "majority"),
-    Form("minority", "minority", "the servers that `majority` in the same command leaves out", "minority"),
+    Form("majority", "majority", "a random minimal majority of the servers", "majority"),
+    Form("minority", "minority", "the servers not selected by `majority` in the same command", "minority"),
     Form("rest", "rest", "the servers that the command does not name", "rest"),
     Form("all", "all", "all servers", "all"),
-    Form("zone", "zone NAME", "the servers of this zone, and the clients that live in it", "zone a"),
+    Form("zone", "zone NAME", "the servers and clients in this zone", "zone a"),
     Form(
         "but",
         "NODE but NODE",
         "a node that the first selector picks, other than the second node",
         "follower(raft) but n1",
     ),
-    Form("any", "any NUMBER of NODE", "this many random nodes among all that a selector could select", "any 2 of rest"),
+    Form("any", "any NUMBER of NODE", "NUMBER random nodes that match the selector", "any 2 of rest"),
 )
 MOST_ARGUMENTS = 16
 """The most arguments of questions that take any number of them."""
@@ -74,7 +74,7 @@ _QUESTIONS: tuple[Question, ...] = (
         0,
         1,
         "health([SERVICE])",
-        "ok; degraded while a server, a link or a copy is missing; or down. Without a service, the worst of all",
+        "ok; degraded while a server, link or replica is unavailable; or down. Defaults to the least healthy service",
         "health(raft) == ok",
         gives=Gives("word", ("ok", "degraded", "down")),
     ),
@@ -103,7 +103,7 @@ _QUESTIONS: tuple[Question, ...] = (
         1,
         1,
         "acknowledged(KEY)",
-        "the newest acknowledged value of the key; only the commands `put` and `cas` count, and no workload",
+        "the newest acknowledged value of the key; counts only `put` and `cas` commands, not workload writes",
         "acknowledged(x) == 1",
     ),
     Question(
@@ -184,7 +184,7 @@ _QUESTIONS: tuple[Question, ...] = (
         1,
         2,
         "requests(NODE [, SERVICE])",
-        "the number of messages that a server got from clients, or of operations that a client began",
+        "the number of messages that a server received from clients, or of operations that a client started",
         "requests(n1) > 10",
         gives=NUMBER,
     ),
@@ -200,7 +200,7 @@ _QUESTIONS: tuple[Question, ...] = (
     LATENCY,
     *FIGURES.values(),
     Question(
-        "faults", 0, 0, "faults()", "the number of commands so far that broke something", "faults() <= 3", gives=NUMBER
+        "faults", 0, 0, "faults()", "the number of commands so far that injected a fault", "faults() <= 3", gives=NUMBER
     ),
     Question(
         "broken",
@@ -216,7 +216,10 @@ _QUESTIONS: tuple[Question, ...] = (
 
 STEPS: tuple[Form, ...] = (
     Form(
-        "at", "at TIME COMMAND", "run the command at this time, or at once if it has passed", "at 2s kill leader(raft)"
+        "at",
+        "at TIME COMMAND",
+        "run the command at this time, or immediately if it has passed",
+        "at 2s kill leader(raft)",
     ),
     Form("after", "after TIME COMMAND", "run the command this long after the previous step", "after 500ms restart it"),
     Form(
@@ -228,13 +231,13 @@ STEPS: tuple[Form, ...] = (
     Form(
         "every",
         "every TIME for TIME FAULT for TIME",
-        "let a link or a node flap: the fault comes and goes",
+        "make a link or a node flap by repeatedly injecting and clearing the fault",
         "every 1s for 10s cut n1 -- n2 for 500ms",
     ),
     Form(
         "for",
         "FAULT for TIME",
-        "end the fault after this time; the next step waits for that, unless it begins with `at`",
+        "clear the fault after TIME; the next step waits until then, unless it starts with `at`",
         "kill leader(raft) for 2s",
     ),
     Form(
@@ -246,16 +249,16 @@ STEPS: tuple[Form, ...] = (
     Form(
         "when",
         "when leader(SERVICE) changes COMMAND [then COMMAND [after TIME]] ...",
-        "run the commands when another node leads, while the following steps continue; `it` is the new leader",
+        "run the commands when the leader changes, while the following steps continue; `it` is the new leader",
         "when leader(raft) changes cut it -> *",
     ),
     Form(
         "whenever",
         "whenever leader(SERVICE) changes COMMAND ...",
-        "do that every time until the last step has ended",
+        "run the commands on every leader change until the last step finishes",
         "whenever leader(raft) changes power-loss it then restart it after 500ms",
     ),
-    Form("wait", "wait TIME", "wait for this time", "wait 500ms"),
+    Form("wait", "wait TIME", "wait for the given duration", "wait 500ms"),
     Form(
         "wait",
         "wait until CONDITION within TIME",
@@ -265,33 +268,38 @@ STEPS: tuple[Form, ...] = (
     Form(
         "sometimes",
         "sometimes CONDITION",
-        "fail a sweep unless the condition holds at some later moment of some run",
+        "fail a sweep unless the condition holds at some later point in at least one run",
         "sometimes term(n1) > 3",
     ),
     Form("expect", "expect CONDITION", "fail unless the condition holds now", "expect value(x) == 1"),
     Form(
         "expect",
         "expect CONDITION for TIME",
-        "fail unless the condition holds for all of TIME",
+        "fail unless the condition holds continuously for TIME",
         "expect leader(raft) == n1 for 2s",
     ),
     Form(
         "refused",
         "COMMAND refused",
-        "expect that the request is refused; otherwise a refusal fails the scenario",
+        "expect the request to be rejected; without this keyword, a rejection fails the scenario",
         "members n1 n2 refused",
     ),
-    Form("let", "let NAME = NODE", "give a name to the node that the selector finds now", "let old = leader(raft)"),
+    Form(
+        "let",
+        "let NAME = NODE",
+        "assign a name to the node that the selector currently matches",
+        "let old = leader(raft)",
+    ),
     Form(
         "show",
         'show holdings ["LABEL"]',
-        "add to the report how much each node holds now",
+        "add the current data distribution across nodes to the report",
         "show holdings",
     ),
     Form(
         "show",
         'show QUESTION ["LABEL"]',
-        "add an answer to the report; with {} for the answer, the label is the first sentence of a run that passes",
+        "add a value to the report; a label with a {} placeholder becomes the first sentence if the run passes",
         'show keys(n1) "keys of n1 before"',
     ),
 )
@@ -354,7 +362,7 @@ def no_such_node(word: str, nodes: tuple[str, ...], listed: tuple[str, ...]) -> 
     """An error message that suggests a node or a selector, or else names those that are `listed`."""
     selectors = {each.verb: each for each in language().selectors}
     if word in selectors:
-        fact = f'there is no node "{word}"; write {selectors[word].form}'
+        fact = f'unknown node "{word}"; use {selectors[word].form}'
         return Problem(fact, f', as in "{selectors[word].example}"').message
     return no_such("node", word, (*nodes, *selectors), listed)
 

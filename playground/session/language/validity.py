@@ -115,11 +115,11 @@ def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
         case InRole(role, service):
             found = (system_of(each.kind).inspection for each in services if each.name == service)
             roles = next(((*each.roles, *each.stand_ins) for each in found), (role,))
-            there = f"; its roles are {', '.join(roles)}" if roles else ": its servers are all alike"
+            there = f"; valid roles: {', '.join(roles)}" if roles else " because all of its servers are peers"
             problem = Problem(f"{service} has no {role}{there}", "", "unsupported", "role", role, service)
             return "" if role in roles else problem.message
         case _:
             if any(saying.place in system_of(each.kind).inspection.selectors for each in services):
                 return ""
             owner = next((each for each in names() if saying.place in load_system(each).inspection.selectors), "")
-            return f"{saying.place}() is asked of a service of kind {owner}, and this cluster has none"
+            return f"{saying.place}() requires a {owner} service, but this cluster has none"

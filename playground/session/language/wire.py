@@ -89,26 +89,26 @@ FORMS = tuple(
     for arguments, effect, example in (
         (
             " REQUEST ERROR [COUNT]" + ONLY,
-            "answer the next requests of this kind with the error, and do not carry them out",
+            "fail the next requests of this type with the given error, without executing them",
             "broker: fail-next Produce NOT_ENOUGH_REPLICAS 3",
         ),
         (
             " REQUEST [COUNT]" + ONLY,
-            "reset the connection of the next such request, and do not carry it out",
+            "reset the connection on the next matching request, without executing it",
             "raft: reset-next SET",
         ),
         (
             " REQUEST [COUNT]" + ONLY,
-            "carry out the next such request, and end its connection halfway through the reply",
+            "execute the next matching request, then close its connection halfway through the reply",
             "broker: cut-next Produce",
         ),
         (
             " REQUEST TIME [COUNT]" + ONLY,
-            "carry out the next such request, and send its reply late",
+            "execute the next matching request, but delay its reply",
             "keeper: delay-next getData 2s",
         ),
-        (" [CLIENT_ID]", "reset the connections of one client, or of all", "broker: reset-connections"),
-        ("", "drop the faults that still wait for a request", "broker: heal-wire"),
+        (" [CLIENT_ID]", "reset the connections of one client or of all clients", "broker: reset-connections"),
+        ("", "cancel the faults that are still waiting for a matching request", "broker: heal-wire"),
     )
 )
 """For help, completion and the reference."""
@@ -117,7 +117,7 @@ FORMS = tuple(
 def usage(verb: str) -> str:
     """How the command is written, for one whose arguments do not fit."""
     form = next(each for each in FORMS if each.verb == verb)
-    counted = "; COUNT is at least 1" if "COUNT" in form.form else ""
+    counted = "; COUNT must be at least 1" if "COUNT" in form.form else ""
     return f'write "{form.form}", as in "{form.example}"{counted}'
 
 

@@ -43,7 +43,7 @@ def only_flags(flags: Mapping[str, tuple[Token, Any]], verb: str, known: tuple[s
     for name, (token, _) in flags.items():
         if name not in known:
             there = ", ".join(f"--{each}" for each in known)
-            raise GrammarError(token, f"{verb} has no {token}; its flag{' is' if len(known) == 1 else 's are'} {there}")
+            raise GrammarError(token, f"{verb} does not accept {token}; valid flags: {there}")
 
 
 def role_in_partition(role: str, argument: str) -> str:
@@ -177,7 +177,7 @@ class Words(Transformer[Token, Any]):
         known = (*(language().roles if what in language().roles else roles()), *language().places)
         role = self._known(what, "role", known, known)
         if number is not None or whose.type != "NAME":
-            raise GrammarError(number or whose, f"{what} takes a service; write {what}(SERVICE)")
+            raise GrammarError(number or whose, f"{what} takes a service name; usage: {what}(SERVICE)")
         selected = values.InRole(role, self._service(whose))
         self._must_be_possible(what, selected)
         return selected
@@ -188,7 +188,7 @@ class Words(Transformer[Token, Any]):
         is_either = is_numbered and has_plain_form  # A plug-in's selector has the name of a built-in one.
         if is_numbered != (number is not None) and not is_either:
             form = f"{place}(KEY, NUMBER), where the owner is number 1" if is_numbered else f"{place}(KEY)"
-            raise GrammarError(number or place, f"{place} takes other arguments; write {form}")
+            raise GrammarError(number or place, f"wrong number of arguments for {place}; usage: {form}")
         if number is not None and int(number) < 1:
             raise GrammarError(number, f"replicas are numbered from 1, not {number}")
         selected = values.PlaceSelector(
@@ -210,7 +210,7 @@ class Words(Transformer[Token, Any]):
 
     def any_of(self, number: Token, who: values.Who) -> values.Who:
         if int(number) < 1:
-            raise GrammarError(number, f"any {number} is nobody; the least is any 1")
+            raise GrammarError(number, f'the count after "any" must be at least 1, not {number}')
         return values.AnyOf(int(number), who)
 
     def some(self, word: Token) -> values.Who:
@@ -242,7 +242,7 @@ class Words(Transformer[Token, Any]):
         try:
             return str(json.loads(token, strict=False))
         except ValueError:
-            raise GrammarError(token, f"{brief(token)} has an escape that JSON does not define") from None
+            raise GrammarError(token, f"{brief(token)} contains an invalid JSON escape sequence") from None
 
     def integer(self, token: Token) -> int:
         return int(token)

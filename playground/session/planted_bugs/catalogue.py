@@ -48,7 +48,7 @@ def planted_bug(name: str) -> PlantedBug:
     known = planted_bugs()
     if name not in known:
         hint = nearest(name, known) or '; "playground museum" lists them'
-        raise BadInput(f'there is no planted bug "{name}"{hint}')
+        raise BadInput(f'unknown planted bug "{name}"{hint}')
     return known[name]
 
 

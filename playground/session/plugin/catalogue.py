@@ -93,7 +93,7 @@ INTRODUCTIONS = {
         "a partitioned log with consumer groups, like Kafka", "broker-leader-crash", "partitions-and-order", ("kafka",)
     ),
     "keeper": Introduction(
-        "a coordination service with sessions, watches and locks, like ZooKeeper",
+        "coordination with sessions, watches and locks, like ZooKeeper",
         "keeper-leader-crash",
         "keeper-tree",
         ("zookeeper",),
@@ -107,13 +107,13 @@ INTRODUCTIONS = {
     "paxos": Introduction("Multi-Paxos, a replicated log", "paxos-leader-crash", "multi-paxos"),
     "synod": Introduction("single-decree Paxos, which chooses one value", "paxos-happy-path", "paxos-for-one-value"),
     "primary_backup": Introduction(
-        "primary-backup replication without a quorum; its asynchronous mode resembles Redis",
+        "replication without a quorum, like Redis when asynchronous",
         "primary-backup-lost-write",
         "raft-log-replication",
         ("redis",),
     ),
     "redis_server": Introduction(
-        "Redis with all its commands, an append-only file, replicas and fail-over",
+        "full Redis, with an append-only file, replicas and failover",
         "redis-lock-two-holders",
         "raft-log-replication",
     ),
@@ -210,8 +210,8 @@ def load(name: str) -> Installed:
         return found
     if name not in _from_elsewhere():
         meant = nearest(system_called(name) or name, (*names(), *HOSTS, *other_names()))
-        hint = meant or f"; there are {', '.join(names())}"
-        raise BadInput(f'there is no service of kind "{name}"{hint}')
+        hint = meant or f"; valid kinds: {', '.join(names())}"
+        raise BadInput(f'unknown service kind "{name}"{hint}')
     return _loaded(_from_elsewhere()[name])
 
 
@@ -232,7 +232,7 @@ def _loaded(entry: EntryPoint) -> Installed:
         raise BadInput(f"the system {entry.name} ({entry.value}) cannot be loaded: {error}") from error
     version = getattr(found, "api_version", getattr(found, "seam", None))
     if version != API_VERSION or not isinstance(found, Installed):
-        made = f"was made for version {version} of the plug-in API, and this is version {API_VERSION}"
+        made = f"requires version {version} of the plug-in API, but this release provides version {API_VERSION}"
         raise BadInput(f"the system {entry.name} ({entry.value}) {made}")
     return found
 

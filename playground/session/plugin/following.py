@@ -226,7 +226,7 @@ class Trail:
         """`note_write`, and a step with the text, if there is one. If the disk refuses, the step says that instead."""
         self.note_write(turn)
         if not self.can_write(turn.node):
-            self.tell(f"{turn.node} gets the write, but its disk does not take it.", turn.node, tone="waiting")
+            self.tell(f"{turn.node} receives the write, but cannot store it on disk.", turn.node, tone="waiting")
         elif text:
             self.tell(text, turn.node, *others)
 
@@ -297,7 +297,7 @@ class Tracer:
         return ""
 
 
-NO_LOST_WRITE = "The checks have found no lost write."
+NO_LOST_WRITE = "The checks have found no lost writes."
 """The `safety` of a service whose watcher counts lost writes."""
 
 

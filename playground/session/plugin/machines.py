@@ -42,9 +42,7 @@ class Variable(NamedTuple):
     """Another setting of the servers that gets twice this time, such as the upper end of a range."""
 
 
-VOTERS = Variable(
-    "members", "voters", "The first machines vote, and a majority of them must agree.", one_per_machine=True
-)
+VOTERS = Variable("members", "voters", "Number of voting nodes. A majority (quorum) must agree.", one_per_machine=True)
 
 
 class Machines:
@@ -108,7 +106,7 @@ class Machines:
 
     def preset(self, preset: PresetSpec) -> Sequence[Save | Append | Trim]:
         """The writes that put this log on a disk before the first boot. Raises BadInput if there can be no such log."""
-        raise BadInput("a preset is a log with terms, which this kind of service does not have")
+        raise BadInput("this kind of service does not support a preset log with terms")
 
     def preload(self, members: tuple[str, ...], settings: Any) -> Iterable[tuple[str, Save]]:
         """The data that the settings put on the first members' disks before the first boot, each with its node."""

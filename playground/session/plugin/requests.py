@@ -72,7 +72,7 @@ class Requests:
         """A sentence if no service of this kind can ever do what is asked; otherwise empty."""
         verb = verb_of(ask.request)
         known = dict.fromkeys((*self.verbs, *(each.verb for each in self.forms.commands), *self.commands))
-        return "" if verb in known else unsupported(service, verb, f"; it has {', '.join(known)}")
+        return "" if verb in known else unsupported(service, verb, f"; valid commands: {', '.join(known)}")
 
     def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
         """The same request with whatever was left out. Raises BadInput if it makes no sense now."""
@@ -119,7 +119,9 @@ class Workloads:
     def validate(self, table: Table, workload: Any, settings: Any, nodes: tuple[str, ...]) -> None:
         """Raise `table.wrong(...)` if the clients cannot run this workload against servers with these settings."""
         if not any(getattr(workload, each) for each in workload.MIX):
-            raise table.wrong(workload.MIX[0], f"a workload needs a share above 0 for one of {', '.join(workload.MIX)}")
+            raise table.wrong(
+                workload.MIX[0], f"a workload needs a positive weight for one of {', '.join(workload.MIX)}"
+            )
 
 
 class NoWorkloads(Workloads):
@@ -127,7 +129,7 @@ class NoWorkloads(Workloads):
 
     default = WorkloadSpec()
 
-    def __init__(self, reason: str = "the clients of this service do nothing by themselves") -> None:
+    def __init__(self, reason: str = "this service does not support a workload") -> None:
         self._reason = reason
 
     def validate(self, table: Table, workload: Any, settings: Any, nodes: tuple[str, ...]) -> None:

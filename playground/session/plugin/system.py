@@ -143,10 +143,10 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
             return unsupported(service, verb, meant=closest(verb, WIRE_COMMANDS))
         refusal = self.requests.refusal(ask, service)
         if not refusal and is_namesake_for(self.name, ask.request):
-            return f'"{verb_of(ask.request)}" takes other arguments for {service}; see its form under help'
+            return f'invalid arguments for "{verb_of(ask.request)}" on {service}; see "help" for usage'
         word, _, kind = verb_of(ask.request).partition(" ")
         if refusal and kind == "PATH" and word in self.requests.verbs:
-            return f'{service} has keys, not paths; quote a key that begins with a slash, as in {word} "/a"'
+            return f'{service} has keys, not paths; quote a key that starts with a slash, as in {word} "/a"'
         return refusal
 
     def _misfit(self, said: PluginRequest) -> str:
@@ -157,7 +157,7 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
             if self.adapter and said.verb in WIRE_COMMANDS:
                 return usage(said.verb)
             fields = " ".join(field.upper() for field in self._own_commands[said.verb].__struct_fields__)
-            return f'"{said.verb}" is said as {said.verb} {fields}'.rstrip() + f" ({error})"
+            return f'invalid arguments for "{said.verb}"; usage: {said.verb} {fields}'.rstrip() + f" ({error})"
         if isinstance(command, Unanswered) and said.verb in WIRE_COMMANDS:
             return self.load_adapter().vocabulary.why_not(command.message)
         return ""
@@ -168,7 +168,7 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
         if kind is WIRE_COMMANDS.get(said.verb):
             given = wire_arguments(kind, said.arguments)
         elif len(given) < len(said.arguments):
-            raise ValueError(f"{len(said.arguments)} arguments, and {len(given)} at most")
+            raise ValueError(f"got {len(said.arguments)} arguments, expected at most {len(given)}")
         found: Record = msgspec.convert({"type": kind.__name__, **given}, type=kind)
         return found if said.verb in self.requests.commands else Unanswered(found)
 

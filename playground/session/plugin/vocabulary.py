@@ -35,11 +35,11 @@ class Vocabulary(NamedTuple):
         if fault.topic and not self.with_topics:
             return "the protocol has no topics"
         if fault.topic and request not in (ANY, *self.with_topics):
-            return f"{request} names no topic; {', '.join(self.with_topics)} do"
+            return f"{request} has no topic field; requests with topics: {', '.join(self.with_topics)}"
         if isinstance(fault, FailNext) and _spelt(fault.error, self.errors) is None:
             return _unknown("error", fault.error, self.errors)
         if isinstance(fault, FailNext) and request != ANY and not self.has_error(request):
-            return f"the reply to {request} has no place for an error"
+            return f"the reply to {request} has no error field"
         return _why_no_time(fault.time) if isinstance(fault, DelayNext) else ""
 
 
@@ -49,9 +49,9 @@ def _spelt(word: str, known: Collection[str]) -> str | None:
 
 def _unknown(what: str, word: str, known: Collection[str]) -> str:
     listed = list(known)[:MOST_LISTED]
-    others = f"; there are {', '.join(listed)}{' and more' if len(known) > len(listed) else ''}"
+    others = f"; valid values: {', '.join(listed)}{' and more' if len(known) > len(listed) else ''}"
     hint = nearest(word, known) or nearest(word.upper(), known) or others
-    return f'the protocol has no {what} "{brief(word)}"{hint}'
+    return f'unknown {what} "{brief(word)}"{hint}'
 
 
 def _why_no_time(text: str) -> str:

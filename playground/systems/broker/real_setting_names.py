@@ -64,7 +64,7 @@ def _assignor(text: str) -> str:
     names = [re.sub(r"[-_]|(partition)?assignor$", "", each) for each in classes]
     if not names or not all(name in ASSIGNORS for name in names):
         known = "RangeAssignor, RoundRobinAssignor, StickyAssignor, CooperativeStickyAssignor"
-        raise BadInput(f'cannot be "{brief(text)}"; there are {known}')
+        raise BadInput(f'cannot be "{brief(text)}"; valid values: {known}')
     first = ASSIGNORS[names[0]]
     return "sticky" if first == "cooperative_sticky" and len(set(names)) > 1 else first
 
@@ -88,7 +88,7 @@ def _cleanup_policy(text: str) -> str:
 def _not_zero(text: str) -> int:
     """Kafka refuses the 0 by which we mean "never"."""
     if not re.fullmatch(r"[1-9][0-9]{0,18}", text):
-        raise BadInput(f'must be a whole number of at least 1, not "{brief(text)}"')
+        raise BadInput(f'must be a positive integer, not "{brief(text)}"')
     return min(int(text), int(COUNT.most))
 
 
@@ -165,20 +165,20 @@ def completed(changes: Changes) -> dict[str, Any]:
 
 
 INSTEAD = {
-    "broker.rack": "for racks, write zones=3",
-    "broker.id node.id": 'to name the brokers, write nodes=["kafka-1", "kafka-2", "kafka-3"]',
-    "process.roles": "the first nodes are the controllers, and with separate_controllers=true they are no brokers",
-    "controller.quorum.bootstrap.servers": "write the number of controllers, as in controllers=3",
-    "zookeeper.*": "its brokers use KRaft, where broker.session.timeout.ms says when a broker counts as dead",
+    "broker.rack": "to configure racks, set zones=3",
+    "broker.id node.id": 'to name the brokers, set nodes=["kafka-1", "kafka-2", "kafka-3"]',
+    "process.roles": "the first nodes are the controllers, and separate_controllers=true makes them dedicated",
+    "controller.quorum.bootstrap.servers": "set the number of controllers, as in controllers=3",
+    "zookeeper.*": "the brokers use KRaft, where broker.session.timeout.ms determines when a broker is fenced",
     "transaction.state.log.min.isr": "min.insync.replicas applies to that topic too",
-    "controlled.shutdown.*": '"shut down n1" is a controlled shutdown, and "kill n1" is none',
-    "log.flush.interval.ms flush.ms": "it has log.flush.interval.messages",
-    "controller.quorum.election.*": "it has controller.quorum.fetch.timeout.ms",
-    "max.partition.fetch.bytes fetch.message.max.bytes": "it has fetch.max.bytes",
-    "socket.timeout.ms": "a client waits for request.timeout.ms",
-    "replica.socket.timeout.ms": "a follower waits for broker.request.timeout.ms",
-    "auto.commit.enable": "it has enable.auto.commit",
-    "group.id": "each consumer has its own group, as in broker.client.c1.group.id=billing",
+    "controlled.shutdown.*": '"shut down n1" is a controlled shutdown, and "kill n1" is a crash',
+    "log.flush.interval.ms flush.ms": "the closest supported setting is log.flush.interval.messages",
+    "controller.quorum.election.*": "the closest supported setting is controller.quorum.fetch.timeout.ms",
+    "max.partition.fetch.bytes fetch.message.max.bytes": "the closest supported setting is fetch.max.bytes",
+    "socket.timeout.ms": "clients use request.timeout.ms",
+    "replica.socket.timeout.ms": "followers use broker.request.timeout.ms",
+    "auto.commit.enable": "the closest supported setting is enable.auto.commit",
+    "group.id": "set the group per consumer, as in broker.client.c1.group.id=billing",
 }
 
 UNMODELLED = """

@@ -67,48 +67,48 @@ def _check_client(table: Table, settings: BrokerClientSettings) -> None:
     if settings.transactional_id and (settings.acks != "all" or not settings.enable_idempotence):
         raise table.wrong("transactional_id", 'a transactional producer needs acks = "all" and idempotence')
     if settings.delivery_timeout < settings.linger + settings.request_timeout:
-        sentence = "delivery_timeout must leave time for linger and one request_timeout"
+        sentence = "delivery_timeout must be at least linger + request_timeout"
         raise table.wrong("delivery_timeout", sentence)
     if settings.group_remote_assignor and settings.group_protocol != "consumer":
-        raise table.wrong("group_remote_assignor", 'the coordinator assigns only with group_protocol = "consumer"')
+        raise table.wrong("group_remote_assignor", 'server-side assignment requires group_protocol = "consumer"')
     if settings.heartbeat_interval >= settings.session_timeout:
-        raise table.wrong("heartbeat_interval", "a member must send heartbeats more often than its session_timeout")
+        raise table.wrong("heartbeat_interval", "heartbeat_interval must be shorter than session_timeout")
 
 
 def _check_topics(table: Table, key: str, topics: tuple[str, ...]) -> None:
     for topic in topics:
         if not is_topic_name(topic) or topic in INTERNAL:
-            rule = "use letters, digits, dots, hyphens and underscores, and no name of an internal topic"
-            raise table.wrong(key, f'"{key}": "{brief(topic)}" cannot be the name of a topic; {rule}')
+            rule = "use letters, digits, dots, hyphens and underscores, and avoid the names of internal topics"
+            raise table.wrong(key, f'"{key}": "{brief(topic)}" is not a valid topic name; {rule}')
 
 
 def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...]) -> None:
     _check_topics(table, "initial_topics", settings.initial_topics)
     if len(settings.initial_topics) * settings.num_partitions > MOST_PARTITIONS:
-        raise table.wrong("initial_topics", f"these topics would have more than {MOST_PARTITIONS:,} partitions in all")
+        raise table.wrong("initial_topics", f"these topics would have more than {MOST_PARTITIONS:,} partitions")
     if settings.racks and len(settings.racks) < len(nodes):
-        sentence = f"there are {len(nodes)} nodes and {len(settings.racks)} racks; name one for each node, in order"
+        sentence = f"there are {len(nodes)} nodes but {len(settings.racks)} racks; specify one rack per node, in order"
         raise table.wrong("racks", sentence)
     shortest = settings.controller_election_timeout_shortest
     longest = settings.controller_election_timeout_longest
     if shortest > longest:
-        raise table.wrong("controller_election_timeout_shortest", "the shortest timeout is longer than the longest")
+        raise table.wrong("controller_election_timeout_shortest", "the minimum timeout exceeds the maximum")
     if settings.broker_heartbeat_interval >= settings.broker_session_timeout:
-        sentence = "a broker must send heartbeats more often than its broker_session_timeout"
+        sentence = "the broker heartbeat interval must be shorter than broker_session_timeout"
         raise table.wrong("broker_heartbeat_interval", sentence)
     if settings.controllers > len(nodes) and "controllers" in table.values:
-        sentence = f"{settings.controllers} nodes cannot vote on the metadata: there are {len(nodes)}"
+        sentence = f"the number of controllers ({settings.controllers}) exceeds the number of nodes ({len(nodes)})"
         raise table.wrong("controllers", sentence)
     if settings.group_min_session_timeout > settings.group_max_session_timeout:
-        raise table.wrong("group_min_session_timeout", "the shortest session timeout is longer than the longest")
+        raise table.wrong("group_min_session_timeout", "the minimum session timeout exceeds the maximum")
     if settings.group_consumer_heartbeat_interval >= settings.group_consumer_session_timeout:
-        sentence = "members must send heartbeats more often than their group_consumer_session_timeout"
+        sentence = "the consumer heartbeat interval must be shorter than group_consumer_session_timeout"
         raise table.wrong("group_consumer_heartbeat_interval", sentence)
     if settings.separate_controllers:
         _check_separate_controllers(table, settings, table.texts("members", ()) or nodes)
     for key in FACTORS:
         if key in table.values and getattr(settings, key) > len(nodes):
-            raise table.wrong(key, f"{getattr(settings, key)} replicas cannot be on {len(nodes)} nodes")
+            raise table.wrong(key, f"replication factor {getattr(settings, key)} exceeds the node count ({len(nodes)})")
     _check_fetching(table, settings)
 
 
@@ -120,40 +120,40 @@ def _check_separate_controllers(table: Table, settings: BrokerSettings, nodes: t
     if brokers < replicas:
         controllers = counted(settings.controllers, "separate controller")
         needed = f"{controllers} and {counted(replicas, 'replica')} need nodes={settings.controllers + replicas}"
-        raise table.wrong("separate_controllers", f"{needed}, not {len(nodes)}: nodes counts controllers and brokers")
+        raise table.wrong("separate_controllers", f"{needed}, not {len(nodes)} (controllers plus brokers)")
 
 
 def _check_fetching(table: Table, settings: BrokerSettings) -> None:
     """Kafka refuses the same values: an idle follower would seem to lag, or its fetches would time out."""
     if settings.replica_fetch_wait_max > settings.replica_lag_time_max:
-        sentence = "replica_fetch_wait_max may not be longer than replica_lag_time_max, or idle followers seem to lag"
+        sentence = "replica_fetch_wait_max must not exceed replica_lag_time_max, or idle followers appear to lag"
         raise table.wrong("replica_fetch_wait_max", sentence)
     if settings.replica_fetch_wait_max > settings.replica_fetch_timeout:
-        sentence = "replica_fetch_timeout may not be shorter than replica_fetch_wait_max, or idle fetches time out"
+        sentence = "replica_fetch_timeout must be at least replica_fetch_wait_max, or idle fetches time out"
         raise table.wrong("replica_fetch_timeout", sentence)
 
 
 VARIABLES = (
     Variable(
-        "num_partitions", "partitions", "A topic has so many. In a group, each has one consumer at a time.",
+        "num_partitions", "partitions", "Partitions per topic. Each is assigned to one consumer in a group.",
         flag="--partitions",
     ),
     Variable(
-        "default_replication_factor", "replicas", "Each partition is stored on so many brokers.",
+        "default_replication_factor", "replicas", "Number of brokers that store each partition.",
         one_per_machine=True, flag="--replicas",
     ),
     Variable(
-        "client.acks", "acks", "A producer waits for nobody (0), the leader (1), or all in-sync replicas.",
+        "client.acks", "acks", "A producer waits for no broker (0), the leader (1), or all in-sync replicas.",
         choices=("0", "1", "all"), flag="--acks",
     ),
     Variable(
         "min_insync_replicas", "min. in-sync replicas",
-        "With fewer in sync, a leader refuses records with acks=all. It never needs more than a partition has.",
+        "With fewer in-sync replicas, the leader rejects acks=all writes. Capped at the replication factor.",
         flag="--min-isr",
     ),
-    Variable("controllers", "voters", "The first machines elect the controller.", one_per_machine=True),
+    Variable("controllers", "voters", "Number of nodes that elect the controller.", one_per_machine=True),
     Variable(
-        "separate_controllers", "separate controllers", "If true, the voters are no brokers, and hold no replicas.",
+        "separate_controllers", "separate controllers", "If true, the voters are not brokers and hold no replicas.",
         choices=("false", "true"),
     ),
 )  # fmt: skip

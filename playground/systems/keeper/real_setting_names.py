@@ -39,7 +39,7 @@ SPELLING = Spelling(
     notations=dict.fromkeys(IN_MILLISECONDS, Notation(unit=MS)),
     unmodelled=UNMODELLED,
     instead={
-        "server.? server.??": "write the number of servers, as in nodes=3",
+        "server.? server.??": "set the number of servers, as in nodes=3",
         "peerType": 'name the observers, as in keeper.observers=["n4"]',
     },
     completed=completed,

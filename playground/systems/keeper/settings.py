@@ -36,7 +36,7 @@ def _check_client(table: Table, settings: KeeperClientSettings, nodes: tuple[str
     if settings.resource_node and settings.resource_node not in nodes:
         raise table.wrong("resource_node", _no_node("resource_node", settings.resource_node, nodes))
     if settings.backoff_shortest > settings.backoff_longest:
-        raise table.wrong("backoff_shortest", "the shortest backoff is longer than the longest")
+        raise table.wrong("backoff_shortest", "the minimum backoff exceeds the maximum")
 
 
 def _check_servers(table: Table, settings: KeeperSettings, nodes: tuple[str, ...]) -> None:
@@ -44,17 +44,17 @@ def _check_servers(table: Table, settings: KeeperSettings, nodes: tuple[str, ...
         if name not in nodes:
             raise table.wrong("observers", _no_node("observers", name, nodes))
     if len(set(settings.observers)) < len(settings.observers):
-        raise table.wrong("observers", "an observer is named twice")
+        raise table.wrong("observers", "an observer is listed twice")
     if len(settings.observers) >= len(nodes):
         raise table.wrong("observers", "at least one node must be a voter, not an observer")
     if settings.min_session_timeout > settings.max_session_timeout:
-        raise table.wrong("min_session_timeout", "the shortest session timeout is longer than the longest")
+        raise table.wrong("min_session_timeout", "the minimum session timeout exceeds the maximum")
     if settings.notification_timeout_shortest > settings.notification_timeout_longest:
-        raise table.wrong("notification_timeout_shortest", "the shortest timeout is longer than the longest")
+        raise table.wrong("notification_timeout_shortest", "the minimum timeout exceeds the maximum")
 
 
 def _no_node(key: str, name: str, nodes: tuple[str, ...]) -> str:
-    return f'"{key}" names "{name}", which is not a node{nearest(name, nodes)}; nodes are {", ".join(nodes)}'
+    return f'unknown node "{name}" in "{key}" (valid nodes: {", ".join(nodes)}){nearest(name, nodes)}'
 
 
 TICK = 2 * SECOND

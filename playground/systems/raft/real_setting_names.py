@@ -40,8 +40,8 @@ SPELLING = Spelling(
     },
     unmodelled=UNMODELLED,
     instead={
-        "initial-cluster": "write the number of members, as in nodes=3",
-        "command-timeout dial-timeout": "a client waits for raft.client.request_timeout",
+        "initial-cluster": "set the number of members, as in nodes=3",
+        "command-timeout dial-timeout": "clients use raft.client.request_timeout",
     },
     completed=completed,
 )

@@ -29,7 +29,7 @@ BYTES_OF_MEGABIT = 125_000
 
 def _replicas(text: str) -> int:
     if not re.fullmatch(r"[0-9]{1,9}", text):
-        raise BadInput(f'cannot be "{brief(text)}" here; write a number of replicas, or one of {", ".join(LEVELS)}')
+        raise BadInput(f'cannot be "{brief(text)}"; expected a number of replicas or one of {", ".join(LEVELS)}')
     return int(text)
 
 
@@ -38,10 +38,10 @@ def _replication(text: str) -> dict[str, Any]:
     options = dict(re.findall(r"""["']([\w-]+)["']\s*:\s*["']?([\w./]+)""", text))
     strategy = options.pop("class", "").rpartition(".")[2]
     if len(options) > 1:
-        raise BadInput("names several datacenters, and the playground models one; zones=3 gives it racks")
+        raise BadInput("lists several datacenters, but the playground models only one; for racks, set zones=3")
     factor = "".join(options.values())
     if strategy not in RACK_AWARE or not re.fullmatch(r"[0-9]{1,9}", factor):
-        raise BadInput("must be like {'class': 'NetworkTopologyStrategy', 'dc1': 3}")
+        raise BadInput("must have the form {'class': 'NetworkTopologyStrategy', 'dc1': 3}")
     return {"n": int(factor), "rack_repeats": RACK_AWARE[strategy]}
 
 
@@ -54,7 +54,7 @@ def _suspicion_time(text: str) -> int:
 
 def _speculative_retry(text: str) -> int:
     if not (found := re.fullmatch(r"([0-9]{1,9}(\.[0-9]+)?) ?ms", text.lower())):
-        raise BadInput(f'cannot be "{brief(text)}" here; write a time like 10ms, or one of 99p, ALWAYS, NONE')
+        raise BadInput(f'cannot be "{brief(text)}"; expected a duration like 10ms or one of 99p, ALWAYS, NONE')
     return round(float(found[1]) * MS)
 
 
@@ -67,7 +67,7 @@ def _rate(text: str) -> int:
 
 def _megabits(text: str) -> int:
     if not re.fullmatch(r"[0-9]{1,9}", text):
-        raise BadInput(f'must be a whole number, not "{brief(text)}"')
+        raise BadInput(f'must be an integer, not "{brief(text)}"')
     return int(text) * BYTES_OF_MEGABIT
 
 
@@ -109,7 +109,7 @@ def completed(changes: Changes) -> dict[str, Any]:
     """What QUORUM, ALL and NONE amount to. A quorum stays one when `replication_factor` changes."""
     is_simple = "rack_repeats" in changes.real and not changes.after("rack_repeats")
     if is_simple and changes.cluster.get("zones") and changes.cluster.get("zone_aware", True):
-        raise BadInput("SimpleStrategy ignores racks; to place replicas so, also set zone_aware=false")
+        raise BadInput("SimpleStrategy ignores racks; to use it, also set zone_aware=false")
     replicas = {QUORUM: changes.after("n") // 2 + 1, ALL: changes.after("n")}
     found = {}
     for path in ("r", "w"):
@@ -158,14 +158,14 @@ SPELLING = Spelling(
     notations=NOTATIONS,
     unmodelled=UNMODELLED,
     instead={
-        "endpoint_snitch rack dc": "there is one datacenter, and zones, as in zones=3, are its racks",
+        "endpoint_snitch rack dc": "the cluster has one datacenter, with zones as its racks (for example, zones=3)",
         "request_timeout request_timeout_in_ms": (
-            "it has read_request_timeout, write_request_timeout and the driver's basic.request.timeout"
+            "use read_request_timeout, write_request_timeout or the driver's basic.request.timeout"
         ),
-        "commitlog_sync*": "a replica syncs each write before it answers",
-        "*read_repair_chance": "Cassandra 4.0 removed it, and has read_repair=BLOCKING or NONE",
-        "allocate_tokens_for_keyspace": "it has allocate_tokens_for_local_replication_factor",
-        "initial_token": 'it takes percentages of the ring, as in ring.initial_tokens=["n1=0 50"]',
+        "commitlog_sync*": "a replica syncs each write before it responds",
+        "*read_repair_chance": "Cassandra 4.0 replaced it with read_repair=BLOCKING or NONE",
+        "allocate_tokens_for_keyspace": "use allocate_tokens_for_local_replication_factor",
+        "initial_token": 'specify tokens as percentages of the ring, as in ring.initial_tokens=["n1=0 50"]',
     },
     relative=("r", "w", "speculative_retry"),
     completed=completed,

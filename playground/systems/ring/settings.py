@@ -31,12 +31,12 @@ CLIENT_RANGES: Ranges = {"chunks_at_once": Range(1, 1_000)}
 TOKENS = re.compile(r"([^\s=]+)=((?: *[0-9]{1,2}(?:\.[0-9]{1,9})?(?= |$))+) *")
 
 VARIABLES = (
-    Variable("n", "replicas (N)", "Each key is stored on so many nodes.", flag="--n"),
+    Variable("n", "replicas (N)", "Number of nodes that store each key.", flag="--n"),
     Variable(
-        "r", "read quorum (R)", "A read waits for so many replicas. Unless R + W > N, it can miss a write.", flag="--r"
+        "r", "read quorum (R)", "Replicas that must respond to a read. Reads can be stale unless R + W > N.", flag="--r"
     ),
-    Variable("w", "write quorum (W)", "A write is acknowledged when so many replicas have it on disk.", flag="--w"),
-    Variable("virtual_nodes", "tokens", "Each node has so many tokens on the ring. More spread the keys more evenly."),
+    Variable("w", "write quorum (W)", "Replicas that must persist a write before it is acknowledged.", flag="--w"),
+    Variable("virtual_nodes", "tokens", "Tokens (virtual nodes) per node. More tokens spread keys more evenly."),
 )
 
 
@@ -44,7 +44,7 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
     """Raise BadInput if such a ring, or such a client, is impossible on these nodes."""
     if isinstance(settings, RingClientSettings) and settings.coordinator not in (None, *nodes):
         name = settings.coordinator or ""
-        raise table.wrong("coordinator", f'"coordinator": there is no node "{name}"{_nearest(name, nodes)}')
+        raise table.wrong("coordinator", f'"coordinator": unknown node "{name}"{_nearest(name, nodes)}')
     if not isinstance(settings, RingSettings):
         return
     try:
@@ -59,12 +59,12 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
 def check_reach(table: Table, n: int, r: int, w: int, nodes: tuple[str, ...]) -> None:
     """Check the quorums. If there are too few nodes, the error is reported for n."""
     if n > len(nodes):
-        sentence = f"n = {n} replicas need more than {len(nodes)} nodes; reduce n"
+        sentence = f"the replication factor (n = {n}) exceeds the node count ({len(nodes)}); reduce n"
         raise table.wrong("n", sentence) if "n" in table.values else _above(table).wrong("nodes", sentence)
-    for name, count, what in (("r", r, "answer a read"), ("w", w, "have written")):
+    for name, count, what in (("r", r, "read"), ("w", w, "write")):
         if count > n:
             key = name if name in table.values else "n"
-            raise table.wrong(key, f"{name} = {count} of n = {n} replicas cannot {what}; {name} is {n} at most")
+            raise table.wrong(key, f"the {what} quorum ({name} = {count}) exceeds the replication factor (n = {n})")
 
 
 def _above(table: Table) -> Table:
@@ -77,11 +77,11 @@ def _check_zones(table: Table, zones: tuple[str, ...], nodes: tuple[str, ...]) -
     for entry in zones:
         node, sign, zone = entry.partition("=")
         if not (sign and zone):
-            raise table.wrong("zones", f'"{entry}" is not a zone; write it like "{nodes[0]}=east"')
+            raise table.wrong("zones", f'invalid entry "{entry}"; expected NODE=ZONE, such as "{nodes[0]}=east"')
         if node not in nodes:
-            raise table.wrong("zones", f'"{entry}": there is no node "{node}"{_nearest(node, nodes)}')
+            raise table.wrong("zones", f'"{entry}": unknown node "{node}"{_nearest(node, nodes)}')
         if node in seen:
-            raise table.wrong("zones", f"{node} is in two zones; a node is in one zone")
+            raise table.wrong("zones", f"{node} is assigned to more than one zone")
         seen[node] = None
 
 
@@ -90,10 +90,10 @@ def _check_tokens(table: Table, entries: tuple[str, ...]) -> None:
     owners: dict[float, str] = {}
     for entry in entries:
         if not (match := TOKENS.fullmatch(entry)):
-            sentence = f'"{entry}" is not a node with percentages below 100; write it like "n1=0 37.5"'
+            sentence = f'invalid entry "{entry}"; expected a node and percentages below 100, such as "n1=0 37.5"'
             raise table.wrong("initial_tokens", sentence)
         if match[1] in owners.values():
-            raise table.wrong("initial_tokens", f"{match[1]} has two entries; write all its tokens in one")
+            raise table.wrong("initial_tokens", f"{match[1]} has two entries; list all its tokens in one entry")
         for percent in map(float, match[2].split()):
             if percent in owners:
                 raise table.wrong("initial_tokens", f'"{entry}": {owners[percent]} already has a token at {percent:g}')
@@ -101,4 +101,4 @@ def _check_tokens(table: Table, entries: tuple[str, ...]) -> None:
 
 
 def _nearest(word: str, nodes: tuple[str, ...]) -> str:
-    return nearest(word, nodes) or f"; there are {', '.join(nodes)}"
+    return nearest(word, nodes) or f"; valid nodes: {', '.join(nodes)}"

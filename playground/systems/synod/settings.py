@@ -26,9 +26,9 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
         return
     for key in ("phase_1_quorum", "phase_2_quorum"):
         if getattr(settings, key) > len(nodes):
-            raise table.wrong(key, f'"{key}" cannot be above {len(nodes)}: there are no more acceptors')
+            raise table.wrong(key, f'"{key}" cannot exceed the number of acceptors ({len(nodes)})')
     if settings.backoff_longest < settings.backoff_shortest:
-        raise table.wrong("backoff_longest", "the longest back-off cannot be below the shortest")
+        raise table.wrong("backoff_longest", "the minimum backoff exceeds the maximum")
     _check_quorums(table, settings, len(nodes))
 
 
@@ -40,8 +40,8 @@ def _check_quorums(table: Table, settings: SynodSettings, acceptors: int) -> Non
         key = "phase_2_quorum" if "phase_2_quorum" in table.values else "phase_1_quorum"
         raise table.wrong(
             key,
-            f"quorums of {first} and {second} need not meet among {acceptors} acceptors, so two values could be "
-            f"chosen; their sum must be above {acceptors} (a lesson may ask for allow_broken_quorums)",
+            f"quorums of {first} and {second} may not overlap among {acceptors} acceptors, so two values could be "
+            f"chosen; their sum must be above {acceptors} (set allow_broken_quorums to override)",
         )
 
 
@@ -50,4 +50,4 @@ def must_be_a_server(name: str, service: str, world: World) -> None:
     answer."""
     servers = [each for each in world.names if each in views(world, service) or not world.node(each).up]
     if name not in servers:
-        raise BadInput(f"{name} has no server of {service}{nearest(name, servers)}; there are {', '.join(servers)}")
+        raise BadInput(f"{name} does not run {service} (valid servers: {', '.join(servers)}){nearest(name, servers)}")

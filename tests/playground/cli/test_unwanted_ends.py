@@ -132,7 +132,7 @@ def test_a_worker_that_is_killed_is_one_sentence() -> None:
     os.kill(wait_for_workers(running, 2)[0], signal.SIGKILL)
     _, error = running.communicate(timeout=60)
     assert running.returncode == 2
-    assert error == "playground: a process of the sweep was killed, perhaps because memory ran out; try --jobs 1\n"
+    assert error == "playground: a sweep worker was killed, possibly because it ran out of memory; try --jobs 1\n"
 
 
 def wait_for_workers(running: subprocess.Popen[str], count: int) -> list[int]:

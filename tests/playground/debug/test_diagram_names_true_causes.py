@@ -105,8 +105,8 @@ def test_trace_draws_the_reaction_to_the_faults_unless_it_is_given_a_beginning(t
     recording = after(*started(tmp_path, "raft"), ["kill {0}", "calm"])
     usual, whole = (traced(recording, "mermaid", since, None, "") for since in (None, "0s"))
     assert (usual.count("wins the election"), whole.count("wins the election")) == (1, 2)
-    assert "Ended all faults" in whole
-    assert "Ended all faults" not in usual
+    assert "Cleared all process, network and disk faults" in whole
+    assert "Cleared all process, network and disk faults" not in usual
 
 
 def test_a_follower_that_is_cut_off_with_its_leader_times_out_because_that_has_stepped_down(tmp_path):

@@ -96,7 +96,7 @@ def test_a_breakpoint_stops_a_single_run_and_changes_nothing_in_it(with_line, ty
     found = with_line("breakpoint()")
     passed = run(found)
     remarks = [remark for check in passed.checks if check.seen for remark in check.seen.remarks]
-    assert "a breakpoint (mine.py, line 5) was passed over" in remarks[0].fact
+    assert "a breakpoint (mine.py, line 5) was skipped" in remarks[0].fact
     typing(*["p text", "c"] * 1_000)  # The final healing makes further requests.
     with debugging():
         stopped = run(found)

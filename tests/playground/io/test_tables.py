@@ -42,7 +42,7 @@ def test_settings_are_read_by_their_types() -> None:
 @pytest.mark.parametrize(
     ("lines", "sentence"),
     [
-        ("pre_vot = true", 'story.toml, line 2: there is no setting "raft.pre_vot"; did you mean "pre_vote"?'),
+        ("pre_vot = true", 'story.toml, line 2: unknown setting "raft.pre_vot"; did you mean "pre_vote"?'),
         ('reads = "leese"', 'story.toml, line 2: "reads" cannot be "leese"; did you mean "lease"?'),
         ("max_batch = 1\npre_vote = 1", 'story.toml, line 3: "pre_vote" must be true or false, not 1'),
         ('heartbeat_interval = "50"', "story.toml, line 2: "),
@@ -58,7 +58,7 @@ def test_a_wrong_setting_is_reported_with_its_line(lines: str, sentence: str) ->
 @pytest.mark.parametrize(
     ("read", "sentence"),
     [
-        (lambda found: found.text("count"), '"count" must be a text in quotes, not 3'),
+        (lambda found: found.text("count"), '"count" must be a quoted string, not 3'),
         (lambda found: found.whole("odd"), '"odd" must be a whole number, not True'),
         (lambda found: found.texts("title"), '"title" must be a list of texts'),
         (lambda found: found.text("author"), '"author" is missing'),
@@ -73,7 +73,7 @@ def test_a_value_of_the_wrong_kind_is_reported(read: Callable[[Table], object], 
 def test_a_key_that_nobody_wanted_is_a_mistake() -> None:
     found = table()
     found.text("title"), found.whole("count"), found.table("cluster")
-    with pytest.raises(BadInput, match='line 4: there is no setting "odd"'):
+    with pytest.raises(BadInput, match='line 4: unknown setting "odd"'):
         found.finish()
 
 

@@ -221,7 +221,7 @@ def test_a_bug_is_explained_with_its_diff(capsys: pytest.CaptureFixture[str]) ->
 def test_an_unknown_bug_gets_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["museum", "show", "vote-not-safed"]) == 2
     assert capsys.readouterr().err == (
-        'playground: there is no planted bug "vote-not-safed"; did you mean "vote-not-saved"?\n'
+        'playground: unknown planted bug "vote-not-safed"; did you mean "vote-not-saved"?\n'
     )
     assert _main(["museum", "rum"]) == 2
     assert 'did you mean "run"?' in capsys.readouterr().err

@@ -58,19 +58,19 @@ def test_latencies_are_written_as_in_the_command_language(text: str, latency: ob
     ("text", "sentence"),
     [
         ("nodes = 0", 'line 1: "nodes" must be between 1 and 50, not 0'),
-        ("nodez = 3", 'line 1: there is no setting "nodez"; did you mean "nodes"?'),
-        ('nodes = ["a", "a"]', '"nodes" must be different names'),
+        ("nodez = 3", 'line 1: unknown setting "nodez"; did you mean "nodes"?'),
+        ('nodes = ["a", "a"]', '"nodes" must not contain duplicates'),
         ('nodes = ["a"]\nclients = ["a"]', "line 2: a cannot be a node and a client"),
-        ('services = ["raftt"]', 'there is no service of kind "raftt"; did you mean "raft"?'),
-        ("[raft]\npre_vot = true", 'line 2: there is no setting "raft.pre_vot"; did you mean "pre_vote"?'),
+        ('services = ["raftt"]', 'unknown service kind "raftt"; did you mean "raft"?'),
+        ("[raft]\npre_vot = true", 'line 2: unknown setting "raft.pre_vot"; did you mean "pre_vote"?'),
         ('[raft]\nreads = "leese"', '"reads" cannot be "leese"; did you mean "lease"?'),
         ('[raft]\nelection_timeout_shortest = "400ms"', "the longest election timeout cannot be below the shortest"),
-        ('[raft.client]\nstick_to = "n7"', 'line 2: there is no node "n7"; did you mean "n5"?'),
-        ('[raft.client.c1]\nstick_to = "c2"', 'line 2: there is no node "c2"'),
+        ('[raft.client]\nstick_to = "n7"', 'line 2: unknown node "n7"; did you mean "n5"?'),
+        ('[raft.client.c1]\nstick_to = "c2"', 'line 2: unknown node "c2"'),
         ('[raft.client]\nbackoff_shortest = "90ms"', "the longest back-off cannot be below the shortest"),
         ('[network]\nlatency = "soon"', '"soon" is not a latency'),
-        ("[preset.n1]\nterms = [0]", '"terms" must be a list of the terms of the log'),
-        ("[preset.n9]\nterms = [1]", 'there is no setting "preset.n9"'),
+        ("[preset.n1]\nterms = [0]", '"terms" must be a non-decreasing list of positive integers'),
+        ("[preset.n9]\nterms = [1]", 'unknown setting "preset.n9"'),
     ],
 )
 def test_a_mistake_is_reported_in_a_sentence_with_its_place(text: str, sentence: str) -> None:
@@ -81,7 +81,7 @@ def test_a_mistake_is_reported_in_a_sentence_with_its_place(text: str, sentence:
 
 def test_a_workload_without_operations_is_refused() -> None:
     table = read_toml("get = 0\nput = 0\ncas = 0\nappend = 0", "test.toml")
-    with pytest.raises(BadInput, match="a share above 0"):
+    with pytest.raises(BadInput, match="a positive weight"):
         read_workload(table, Spec())
 
 

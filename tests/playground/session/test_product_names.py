@@ -116,7 +116,7 @@ def test_kafkas_session_timeout_is_the_consumers_and_not_the_brokers(text):
         ('set services=["kafak"]\nwait 1s', 'did you mean "kafka"'),
         ('set services=["kafka"]\nset zookeeper.connect=a\nwait 1s', "KRaft"),
         ('set services=["kafka"]\nset cassandra.w=1\nwait 1s', 'no service "cassandra"'),
-        ('set services=["kafka","zookeeper"]\nset zookeeper.x=1\nwait 1s', "there is no setting"),
+        ('set services=["kafka","zookeeper"]\nset zookeeper.x=1\nwait 1s', "unknown setting"),
     ],
 )
 def test_a_mistake_keeps_its_line_and_its_advice(text, sentence):

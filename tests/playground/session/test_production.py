@@ -112,7 +112,7 @@ def test_a_workload_setting_reaches_every_service_only_in_production():
 @pytest.mark.parametrize(
     ("header", "words"),
     [
-        ("set workload.rate=50", "changes only the service ring"),
+        ("set workload.rate=50", "applies only to ring"),
         ('set services=["broker"]\nset workload.keys=1', "round_robin=6 fills the partitions in turn"),
     ],
 )
@@ -131,7 +131,7 @@ def test_use_as_a_setting_equals_the_line_and_keeps_the_scripts_own_settings(tmp
 
 
 def test_a_scenario_with_its_own_cluster_cannot_use_another():
-    with pytest.raises(BadInput, match="states its own cluster"):
+    with pytest.raises(BadInput, match="defines its own cluster"):
         edited(load("raft-leader-crash"), ["use=production"])
 
 

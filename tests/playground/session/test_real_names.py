@@ -80,7 +80,7 @@ def test_a_real_name_has_its_real_unit_and_values(real, ours):
 def test_our_full_names_keep_their_meaning_where_the_real_system_has_another():
     ring, _, broker = varied(production(), ["ring.read-repair=true", "ring.n=5", "broker.retention.bytes=0"]).services
     assert (ring.settings.read_repair, ring.settings.w, broker.settings.retention_bytes) == (True, 2, 0)
-    assert "with its unit" in mistakes(varied, production(), ["raft.heartbeat_interval=500"])[0]
+    assert "a duration such as" in mistakes(varied, production(), ["raft.heartbeat_interval=500"])[0]
     assert script("set retries 3\nset batch_size 9\nset n 1").spec == script("put x 1").spec
 
 
@@ -155,7 +155,7 @@ def test_a_name_with_two_meanings_gets_a_working_line_for_each(setting):
         ("min.insync.replica=2", 'did you mean "min.insync.replicas"'),
         ("linger.ms=soon", '"linger.ms" must be a number of milliseconds'),
         ("linger.ms=1,2", "--compare linger.ms=1,2"),
-        ("write_request_timeout=2000", "with its unit"),
+        ("write_request_timeout=2000", "a duration such as"),
     ],
 )
 def test_what_cannot_be_simulated_is_refused(setting, words):

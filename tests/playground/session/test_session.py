@@ -55,7 +55,7 @@ def test_single_messages_and_timers_are_recorded_and_do_the_same_again() -> None
     session = Session(Spec(), 1, (digest.observe,))
     session.do("fire election on n3")
     session.run_until(2 * SECOND)
-    with pytest.raises(BadInput, match=r"message #1 is not under way; there are "):
+    with pytest.raises(BadInput, match=r"message #1 is not in flight; messages in flight: "):
         session.do("drop #1")
     session.do("put x 1")
     session.run_until(session.world.now + 100)

@@ -81,10 +81,10 @@ def test_only_links_between_two_zones_have_the_longer_latency_also_after_healing
         (["zones=a"], "must be a number, or a list"),
         (['zones=["a b"]'], "must be names"),
         (['zones=["n1=a"]'], "has no zone for n2"),
-        (["zones=2", "client_zones=c"], 'there is no zone "c"'),
-        (["zones=2", 'client_zones=["n1=a"]'], 'there is no client "n1"'),
+        (["zones=2", "client_zones=c"], 'unknown zone "c"'),
+        (["zones=2", 'client_zones=["n1=a"]'], 'unknown client "n1"'),
         (["network.between_zones=9ms"], "has no zones"),
-        (["zone_aware=false"], "applies to the zones"),
+        (["zone_aware=false"], 'requires the "zones" setting'),
     ],
 )
 def test_zones_that_cannot_be_meant_are_refused(settings, complaint):

@@ -92,7 +92,7 @@ def digest(key: str) -> str:
 
 def test_a_setting_of_bytes_is_written_as_base64() -> None:
     assert spec().services[0].settings.key == b"\x00\xff"  # type: ignore[attr-defined]
-    with pytest.raises(BadInput, match=r'^seal.toml, line 7: "key" must be bytes as base64, like "AP8=", not'):
+    with pytest.raises(BadInput, match=r'^seal.toml, line 7: "key" must be a base64 string such as "AP8=", not'):
         spec("a seal")
 
 
@@ -123,5 +123,5 @@ def test_a_recording_of_a_system_that_is_not_installed_is_refused_in_a_sentence(
     saved = save(Session(spec(), 1).recording())
     (tmp_path / "seal-1.0.dist-info" / "entry_points.txt").unlink()
     _forget()
-    with pytest.raises(BadInput, match=r'^run.json: there is no service of kind "seal"; there are raft, ring, '):
+    with pytest.raises(BadInput, match=r'^run.json: unknown service kind "seal"; valid kinds: raft, ring, '):
         load(saved, "run.json")

@@ -33,7 +33,7 @@ PLANTS = {
     "an untrue claim": (ELECT + "```claim\nup(n1) and not up(n2)\n```\n", "line 11: up(n1) and not up(n2): n2 is up"),
     "an expectation that is not met": ("```run\nkill n1\nexpect up(n1)\n```\nSo.\n", "line 9: expect up(n1)"),
     "a wait that is in vain": ("```run\nwait until not up(n1) within 1s\n```\nSo.\n", "line 8"),
-    "a command that cannot be carried out": ("```run\nkill leader(raft)\n```\nSo.\n", "there is no leader"),
+    "a command that cannot be carried out": ("```run\nkill leader(raft)\n```\nSo.\n", "currently has no leader"),
     "a question with two right answers": (ASK.replace("{up(n1)}", "{up(n3)}"), "2 right"),
     "a question without a right answer": (ASK.replace("not up(n1)", "not up(n2)"), "0 right"),
     "a setup that fails": ("```setup\nexpect not up(n1)\n```\nSo.\n", "line 8: expect not up(n1)"),
@@ -61,7 +61,7 @@ def test_the_checker_finds(plant: str) -> None:
 @pytest.mark.parametrize("text", ["null", "", "1.5", "two", "²"])
 def test_a_number_that_is_none_is_refused_with_its_line(text: str) -> None:
     for body in (AIM.replace("hint First.", f"faults {text}"), ASK + COUNTER.replace("kill n2", f"seed {text}")):
-        with pytest.raises(BadInput, match=f'line \\d+.*"{text}" is not a whole number'):
+        with pytest.raises(BadInput, match=f'line \\d+.*expected an integer, not "{text}"'):
             lesson(body)
 
 

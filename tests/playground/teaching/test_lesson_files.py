@@ -97,13 +97,13 @@ def test_the_result_of_a_run_has_a_page_before_the_cluster_is_replaced() -> None
 
 
 MISTAKES = {
-    "a setting in a later cluster": ("```cluster\n[cluster]\nnodse = 3\n```\n", FRONT, "line 9: there is no setting"),
+    "a setting in a later cluster": ("```cluster\n[cluster]\nnodse = 3\n```\n", FRONT, "line 9: unknown setting"),
     "a setting in a counter": (ASK + RUN + "```counter\nset raft.prevote=false\n```\n", FRONT, '"pre_vote"'),
     "a counter without a question": (RUN + "```counter\nseed 2\n```\n", FRONT, "a run that answers a predict"),
     "a quiz without a right answer": ("```quiz\nWhat?\n- a\n- b\n```\n", FRONT, "exactly one ends with {right}"),
     "something that cannot be shown": ("```show\nservise raft\n```\n", FRONT, 'did you mean "service"'),
     "a check that is not there": ("```show\ncheck linearisable\n```\n", FRONT, 'did you mean "linearizable"'),
-    "a bug that is not there": ("Text.\n", FRONT.replace("seed", 'plant = "x"\nseed'), "line 5: there is no planted"),
+    "a bug that is not there": ("Text.\n", FRONT.replace("seed", 'plant = "x"\nseed'), "line 5: unknown planted"),
     "too few seeds": ("Text.\n", FRONT.replace("seed", "seeds = [1]\nseed"), "4 different whole numbers"),
     "no front matter": ("Text.\n", "", "test.md, line 1: a lesson begins with"),
     "a word that is no command": ("```run\nkil n1\n```\n", FRONT, "test.md, line 8, column 1"),

@@ -180,7 +180,10 @@ PLANTS = {
     "a wrong solution that is accepted": (AIM + WRONG, 'accepts the wrong solution "Take n3 down first."'),
     "one that is accepted on its way": (AIM + "```wrong\nA blink.\nkill n2 for 50ms\nwait 1s\n```\n", "accepts"),
     "one that is accepted later": (AIM + "```wrong\nLate.\nevery 2s for 2s kill n2\n```\n", "accepts"),
-    "one that cannot be carried out": (AIM + "```wrong\nToo early.\nkill leader(raft)\n```\n", "there is no leader"),
+    "one that cannot be carried out": (
+        AIM + "```wrong\nToo early.\nkill leader(raft)\n```\n",
+        "currently has no leader",
+    ),
     "a solution that loses its goal": (GUARDED.replace("kill n2", "kill n2 n3"), "loses it: n3 was down."),
     "a solution that loses it on its way": (GUARDED.replace("kill n2\n", DETOUR), "loses it: n3 was down."),
     "a dead end that is a constant": (GUARDED.replace("{not up(n3)}", "{1 == 2}"), "is a constant"),

@@ -22,14 +22,14 @@ def _lying(fault: faults.LyingDisk) -> Wording:
         event = "The disk[|s] of @ start[s] to fake syncs: a sync reports success, but the data is not durable."
         return Wording(Sort.TROUBLE, "disk lies about syncs", event, "Made {node}'s disk lie about syncs.")
     event = "Syncs on the disk[|s] of @ work normally again."
-    return Wording(Sort.HEALED, "disk is honest", event, "Made {node}'s disk honest again.")
+    return Wording(Sort.HEALED, "disk is honest", event, "Made {node}'s disk sync correctly again.")
 
 
 DISKS = (
     Description(
         "disk slow",
         "disk NODES slow TIME",
-        "let each sync take this long",
+        "make each disk sync take TIME",
         "disk n2 slow 50ms",
         grammar='"disk" nodes "slow" duration',
         caption="make the disk of {nodes} take {time} for each sync",
@@ -42,7 +42,7 @@ DISKS = (
     Description(
         "disk fail",
         "disk NODES fail",
-        "let the next write fail, which crashes the node",
+        "make the next disk write fail, which crashes the node",
         "disk n2 fail",
         grammar='"disk" nodes "fail"',
         caption="make the next write to the disk of {nodes} fail",
@@ -58,7 +58,7 @@ DISKS = (
     Description(
         "disk lie",
         "disk NODES lie",
-        "let syncs succeed without making data durable",
+        "make syncs report success without making data durable",
         "disk n2 lie",
         grammar='"disk" nodes "lie"',
         caption="make the disk of {nodes} lie about syncs",
@@ -70,16 +70,16 @@ DISKS = (
     Description(
         "disk honest",
         "disk NODES honest",
-        "let syncs make data durable again",
+        "make syncs durable again after `disk lie`",
         "disk n2 honest",
         grammar='"disk" nodes "honest"',
-        caption="make the disk of {nodes} honest again",
+        caption="make the disk of {nodes} sync correctly again",
         fault=lambda node: faults.LyingDisk(node, False),
     ),
     Description(
         "disk corrupt",
         "disk NODES corrupt [NAME]",
-        "flip a bit in a record, of the `log` or the `snapshot` for example; the node does not start with it",
+        "flip a bit in a stored record (for example, in the `log` or `snapshot`), so that the node fails to start",
         "disk n2 corrupt",
         grammar='"disk" nodes "corrupt" [key]',
         caption="flip a bit on the disk of {nodes}",
@@ -99,7 +99,7 @@ DISKS = (
     Description(
         "disk unreadable",
         "disk NODES unreadable",
-        "let reads fail; the node does not start",
+        "make disk reads fail, so that the node cannot start",
         "disk n2 unreadable",
         grammar='"disk" nodes "unreadable"',
         caption="make the disk of {nodes} unreadable",
@@ -116,7 +116,7 @@ DISKS = (
     Description(
         "disk full",
         "disk NODES full",
-        "fill the disk: writes wait, but a broker of production halts",
+        "fill the disk: writes block, and a broker in the production preset halts",
         "disk n2 full",
         grammar='"disk" nodes "full"',
         caption="fill the disk of {nodes}",
@@ -145,7 +145,7 @@ DISKS = (
     Description(
         "disk ok",
         "disk NODES ok",
-        "end all faults of the disk",
+        "clear all disk faults",
         "disk n2 ok",
         grammar='"disk" nodes "ok"',
         caption="repair the disk of {nodes}",

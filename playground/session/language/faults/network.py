@@ -22,7 +22,7 @@ def _slow(fault: faults.Slow) -> Wording:
 def _delay(fault: faults.Delay) -> Wording:
     if fault.latency is None:
         event = "Traffic {links} has its usual latency again."
-        return Wording(Sort.HEALED, "takes its usual time", event, "Set the latency of {links} to the usual one.")
+        return Wording(Sort.HEALED, "takes its usual time", event, "Restored the normal latency of {links}.")
     event = "Traffic {links} now has a latency of {time}."
     return Wording(Sort.TROUBLE, "takes {time}", event, "Set the latency of {links} to {time}.", time="latency")
 
@@ -32,7 +32,7 @@ def _limit(fault: faults.Limit) -> Wording:
         event = "Traffic {links} has its full bandwidth again."
         return Wording(Sort.HEALED, "no longer limited", event, "Lifted the limit on {links}.")
     event = "Traffic {links} is limited to {bytes_per_second:,} bytes per second."
-    story = "Limited {links} to {bytes_per_second:,} bytes a second."
+    story = "Limited {links} to {bytes_per_second:,} bytes per second."
     return Wording(Sort.TROUBLE, "limited to {bytes_per_second:,} B/s", event, story)
 
 
@@ -44,15 +44,16 @@ NETWORK = (
     Description(
         "partition",
         "partition NODES | NODES ...",
-        "cut all links between groups; a node in two is a bridge, one in none keeps its links, and `*` is all others",
+        "cut all links between groups; a node in two groups is a bridge, unlisted nodes keep their links, "
+        "and `*` means all other nodes",
         "partition n1 n2 | n3 n4 n5",
         samples=(faults.Partition((_LINK, ("n3", "n4"))),),
     ),
-    Description("partition", "partition NODES", "cut these nodes off from the other servers", "partition n1 n2"),
+    Description("partition", "partition NODES", "partition these nodes from the other servers", "partition n1 n2"),
     Description(
         "isolate",
         "isolate NODES",
-        "cut all links to other servers, both ways; clients keep theirs, unlike with `cut NODES -- *`",
+        "cut all links to and from other servers; to cut client links too, use `cut NODES -- *`",
         "isolate n1",
         grammar='"isolate" nodes',
         caption="cut {nodes} off from the other servers",
@@ -60,7 +61,7 @@ NETWORK = (
     Description(
         "mute",
         "mute NODES",
-        "cut all links from these nodes: they hear and cannot send",
+        "cut all outbound links, so that the nodes can receive but not send",
         "mute n1",
         grammar='"mute" nodes',
         caption="drop everything that {nodes} would send",
@@ -69,14 +70,14 @@ NETWORK = (
             Sort.TROUBLE,
             "mute: it hears, and nothing that it sends arrives",
             "@ can no longer send messages.",
-            "Cut all links from {node}, so nobody hears it.",
+            "Cut all outbound links from {node}.",
         ),
         samples=(faults.Mute("n5"),),
     ),
     Description(
         "deafen",
         "deafen NODES",
-        "cut all links to these nodes: they send and cannot hear",
+        "cut all inbound links, so that the nodes can send but not receive",
         "deafen n1",
         grammar='"deafen" nodes',
         caption="drop everything that is sent to {nodes}",
@@ -85,7 +86,7 @@ NETWORK = (
             Sort.TROUBLE,
             "deaf: it sends, and nothing arrives",
             "@ can no longer receive messages.",
-            "Cut all links to {node}, so it hears nobody.",
+            "Cut all inbound links to {node}.",
         ),
         samples=(faults.Deafen("n5"),),
     ),
@@ -113,7 +114,7 @@ NETWORK = (
     Description(
         "heal",
         "heal NODES",
-        "restore every link of these nodes",
+        "restore all links to and from these nodes",
         "heal n1",
         grammar='"heal" nodes',
         caption="restore the links of {nodes}",
@@ -132,7 +133,7 @@ NETWORK = (
     Description(
         "hold",
         "hold LINKS [of MESSAGE]",
-        "keep packets back, also those under way, until they are released",
+        "hold packets, including those in flight, until they are released",
         "hold n1 -> * of TimeoutNow",
         grammar='"hold" links',
         caption="hold back all {messages}",
@@ -150,7 +151,7 @@ NETWORK = (
     Description(
         "release",
         "release LINKS [of MESSAGE]",
-        "deliver what was held, and hold nothing more",
+        "deliver the held packets and stop holding new ones",
         "release n1 -> *",
         grammar='"release" links',
         caption="release the {messages}",
@@ -163,7 +164,7 @@ NETWORK = (
     Description(
         "slow",
         "slow LINKS TIME|off [of MESSAGE]",
-        "add TIME to the usual latency, in place of an earlier `slow` on these links",
+        "add TIME to the normal latency, replacing any earlier `slow` on these links",
         "slow n1 -> n2 200ms",
         grammar='"slow" links duration_or_off',
         caption=lambda extra: "delay {messages} by {time}" if extra else _NORMALLY,
@@ -178,7 +179,7 @@ NETWORK = (
     Description(
         "delay",
         "delay LINKS TIME | TIME..TIME | exponential TIME [from TIME] | off [of MESSAGE]",
-        "replace the latency of the links",
+        "set the latency of these links",
         "delay n1 -- n2 5ms..20ms",
         grammar='"delay" links latency',
         caption=lambda latency: "let {messages} take {latency}" if latency else _NORMALLY,
@@ -191,7 +192,7 @@ NETWORK = (
     Description(
         "lose",
         "lose LINKS SHARE [of MESSAGE]",
-        "lose this share of the packets; with `of`, only of messages of this type",
+        "drop this percentage of packets; `of` limits the loss to one message type",
         "lose n1 -> n2 30% of AppendEntries",
         grammar='"lose" links PERCENT',
         caption="lose {share} of the {messages}",
@@ -210,7 +211,7 @@ NETWORK = (
     Description(
         "duplicate",
         "duplicate LINKS SHARE [of MESSAGE]",
-        "deliver this share of the packets twice",
+        "deliver this percentage of packets twice",
         "duplicate n1 -- * 10%",
         grammar='"duplicate" links PERCENT',
         caption="duplicate {share} of the {messages}",
@@ -229,7 +230,7 @@ NETWORK = (
     Description(
         "reorder",
         "reorder LINKS SHARE within TIME [of MESSAGE]",
-        "delay this share of the packets, so that later ones overtake them",
+        "delay this percentage of packets, so that later ones overtake them",
         "reorder n1 -> n2 20% within 30ms",
         grammar='"reorder" links PERCENT "within" duration',
         caption="reorder {share} of the {messages}",
@@ -249,10 +250,10 @@ NETWORK = (
     Description(
         "limit",
         "limit LINKS BANDWIDTH [queue SIZE] | off [of MESSAGE]",
-        "limit the bandwidth; packets are lost while the queue is full",
+        "limit the bandwidth; packets are dropped while the queue is full",
         "limit n1 -> n2 10kB/s queue 64kB",
         grammar='"limit" links bandwidth',
-        caption=lambda rate, queue: "limit {messages} to {bytes} a second" if rate else _NORMALLY,
+        caption=lambda rate, queue: "limit {messages} to {bytes} per second" if rate else _NORMALLY,
         fault=faults.Limit,
         wording=_limit,
         samples=(faults.Limit(*_LINK, 8_000), faults.Limit(*_LINK, 0)),

@@ -24,16 +24,16 @@ def _capacity(fault: faults.SetCapacity) -> Wording:
         event = "@ [has|have] the usual capacity again."
         return Wording(Sort.HEALED, "usual capacity", event, "Restored the capacity of {node}.")
     if fault.capacity == NO_LIMIT:
-        event = "@ can now do any amount of work."
-        return Wording(Sort.HEALED, "unlimited capacity", event, "Lifted the limit on the work of {node}.")
-    event = "@ can now store or read {capacity} copies a second."
+        event = "@ now [has|have] unlimited capacity."
+        return Wording(Sort.HEALED, "unlimited capacity", event, "Removed the capacity limit on {node}.")
+    event = "@ can now store or read {capacity} replicas per second."
     return Wording(Sort.TROUBLE, "capacity {capacity}", event, "Set the capacity of {node} to {capacity}.")
 
 
 def _capacity_caption(capacity: int | None) -> str:
     if capacity is None:
         return "restore the capacity of {nodes}"
-    return "lift the limit on the work of {nodes}" if capacity == NO_LIMIT else "set the capacity of {nodes} to {0}"
+    return "remove the capacity limit on {nodes}" if capacity == NO_LIMIT else "set the capacity of {nodes} to {0}"
 
 
 def _write_capacity(nodes: str, capacity: int | None) -> str:
@@ -72,7 +72,7 @@ PROCESSES = (
     Description(
         "kill",
         "kill NODES",
-        "end the process; its disk keeps what was written",
+        "kill the process; data written to disk is preserved",
         "kill leader(raft)",
         grammar='"kill" nodes',
         caption="kill {nodes}",
@@ -84,16 +84,16 @@ PROCESSES = (
     Description(
         "shut down",
         "shut down NODES --whole",
-        "let each service hand over what it leads, then end the process; scripts and the dashboard need no flag",
+        "transfer leadership in each service, then stop the process; the flag is optional in scripts and the dashboard",
         "shut down n2 --whole",
         grammar='"shut" "down" nodes WHOLE',
-        caption="shut {nodes} down in an orderly way",
+        caption="shut {nodes} down gracefully",
         fault=faults.ShutDown,
         wording=Wording(
             Sort.DOWN,
             "shuts down",
-            "@ begin[s] to shut down. Each service hands over what it leads, and then the process is killed.",
-            "Asked {node} to shut down: each service first hands over what it leads.",
+            "@ begin[s] to shut down. Each service transfers leadership, and then the process is killed.",
+            "Started a graceful shutdown of {node}: each service transfers leadership first.",
         ),
         samples=(faults.ShutDown("n5"),),
         write=lambda nodes: f"shut down {nodes} --whole",
@@ -118,13 +118,13 @@ PROCESSES = (
         "cut the power: unsynced data may be lost or torn",
         "power-loss n2",
         grammar='"power-loss" nodes',
-        caption="cut the power of {nodes}",
+        caption="cut the power to {nodes}",
         fault=faults.PowerLoss,
         wording=Wording(
             Sort.DOWN,
             "lost power: what was not synced is gone",
             "@ lose[s] power. Writes that were not synced may be lost.",
-            "Cut the power of {node}: what was not synced may be lost.",
+            "Cut the power to {node}: unsynced writes may be lost.",
         ),
         samples=(faults.PowerLoss("n5"),),
         undo=by("restart"),
@@ -132,7 +132,7 @@ PROCESSES = (
     Description(
         "pause",
         "pause NODES",
-        "stop the process without ending it; its messages wait",
+        "suspend the process; incoming messages are queued",
         "pause n2",
         grammar='"pause" nodes',
         caption="pause {nodes}",
@@ -145,7 +145,7 @@ PROCESSES = (
     Description(
         "resume",
         "resume NODES",
-        "let a paused process continue",
+        "resume a paused process",
         "resume n2",
         grammar='"resume" nodes',
         caption="resume {nodes}",
@@ -157,7 +157,7 @@ PROCESSES = (
     Description(
         "stop",
         "stop SERVICE on NODES",
-        "end one service of a node; the others continue",
+        "stop one service on a node; its other services keep running",
         "stop raft on n1",
         grammar='"stop" NAME "on" nodes',
         caption="stop {0} on {nodes}",
@@ -172,7 +172,7 @@ PROCESSES = (
     Description(
         "start",
         "start SERVICE on NODES",
-        "start a service that was stopped, from its disk",
+        "start a stopped service from its on-disk state",
         "start raft on n1",
         grammar='"start" NAME "on" nodes',
         caption="start {0} on {nodes}",
@@ -186,7 +186,7 @@ PROCESSES = (
     Description(
         "slow-node",
         "slow-node NODES TIME|off",
-        "make the node take this long to handle each event",
+        "make the node take TIME to handle each event",
         "slow-node n2 5ms",
         grammar='"slow-node" nodes duration_or_off',
         caption=lambda time: "make {nodes} take {time} for each event" if time else "restore the speed of {nodes}",
@@ -199,7 +199,7 @@ PROCESSES = (
     Description(
         "capacity",
         "capacity NODES N|unlimited|off",
-        "let the node store or read N copies a second, in a cluster with a capacity; off restores the cluster's",
+        "limit the node to N replica reads or writes per second; requires a cluster capacity, which `off` restores",
         "capacity n2 15",
         grammar='"capacity" nodes copies',
         caption=_capacity_caption,
@@ -212,7 +212,7 @@ PROCESSES = (
     Description(
         "skew",
         "skew NODES TIME [--monotonic]",
-        "set the wall clock ahead by TIME (negative: back); with the flag, the monotonic clock jumps too",
+        "set the wall clock ahead by TIME (back if negative); --monotonic also shifts the monotonic clock",
         "skew n2 +150ms",
         grammar='"skew" nodes signed_duration [MONOTONIC]',
         caption=lambda offset, *_: "set the clock of {nodes} {time} " + ("ahead" if offset >= 0 else "back"),
@@ -226,7 +226,7 @@ PROCESSES = (
     Description(
         "drift",
         "drift NODES RATE",
-        "let the clock run fast (negative: slow)",
+        "make the clock run fast (slow if RATE is negative)",
         "drift n2 +500ppm",
         grammar='"drift" nodes PPM',
         caption=_drift_caption,

@@ -69,8 +69,8 @@ def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
     taken = {each.name: each for each in consumers(world, service)}
     coming = _about_to_consume(world, service)
     if named in taken and coming.get(named, True):
-        restart = "" if taken[named].up else f'; it is down, and "restart {named}" brings it back'
-        raise BadInput(f"{named} is a consumer already{restart}")
+        restart = "" if taken[named].up else f'; it is down, so use "restart {named}" to start it'
+        raise BadInput(f"{named} is already a consumer{restart}")
     if named is not None:
         return named
     check_free(world, service, 1)
@@ -95,7 +95,7 @@ def check_free(world: World, service: ServiceSpec, count: int) -> None:
         return
     fact = "no client machine is free for another consumer"
     if free:
-        fact = f"there are client machines for only {counted(free, 'more consumer')}, not for {count}"
+        fact = f"there are only enough client machines for {counted(free, 'more consumer')}, not {count}"
     present = len(Timeline.of(world, service.name).servers.clients)
     advised = present + max(SPARE, count)
     advice = f"; for more, set clients={advised}" if advised in CLIENTS else ""
@@ -132,7 +132,7 @@ def check_running(world: World, service: ServiceSpec, count: int) -> None:
     if not running:
         raise BadInput("no consumer is running")
     if running < count:
-        raise BadInput(f"{count} consumers cannot leave: the number that run is {running}")
+        raise BadInput(f"cannot remove {count} consumers: only {running} running")
 
 
 def leaving_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
@@ -147,5 +147,5 @@ def leaving_consumer(world: World, service: ServiceSpec, named: str | None) -> s
     if named not in known:
         raise BadInput(f"{named} is not a consumer" + (f"; the consumers are {', '.join(known)}" if known else ""))
     if not known[named].up:
-        raise BadInput(f"{named} is down, so it cannot say goodbye; only the session timeout ends its membership")
+        raise BadInput(f"{named} is down, so it cannot leave the group until its session times out")
     return named

@@ -68,15 +68,15 @@ FORMS = Forms(
         Form(
             "topic",
             "[SERVICE:] topic create TOPIC [--partitions N] [--replicas N] [--min-isr N] [--cleanup POLICY] ...",
-            "create a topic; also --retention, --retention-bytes, --segment-bytes, --flush, --max-bytes, --unclean, "
-            "--segment-time, and --delete-retention for tombstones",
+            "create a topic; other flags: --retention, --retention-bytes, --segment-bytes, --flush, --max-bytes, "
+            "--unclean, --segment-time, and --delete-retention for tombstones",
             "topic create orders --partitions 6 --replicas 3",
             grammar='"topic" "create" topic flags -> create_topic',
         ),
         Form(
             "topic",
             "[SERVICE:] topic alter TOPIC FLAGS",
-            "change settings of a topic, or add partitions",
+            "change a topic's settings or add partitions",
             "topic alter orders --min-isr 2",
             grammar='"topic" "alter" topic flags -> alter_topic',
         ),
@@ -90,21 +90,21 @@ FORMS = Forms(
         Form(
             "produce",
             "[SERVICE:] produce TOPIC KEY VALUE|--null [--acks 0|1|all] [--partition N] [on CLIENT]",
-            "produce a record; the key decides its partition, and --null or null deletes the key in a compacted topic",
+            "produce a record; the key determines its partition; --null or null deletes the key in a compacted topic",
             "produce orders k1 v1 --acks all",
             grammar='"produce" topic key value flags -> produce | "produce" topic key NULL_FLAG flags -> tombstone',
         ),
         Form(
             "seek",
             "[SERVICE:] seek TOPIC/N OFFSET [on CLIENT]",
-            "let a consumer continue at this offset of one of its partitions",
+            "move a consumer to this offset in one of its partitions",
             "seek orders/0 5 on c1",
             grammar='"seek" topic_partition INTEGER -> seek',
         ),
         Form(
             "store",
             "[SERVICE:] store offset TOPIC/N OFFSET [on CLIENT]",
-            "let a consumer with --auto-store false commit up to this offset",
+            "allow a consumer with --auto-store false to commit up to this offset",
             "store offset orders/0 5 on c1",
             grammar='"store" "offset" topic_partition INTEGER -> store_offset',
         ),
@@ -118,7 +118,7 @@ FORMS = Forms(
         Form(
             "consume",
             "[SERVICE:] consume TOPICS [--group GROUP [--auto-store false]] [on CLIENT]",
-            "read continuously, as a member of a group or else all partitions",
+            "consume continuously, either as a group member or from all partitions",
             "consume orders --group g",
             grammar='"consume" topics flags -> consume',
         ),
@@ -128,7 +128,7 @@ FORMS = Forms(
         Form(
             "consume",
             "[SERVICE:] consume stop [on CLIENT]",
-            "stop reading, and leave the group",
+            "stop consuming and leave the group",
             "consume stop on c2",
             grammar='"consume" "stop" -> stop_consuming',
         ),
@@ -156,21 +156,21 @@ FORMS = Forms(
         Form(
             "add",
             "[SERVICE:] add consumer [CLIENT]",
-            "make this client, or the next free one, join the group of the other consumers",
+            "add a client (default: the next free one) to the existing consumer group",
             "add consumer",
             grammar='"add" "consumer" [NAME] -> add_consumer',
         ),
         Form(
             "add",
             "[SERVICE:] add N consumers",
-            "make the next free clients join that group",
+            "add the next N free clients to the existing consumer group",
             "add 3 consumers",
             grammar='"add" INTEGER ("consumer" | "consumers") -> add_consumers',
         ),
         Form(
             "add",
             "[SERVICE:] add N partitions [TOPIC]",
-            "give the topic, or the only one, N more partitions; also written `add partitions N`",
+            "add N partitions to a topic (default: the only topic); also written `add partitions N`",
             "add 3 partitions",
             grammar=(
                 '"add" INTEGER ("partition" | "partitions") [topic] -> add_partitions'
@@ -180,14 +180,14 @@ FORMS = Forms(
         Form(
             "remove",
             "[SERVICE:] remove consumer [CLIENT]",
-            "make this consumer, or the last one, leave its group",
+            "remove a consumer (default: the last one) from its group",
             "remove consumer c2",
             grammar='"remove" "consumer" [NAME] -> remove_consumer',
         ),
         Form(
             "remove",
             "[SERVICE:] remove N consumers",
-            "make the last consumers leave their group",
+            "remove the last N consumers from their group",
             "remove 2 consumers",
             grammar='"remove" INTEGER ("consumer" | "consumers") -> remove_consumers',
         ),
@@ -212,14 +212,14 @@ FORMS = Forms(
         Form(
             "transaction",
             "[SERVICE:] transaction begin|commit|abort [on CLIENT]",
-            "begin or end a transaction; its records are committed together or not at all",
+            "begin or end a transaction; its records are committed atomically",
             "transaction begin",
             grammar='"transaction" transaction_end',
         ),
         Form(
             "transaction",
             "[SERVICE:] transaction abort TOPIC/N [--offset N] [on CLIENT]",
-            "abort a transaction that no coordinator will end and that blocks consumers of committed records",
+            "abort a hanging transaction that is blocking read_committed consumers",
             "transaction abort orders/0",
             grammar='"transaction" "abort" topic_partition flags -> abort_hanging',
         ),
@@ -362,7 +362,7 @@ FORMS = Forms(
             1,
             2,
             "open-transactions(TOPIC/N [, NODE])",
-            "the number of undecided transactions with records in the partition",
+            "the number of open transactions with records in the partition",
             "open-transactions(orders/0) == 0",
             gives=NUMBER,
         ),
@@ -398,7 +398,7 @@ FORMS = Forms(
         ),
         _question(
             "pending-offsets(GROUP)",
-            "the number of offsets committed in undecided transactions",
+            "the number of offsets committed in open transactions",
             "pending-offsets(g) == 0",
         ),
         _question("coordinator(GROUP)", "the broker that coordinates the group", "coordinator(g) != n2", NODE),
@@ -415,7 +415,7 @@ FORMS = Forms(
         ),
         _question(
             "target(GROUP, NODE)",
-            "the number of partitions that the client is meant to get, with the consumer protocol",
+            "the number of partitions in the client's target assignment, with the consumer protocol",
             "target(g, c1) == 3",
         ),
         _question(
@@ -425,7 +425,7 @@ FORMS = Forms(
         ),
         _question(
             "unread-each(GROUP[, TIME])",
-            "those milliseconds for each partition in turn, as text to show; with TIME, only within the last TIME",
+            "the milliseconds in which no member read each partition, as text; TIME limits this to a recent window",
             'unread-each(g, 2s) == "0 0 0 ms"',
             ANYTHING,
         ),

@@ -83,7 +83,7 @@ class Verbs(Words):
         for token, value in zip(parts[::2], parts[1::2], strict=True):
             name = str(token).removeprefix("--")
             if name in found:
-                raise GrammarError(token, f"{token} is given twice")
+                raise GrammarError(token, f"{token} is specified twice")
             found[name] = token, value
         return found
 
@@ -145,7 +145,7 @@ class Verbs(Words):
     def _offset(self, token: Token) -> int:
         offset = self.integer(token)
         if offset < 0:
-            raise GrammarError(token, f"an offset is 0 or above, not {offset}")
+            raise GrammarError(token, f"the offset must be at least 0, not {offset}")
         return offset
 
     def stop_consuming(self) -> Record:
@@ -157,20 +157,20 @@ class Verbs(Words):
         auto_store = _auto_store(flags)
         if len(topics) == 1 and "/" in topics[0]:
             if "group" in flags:
-                raise GrammarError(flags["group"][0], "a group reads topics, not one partition; leave out the /")
+                raise GrammarError(flags["group"][0], "a group subscribes to whole topics; remove the partition number")
             partition = read_partition(topics[0])
             if partition.partition < 0:
                 raise GrammarError(
-                    self.meta, f"{brief(topics[0])} is not a partition; write its topic and number, like orders/0"
+                    self.meta, f"{brief(topics[0])} is not a partition; expected TOPIC/N, such as orders/0"
                 )
             offset = _count(flags, "offset", OFFSETS) if "offset" in flags else -1
             return commands.ReadPartition(partition, offset)
         if "offset" in flags:
-            raise GrammarError(flags["offset"][0], f"--offset needs one partition, like {topics[0]}/0")
+            raise GrammarError(flags["offset"][0], f"--offset requires one partition, such as {topics[0]}/0")
         token, group = flags.get("group", (None, ""))
         if not isinstance(group, str):
             assert token is not None
-            raise GrammarError(token, f"{group} is not a name for a group")
+            raise GrammarError(token, f"{group} is not a valid group name")
         return commands.Consume(topics, group) if auto_store else commands.ConsumeWithoutAutoStore(topics, group)
 
     def group_add(self, group: str, client: Token, topics: tuple[str, ...] | None) -> Ask:
@@ -214,7 +214,7 @@ class Verbs(Words):
         text = self.quoted(token) if token.type == "STRING" else str(token)
         found = read_partition(text)
         if found.partition < 0:
-            raise GrammarError(token, f"{token} is not a partition; write its topic and number, like orders/0")
+            raise GrammarError(token, f"{token} is not a partition; expected TOPIC/N, such as orders/0")
         return found
 
     def reassign(self, partition: TopicPartition, replicas: Group, flags: Flags) -> Record:
@@ -248,7 +248,7 @@ def _count(flags: Flags, name: str, allowed: Range) -> int:
 
 def _within(token: Token, name: str, value: Any, allowed: Range) -> int:
     if not isinstance(value, int) or isinstance(value, bool) or value < allowed.least:
-        raise GrammarError(token, f"--{name} must be a whole number, {allowed.least} or above, not {brief(str(value))}")
+        raise GrammarError(token, f"--{name} must be an integer of at least {allowed.least}, not {brief(str(value))}")
     if value > allowed.most:
         raise GrammarError(token, f"--{name} must be at most {allowed.most}, not {value}")
     return value

@@ -130,10 +130,10 @@ def _still_held(node: str, held: int, movable: int) -> str:
     """A clause on the partitions that a removed broker keeps. Some are `movable` if a broker has become free since."""
     if not held:
         return ""
-    keeps = f"{node} is removed, but keeps {counted(held, 'partition')}"
+    keeps = f"{node} was removed but still hosts {counted(held, 'partition')}"
     if movable:
         return f'{keeps}; another "remove node {node}" would move {movable:,}'
-    return f"{keeps}, which no other broker is free to take"
+    return f"{keeps}, which cannot be reassigned to any other broker"
 
 
 def _as_controller(world: World, service: str, node: str, removed: Collection[str]) -> str:
@@ -143,8 +143,8 @@ def _as_controller(world: World, service: str, node: str, removed: Collection[st
     if node not in voters:
         return ""
     gone = [name for name in voters if name in removed]
-    who = they(gone, "is removed, but is still a controller", "are removed, but are still controllers")
-    return f"{who} of the brokers, which need {len(voters) // 2 + 1} of their {len(voters)}"
+    who = they(gone, "was removed but is still a controller", "were removed but are still controllers")
+    return f"{who}; the controller quorum requires {len(voters) // 2 + 1} of {len(voters)} voters"
 
 
 def _commands(world: World, service: str, plan: Mapping[TopicPartition, tuple[str, ...]]) -> tuple[str, ...]:

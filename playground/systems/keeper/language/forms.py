@@ -82,7 +82,7 @@ FORMS = Forms(
         Form(
             "exists",
             "[SERVICE:] exists PATH [--watch]",
-            "ask whether the znode exists; the watch also fires when it is created",
+            "check whether the znode exists; the watch also fires when it is created",
             "exists /a",
             grammar='"exists" znode keeper_flags -> exists',
         ),
@@ -117,28 +117,28 @@ FORMS = Forms(
         Form(
             "multi",
             "[SERVICE:] multi create ... ; set ... ; delete ... ; check PATH --version N",
-            "do all of these or none",
+            "execute these operations atomically",
             "multi create /a/b 1; set /a 2 --version 0; delete /c; check /d --version 3",
             grammar='"multi" part (";" part)* -> multi',
         ),
         Form(
             "watch",
             "[SERVICE:] watch PATH [--recursive]",
-            "set a persistent watch; with --recursive, also for all znodes below",
+            "set a persistent watch; with --recursive, also watch all descendants",
             "watch /a --recursive",
             grammar='"watch" znode keeper_flags -> watch',
         ),
         Form(
             "unwatch",
             "[SERVICE:] unwatch PATH",
-            "remove the client's watches of a znode",
+            "remove the client's watches on a znode",
             "unwatch /a",
             grammar='"unwatch" znode -> unwatch',
         ),
         Form(
             "auth",
             "[SERVICE:] auth digest USER:PASSWORD",
-            "log in with a name for ACLs",
+            "authenticate as a user for ACL checks",
             "auth digest bob:secret on c1",
             grammar='"auth" NAME (NAME ":" NAME | STRING) -> auth',
         ),
@@ -159,7 +159,7 @@ FORMS = Forms(
         Form(
             "lock",
             "[SERVICE:] lock PATH [--shared|--permits N] [--timeout TIME] [--herd] [--no-guid] [on CLIENT]",
-            "wait for the lock, or for one of N permits of a semaphore; the answer is its fencing token",
+            "wait for the lock, or for one of N permits of a semaphore; returns a fencing token",
             "lock /l on c1",
             grammar='"lock" znode keeper_flags -> lock',
         ),
@@ -242,7 +242,9 @@ FORMS = Forms(
         Form("looking", "looking(SERVICE)", "a random server that is looking for a leader", "looking(keeper)"),
         Form("observing", "observing(SERVICE)", "a random observer", "observing(keeper)"),
         Form("read_only", "read_only(SERVICE)", "a random server in read-only mode", "read_only(keeper)"),
-        Form("lock-holder", "lock-holder(PATH)", "the client whose znode is first in the lock", "lock-holder(/l)"),
+        Form(
+            "lock-holder", "lock-holder(PATH)", "the client whose znode is first in the lock queue", "lock-holder(/l)"
+        ),
         Form(
             "znode-owner", "znode-owner(PATH)", "the client whose session owns the ephemeral znode", "znode-owner(/a)"
         ),
@@ -254,7 +256,7 @@ FORMS = Forms(
             1,
             2,
             "znode(PATH [, NODE])",
-            "whether the znode exists, by default on the most advanced server",
+            "whether the znode exists, by default on the most up-to-date server",
             "znode(/a, n2)",
             gives=TRUTH,
         ),
@@ -328,7 +330,7 @@ FORMS = Forms(
             1,
             1,
             "lock-holder(PATH)",
-            "the client whose znode is first in the lock",
+            "the client whose znode is first in the lock queue",
             "lock-holder(/l) == c1",
             gives=NODE,
         ),

@@ -23,7 +23,7 @@ from playground.session.language.words import GrammarError, Words, only_flags
 
 Flags = dict[str, tuple[Token, Any]]
 PERMS = "cdrwa"
-WHY_NOT = {"container": "a container is persistent and takes no number"}
+WHY_NOT = {"container": "a container is persistent and cannot be sequential"}
 
 
 class Verbs(Words):
@@ -39,7 +39,7 @@ class Verbs(Words):
             token = rest.pop(0)
             name = str(token).removeprefix("--")
             if name in found:
-                raise GrammarError(token, f"{token} is given twice")
+                raise GrammarError(token, f"{token} is specified twice")
             found[name] = token, rest.pop(0) if token.type == "KEEPER_FLAG" else True
         return found
 
@@ -126,7 +126,7 @@ class Verbs(Words):
         first = credentials[0]
         text = ":".join(str(each) for each in credentials) if first.type != "STRING" else self.quoted(first)
         if scheme != "digest":
-            raise GrammarError(scheme, f'there is no authentication scheme "{scheme}"; use digest')
+            raise GrammarError(scheme, f'unknown authentication scheme "{scheme}"; use digest')
         if ":" not in text.strip(":"):
             raise GrammarError(first, 'credentials consist of a user and a password, like "bob:secret"')
         return commands.AddAuth(str(scheme), text)
@@ -143,9 +143,9 @@ class Verbs(Words):
         only_flags(flags, "lock", ("shared", "herd", "no-guid", "timeout", "permits"))
         token, permits = flags.get("permits", (path, 1))
         if type(permits) is not int or permits < 1:
-            raise GrammarError(token, "--permits must be a whole number, 1 or above")
+            raise GrammarError(token, "--permits must be a positive integer")
         if permits > 1 and "shared" in flags:
-            raise GrammarError(token, "a lock cannot be --shared and have --permits")
+            raise GrammarError(token, "--shared and --permits are mutually exclusive")
         how = "shared" in flags, "herd" in flags, "no-guid" not in flags
         return commands.Lock(str(path), *how, permits, _duration(flags, "timeout"))
 
@@ -160,7 +160,7 @@ class Verbs(Words):
 
     def enter_barrier(self, path: Token, size: int) -> commands.EnterBarrier:
         if size < 1:
-            raise GrammarError(path, f"a barrier waits for 1 client or more, not for {size}")
+            raise GrammarError(path, f"the barrier size must be at least 1, not {size}")
         return commands.EnterBarrier(str(path), size)
 
     def leave_barrier(self, path: Token) -> commands.LeaveBarrier:
@@ -201,7 +201,7 @@ def _path(token: Token, sequential: bool = False) -> Token:
 def _mode(flags: Flags) -> Mode:
     clash = [each for each in ("ephemeral", "container", "ttl") if each in flags]
     if len(clash) > 1:
-        raise GrammarError(flags[clash[1]][0], f"a znode cannot be --{clash[0]} and --{clash[1]}")
+        raise GrammarError(flags[clash[1]][0], f"a znode cannot be both --{clash[0]} and --{clash[1]}")
     sequential = "sequential" in flags
     if "container" in flags:
         if sequential:
@@ -220,7 +220,7 @@ def _version(flags: Flags) -> int:
         return -1
     token, value = flags["version"]
     if not isinstance(value, int) or isinstance(value, bool) or value < 0 or token.type != "KEEPER_FLAG":
-        raise GrammarError(token, f"--version must be a whole number, 0 or above, not {value}")
+        raise GrammarError(token, f"--version must be a non-negative integer, not {value}")
     return value
 
 
@@ -229,7 +229,7 @@ def _duration(flags: Flags, name: str) -> int:
         return 0
     token, value = flags[name]
     if not isinstance(value, Time) or not value.us:
-        raise GrammarError(token, f"--{name} must be a time like 2s, not {getattr(value, 'us', value)}")
+        raise GrammarError(token, f"--{name} must be a positive duration like 2s, not {getattr(value, 'us', value)}")
     return value.us
 
 
@@ -252,7 +252,8 @@ def _one_acl(token: Token, text: str) -> Acl:
     who, colon, perms = rest.rpartition(":")
     if not scheme or not colon or not perms or any(each not in PERMS for each in perms):
         raise GrammarError(
-            token, f'"{text}" is not an ACL; write a scheme, an id and letters out of {PERMS}, like "world:anyone:r"'
+            token,
+            f'invalid ACL "{text}"; expected a scheme, an id and permissions from {PERMS}, such as "world:anyone:r"',
         )
     return Acl(scheme, who, perms)
 

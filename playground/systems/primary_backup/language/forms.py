@@ -6,7 +6,12 @@ from playground.session.plugin.forms import Form, Forms
 
 FORMS = Forms(
     selectors=(
-        Form("primary", "primary(SERVICE)", "a primary; after a cut there may be several", "primary(primary_backup)"),
+        Form(
+            "primary",
+            "primary(SERVICE)",
+            "a primary; after a partition there may be several",
+            "primary(primary_backup)",
+        ),
         Form("backup", "backup(SERVICE)", "a random backup", "backup(primary_backup)"),
     ),
     roles=("primary", "backup"),

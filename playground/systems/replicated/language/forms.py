@@ -25,8 +25,8 @@ FORMS = Forms(
         Form(
             "members",
             "[SERVICE:] members NODES [--force]",
-            "make these nodes a balancer's pool, or the voters; "
-            "refused if no majority of them can be reached, unless forced; "
+            "set the voters, or a balancer's worker pool; "
+            "rejected if a majority of them cannot be reached, unless forced; "
             "--force also recovers from a lost quorum, and may lose writes",
             "members n1 n2 n3",
             grammar='"members" nodes [FORCE_FLAG] -> members',
@@ -34,7 +34,7 @@ FORMS = Forms(
         Form(
             "endpoints",
             "[SERVICE:] endpoints NODES",
-            "tell one client which servers to ask, until it restarts",
+            "set the servers that one client connects to, until it restarts",
             "raft: endpoints n2 n3",
             grammar='"endpoints" nodes -> endpoints',
         ),
@@ -99,7 +99,7 @@ FORMS = Forms(
             1,
             2,
             "lease(NODE [, SERVICE])",
-            'whether the node can answer reads without asking a majority, with `reads = "lease"`',
+            'whether the node can serve reads without contacting a quorum, with `reads = "lease"`',
             "lease(n1)",
             gives=TRUTH,
         ),

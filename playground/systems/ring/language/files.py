@@ -54,8 +54,8 @@ def ingest(path: str, sha256: str, spool: Spool, seed: int | str) -> tuple[str, 
 
 
 def _another(path: str, sha256: str, manifest: Manifest) -> str:
-    what = path or "the file made from the seed"
-    return f"{what} is not the file that was put then: its SHA-256 is {manifest.sha256}, and it was {sha256}"
+    what = path or "the file generated from the seed"
+    return f"{what} has changed since it was stored: its SHA-256 is {manifest.sha256}, expected {sha256}"
 
 
 def made_file(seed: int | str) -> bytes:
@@ -111,7 +111,7 @@ def _trouble(outcome: FileFound, spool: Spool) -> str:
     for number, (chunk, wanted) in enumerate(zip(outcome.chunks, manifest.chunks, strict=True), 1):
         piece = spool.read(chunk) if chunk is not None and chunk == wanted else None
         if piece is None:
-            return f"chunk number {number} is not what the manifest says"
+            return f"chunk {number} does not match the manifest"
         whole.update(piece)
     same = whole.hexdigest() == manifest.sha256
-    return "" if same else f"and together they are not what the manifest says (SHA-256 {whole.hexdigest()})"
+    return "" if same else f"but the assembled file does not match the manifest (SHA-256 {whole.hexdigest()})"

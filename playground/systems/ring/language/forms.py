@@ -21,14 +21,14 @@ FORMS = Forms(
         Form(
             "delete",
             "[SERVICE:] delete KEY [--n N] [--w W] [on CLIENT]",
-            "delete a key of a ring",
+            "delete a key from the ring",
             "delete x",
             grammar='"delete" key reach -> delete',
         ),
         Form(
             "add",
             "[SERVICE:] add node [NAME] [--weight W]",
-            "make this node join the ring, and in production etcd's voters; "
+            "add a node to the ring (and to etcd's voters in the production preset); "
             "it is created if it does not exist, by default with the next free name",
             "add node n6",
             grammar='"add" "node" [NAME] [WEIGHT_FLAG number] -> add_node',
@@ -36,14 +36,14 @@ FORMS = Forms(
         Form(
             "add",
             "[SERVICE:] add N nodes",
-            "add nodes with the next free names; in production, each waits for the one before",
+            "add nodes with the next free names; the production preset handles them one at a time",
             "add 2 nodes",
             grammar='"add" INTEGER ("node" | "nodes") -> add_nodes',
         ),
         Form(
             "remove",
             "[SERVICE:] remove node NODE [--force]",
-            "make this node leave the ring, and in production etcd's voters; its process keeps running; "
+            "remove a node from the ring (and from etcd's voters in the production preset) without stopping it; "
             "--force does not wait until its keys are copied, and may lose writes",
             "remove node n2",
             grammar='"remove" "node" node [FORCE_FLAG] -> remove_node',
@@ -51,7 +51,7 @@ FORMS = Forms(
         Form(
             "remove",
             "[SERVICE:] remove N nodes",
-            "remove the last nodes, from the last one on; in production, each waits for the one before",
+            "remove the last N nodes in reverse order; the production preset handles them one at a time",
             "remove 2 nodes",
             grammar='"remove" INTEGER ("node" | "nodes") -> remove_nodes',
         ),
@@ -65,7 +65,7 @@ FORMS = Forms(
         Form(
             "repair",
             "[SERVICE:] repair [NODES]",
-            "let these members of a ring, or all, begin to compare their replicas, as `nodetool repair` does",
+            "start an anti-entropy repair on these ring members (default: all), like `nodetool repair`",
             "repair n1",
             grammar='"repair" [nodes] -> repair',
         ),
@@ -115,7 +115,7 @@ FORMS = Forms(
             1,
             1,
             "ranges(SERVICE | NODE)",
-            "the number of ranges into which the tokens cut the ring",
+            "the number of ranges into which the tokens divide the ring",
             "ranges(ring) < 100",
             gives=NUMBER,
         ),
@@ -141,14 +141,14 @@ FORMS = Forms(
             gives=NUMBER,
         ),
         Question(
-            "holds", 2, 2, "holds(NODE, KEY)", "whether the node has a value of the key", "holds(n1, x)", gives=TRUTH
+            "holds", 2, 2, "holds(NODE, KEY)", "whether the node has a value for the key", "holds(n1, x)", gives=TRUTH
         ),
         Question(
             "replicas",
             1,
             1,
             "replicas(KEY)",
-            "the number of members that have a value of the key",
+            "the number of members that have a value for the key",
             "replicas(x) == 3",
             gives=NUMBER,
         ),

@@ -102,7 +102,7 @@ class Spool:
             self._file.flush()
         except OSError as error:
             where = tempfile.gettempdir()
-            raise BadInput(f"the chunks of the file cannot be kept in {where}: {error.strerror or error}") from None
+            raise BadInput(f"the chunks of the file cannot be stored in {where}: {error.strerror or error}") from None
 
     # ------------------------------------------------------------ reading back
 
@@ -146,7 +146,7 @@ def check_file(path: str) -> None:
 def _size_of(path: str) -> int:
     found = os.stat(path)
     if stat.S_ISDIR(found.st_mode):
-        raise BadInput(f"{path} is a folder; name a file in it")
+        raise BadInput(f"{path} is a directory, not a file")
     if not stat.S_ISREG(found.st_mode):
         raise BadInput(f"{path} is not a regular file; copy its output into one")
     _refuse_too_large(found.st_size, path)
@@ -164,4 +164,4 @@ def _pieces(source: BinaryIO, size: int, path: str) -> Iterator[bytes]:
 
 def _refuse_too_large(size: int, path: str) -> None:
     if size > MOST_BYTES:
-        raise BadInput(f"{path} has {write_bytes(size)}, and the limit is 1 GiB")
+        raise BadInput(f"{path} is too large ({write_bytes(size)}); the limit is 1 GiB")

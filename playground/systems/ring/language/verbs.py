@@ -118,7 +118,7 @@ class Verbs(Words):
     def quoted_path(self, token: Token) -> str:
         path = self.text_of(token)
         if not path or "\0" in path:
-            raise GrammarError(token, f"{token} is not the path of a file")
+            raise GrammarError(token, f"{token} is not a file path")
         return path
 
 
@@ -144,9 +144,7 @@ def _add_node(request: AddNode, nodes: Resolution) -> AddNode:
 def _check_room(count: int, _: object, nodes: Resolution) -> None:
     present = len(nodes.servers)
     if present + count > NODES.most:
-        raise BadInput(
-            f"there are {present} nodes, and a cluster has {NODES.most} at most, so {count} more are too many"
-        )
+        raise BadInput(f"cannot add {count} nodes to a cluster of {present}; the limit is {NODES.most} nodes")
 
 
 def _write_add_node(request: AddNode) -> str:

@@ -10,7 +10,7 @@ FORMS = Forms(
         Form(
             "shut",
             "[SERVICE:] shut down NODE",
-            "stop one service of a node after it has handed over what it leads; `restart` brings it back",
+            "stop one service on a node after it has transferred leadership; `restart` starts it again",
             "shut down n2",
             grammar='"shut" "down" node -> shut_down',
         ),

@@ -43,10 +43,10 @@ def read_reach(flags: Flags, verb: str, known: str) -> values.Reach:
         letter = flag.removeprefix("--")
         if letter not in known:
             raise GrammarError(
-                flag, f"{verb} has no {flag}; its flags are {' and '.join(f'--{each}' for each in known)}"
+                flag, f"{verb} does not accept {flag}; valid flags: {' and '.join(f'--{each}' for each in known)}"
             )
         if letter in found:
-            raise GrammarError(flag, f"{flag} is given twice")
+            raise GrammarError(flag, f"{flag} is specified twice")
         if int(number) not in SOME:
             raise GrammarError(number, f"{flag} must be at least 1, not {number}")
         found[letter] = int(number)

@@ -121,7 +121,7 @@ def test_code_that_ends_the_search_loses_full_marks_and_is_told_why() -> None:
 
 
 def test_a_search_of_a_part_that_does_not_exist_is_refused() -> None:
-    with pytest.raises(BadInput, match='line 1: there is no setting "chaep"'):
+    with pytest.raises(BadInput, match='line 1: unknown setting "chaep"'):
         list(grade(lab_of_ids("[chaep]"), "."))
 
 

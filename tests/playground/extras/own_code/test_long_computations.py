@@ -134,4 +134,4 @@ def test_a_wrong_long_limit_is_refused_in_one_sentence(monkeypatch):
     monkeypatch.setenv(long_computations.VARIABLE, "long")
     Path("ids.py").write_text(IDS.format("int"))
     ran = playground("test", "ids.py")
-    assert (ran.code, ran.err.count("\n"), "must be a whole number above 0" in ran.err) == (2, 1, True)
+    assert (ran.code, ran.err.count("\n"), "must be a positive integer" in ran.err) == (2, 1, True)

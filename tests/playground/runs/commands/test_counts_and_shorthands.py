@@ -127,7 +127,7 @@ def test_a_script_that_writes_a_key_named_like_a_shorthand_still_runs(name):
     ("header", "line", "words"),
     [
         (BROKER, "add 6 consumers", "only 5 more consumers"),
-        (BROKER, "remove 3 consumers", "3 consumers cannot leave"),
+        (BROKER, "remove 3 consumers", "cannot remove 3 consumers"),
         (BROKER, "remove 5 nodes", "would leave none"),
         (BROKER, "add 195 partitions", "200 at most"),
         (BROKER, "add 3 partitions order", 'no topic "order"'),
@@ -145,7 +145,7 @@ def test_a_guess_that_cannot_be_done_whole_does_nothing(header, line, words):
     ("line", "words"),
     [
         ("add 0 nodes", "from 1 to 50, not 0"),
-        ("add 46 nodes", "50 nodes at most"),
+        ("add 46 nodes", "limit of 50 nodes"),
         ("add 1000000000 consumers", "from 1 to 100"),
         ("set consumers=1000000000", "at most 50"),
         ("set consumers=1,3", "compare consumers=1,3"),
@@ -255,7 +255,7 @@ def test_in_production_a_node_waits_until_the_one_before_is_done(verb, service):
 def test_an_operator_adds_no_second_node_after_etcd_has_refused_the_first():
     etcd = ("use production", 'set services=["raft"]', "set nodes=3")
     session, failures = played(*etcd, "kill n2", "wait 1s", "add 2 nodes")
-    assert "the other nodes were left as they are" in failures[-1]
+    assert "the remaining nodes were skipped" in failures[-1]
     assert "n5" not in session.world.names
 
     situation = console(session.spec)
@@ -263,7 +263,7 @@ def test_an_operator_adds_no_second_node_after_etcd_has_refused_the_first():
     situation.session.run_until(2 * SECOND)
     answer = type_in(situation, "add 2 nodes")
     assert "n4" in answer
-    assert "The other nodes were left as they are" in answer
+    assert "The remaining nodes were skipped" in answer
 
 
 @pytest.mark.slow

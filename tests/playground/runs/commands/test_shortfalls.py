@@ -75,7 +75,7 @@ def test_the_remedy_for_a_bridge_leaves_none():
     ("lines", "remark"),
     [
         (["disk n2 slow 50ms", "heal"], "n2 still has a slow disk. To end all faults: `calm`"),
-        (["partition n1 | n2"], "n3, n4 and n5 are in no group"),
+        (["partition n1 | n2"], "n3, n4 and n5 are not in any group"),
         (["cut n1 -> n2 of InstallSnapshot", "heal"], "touched nothing"),
     ],
 )
@@ -112,7 +112,7 @@ def test_a_failed_wait_for_health_says_what_is_amiss():
 
 def test_a_script_is_refused_at_its_fifty_first_node():
     assert read_script("add node\n" * 45, "t").lines
-    assert "line 46: a cluster has 50 nodes at most" in refusal("add node\n" * 9_000)
+    assert "line 46: this step would exceed the limit of 50 nodes" in refusal("add node\n" * 9_000)
 
 
 @pytest.mark.parametrize(
@@ -173,8 +173,8 @@ def test_advice_does_the_same(line, advice):
     ],
 )
 def test_without_such_a_line_the_advice_is_the_commands_of_the_topic(line, topic):
-    assert f'lines that work: "{topic}' in refusal(line)
+    assert f'examples: "{topic}' in refusal(line)
 
 
 def test_a_comma_in_an_amount_is_named():
-    assert "has a comma; write it without one, as in 1500s" in refusal("wait 1,500s")
+    assert "is ambiguous; write 1500s" in refusal("wait 1,500s")

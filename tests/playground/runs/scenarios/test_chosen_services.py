@@ -25,7 +25,7 @@ def test_a_workload_setting_goes_to_the_first_service_that_has_it(services, key,
     first = next(name for name in services if name in having)
     plain = script(services, f"set workload.{key}=7")
     assert plain.spec == script(services, f"set workload.{first}.{key}=7").spec
-    assert any(f"changes only the service {first}" in each for each in plain.remarks) == (len(having) > 1)
+    assert any(f"applies only to {first}" in each for each in plain.remarks) == (len(having) > 1)
 
 
 def test_a_workload_setting_that_no_service_has_is_refused():
@@ -49,7 +49,7 @@ def test_toml_can_add_a_service_with_a_name_of_its_own():
 
 @pytest.mark.parametrize(
     ("services", "more", "sentence"),
-    [([], "", "one or more"), (["rafft"], "", 'did you mean "raft"'), (["raft"], "ring.n = 2", "cluster.ring")],
+    [([], "", "1 to 10 distinct"), (["rafft"], "", 'did you mean "raft"'), (["raft"], "ring.n = 2", "cluster.ring")],
 )
 def test_a_mistake_in_the_choice_is_named(services, more, sentence):
     with pytest.raises(BadInput, match=sentence):

@@ -256,7 +256,7 @@ def ring(steps: str, rest: str = "") -> Scenario:
 
 def test_a_node_that_is_added_is_known_to_the_lines_behind_it() -> None:
     assert len(ring("add node n6\nkill n6\nexpect member(n6)").lines) == 3
-    with pytest.raises(BadInput, match='line 3, column 6: there is no node "n6"; did you mean'):
+    with pytest.raises(BadInput, match='line 3, column 6: unknown node "n6"; did you mean'):
         ring("kill n6\nadd node n6")
 
 

@@ -79,7 +79,7 @@ def test_a_point_that_is_never_reached_makes_the_story_untrue() -> None:
     script = played("when n3 syncs hard_stat kill n3", "whenever n3 sends TimeoutNow kill n3", "fire election on n3")
     script.session.run_until(SECOND)
     script.miss()
-    assert untrue(script) == [(1, "that has never happened")]
+    assert untrue(script) == [(1, "the trigger never fired")]
     script = played("when n3 syncs hard_state kill n3", "fire election on n3", "wait until not up(n3) within 1s")
     script.miss()
     assert untrue(script) == []
@@ -116,7 +116,7 @@ def test_what_an_every_cannot_do_is_left_out() -> None:
 
 def test_what_a_step_cannot_do_is_a_claim_that_did_not_hold() -> None:
     script = played("wait 100ms", "kill leader(raft)", "kill n1")
-    assert untrue(script) == [(2, "there is no leader of raft now")]
+    assert untrue(script) == [(2, "raft currently has no leader")]
     assert done(script) == [(100 * MS, "kill n1")]
 
 

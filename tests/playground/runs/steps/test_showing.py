@@ -81,7 +81,7 @@ def test_a_system_that_does_not_say_who_holds_what_has_no_holdings() -> None:
     result = run(scenario("show holdings", '[cluster]\nservices = ["synod"]'))
     assert result.shown == ()
     (steps,) = [check for check in result.checks if check.name == "steps"]
-    assert "there are no holdings to show: no ring has a server that is up" in steps.detail
+    assert "cannot show holdings: no ring server is up" in steps.detail
 
 
 def test_any_question_can_be_shown() -> None:

@@ -77,7 +77,7 @@ def test_times_are_written_in_the_unit_a_person_would_take() -> None:
 
 
 def test_a_time_finer_than_a_microsecond_is_a_mistake() -> None:
-    with pytest.raises(BadInput, match="finer than the smallest unit, us"):
+    with pytest.raises(BadInput, match="the resolution is 1us"):
         read_duration("0.5us")
 
 

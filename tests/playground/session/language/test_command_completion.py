@@ -168,7 +168,7 @@ def begins_a_sentence(text: str) -> bool:
     try:
         parse(text)
     except BadInput as mistake:
-        return "something is missing here" in str(mistake) or mistake.args[0].startswith("console, line 1, column 1: ")
+        return "unexpected end of line" in str(mistake) or mistake.args[0].startswith("console, line 1, column 1: ")
     return True
 
 

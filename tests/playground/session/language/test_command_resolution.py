@@ -42,13 +42,13 @@ def test_the_leader_is_the_one_with_the_newest_term(stage: Any) -> None:
 
 
 def test_a_selector_that_matches_no_node_is_bad_input(stage: Any) -> None:
-    assert told(stage, "kill leader(raft)") == "there is no leader of raft now"
+    assert told(stage, "kill leader(raft)") == "raft currently has no leader"
 
 
 def test_a_node_that_is_down_has_no_role(stage: Any) -> None:
     stage.set("n2", role="leader")
     stage.world.inject(faults.Kill("n2"))
-    assert told(stage, "kill leader(raft)") == "there is no leader of raft now"
+    assert told(stage, "kill leader(raft)") == "raft currently has no leader"
 
 
 def test_the_same_stream_chooses_the_same_node(stage: Any) -> None:
@@ -66,7 +66,7 @@ def test_random_is_a_node_for_which_the_command_makes_sense(stage: Any) -> None:
     stage.world.inject(faults.Kill("n3"))
     assert {resolved(stage, "restart random", seed) for seed in range(20)} == {"restart n3"}
     assert "kill n3" not in {resolved(stage, "kill random", seed) for seed in range(50)}
-    assert told(stage, "resume random") == "this applies to no node at the moment"
+    assert told(stage, "resume random") == "no node is currently eligible for this command"
 
 
 def test_majority_and_minority_of_one_command_are_each_others_rest(stage: Any) -> None:
@@ -84,7 +84,7 @@ def test_the_rest_is_whoever_the_command_does_not_name(stage: Any) -> None:
 
 
 def test_an_empty_group_is_bad_input(stage: Any) -> None:
-    assert told(stage, "partition all | n1 n2 n3 n4 n5 | rest") == "one of the groups would be empty"
+    assert told(stage, "partition all | n1 n2 n3 n4 n5 | rest") == "one of the partition groups would be empty"
 
 
 def test_isolation_is_recorded_as_the_links_it_cuts(stage: Any) -> None:
@@ -107,7 +107,7 @@ def test_a_star_is_every_node_and_leaves_the_other_end_free_to_be_chosen(stage: 
 
 
 def test_a_link_to_itself_is_bad_input(stage: Any) -> None:
-    assert told(stage, "cut n1 -> n1") == "a link connects two different nodes"
+    assert told(stage, "cut n1 -> n1") == "a link must connect two different nodes"
 
 
 def test_what_was_left_out_of_a_request_is_the_specs_first(stage: Any) -> None:
@@ -115,7 +115,7 @@ def test_what_was_left_out_of_a_request_is_the_specs_first(stage: Any) -> None:
 
 
 def test_a_server_cannot_be_asked_as_a_client(stage: Any) -> None:
-    assert told(stage, "get x on n1").startswith('there is no client "n1"')
+    assert told(stage, "get x on n1").startswith('unknown client "n1"')
 
 
 def test_only_a_disk_of_a_node_that_is_down_can_be_wiped(stage: Any) -> None:
@@ -129,7 +129,7 @@ def test_a_second_follower_is_another_one(stage: Any) -> None:
     chosen = {resolved(stage, "kill follower(raft) but n1", seed) for seed in range(50)}
     assert chosen == {"kill n3", "kill n4", "kill n5"}
     assert resolved(stage, "kill all but n2") == "kill n1 n3 n4 n5"
-    assert told(stage, "kill leader(raft) but n2") == "there is no other leader of raft now"
+    assert told(stage, "kill leader(raft) but n2") == "raft currently has no other leader"
 
 
 def test_any_number_of_nodes_are_different_ones(stage: Any) -> None:
@@ -147,17 +147,17 @@ def test_names_of_a_scenario_count_within_selectors(stage: Any) -> None:
 
 
 def test_an_unknown_node_is_reported_with_the_nearest(stage: Any) -> None:
-    assert told(stage, "kill n33") == 'there is no node "n33"; did you mean "n3"?'
+    assert told(stage, "kill n33") == 'unknown node "n33"; did you mean "n3"?'
 
 
 def test_an_unknown_message_is_reported_with_the_nearest(stage: Any) -> None:
     assert told(stage, "cut n1 -> n2 of AppendEntry") == (
-        'there is no message "AppendEntry"; did you mean "AppendEntries"?'
+        'unknown message "AppendEntry"; did you mean "AppendEntries"?'
     )
 
 
 def test_a_service_can_be_stopped_on_servers_only(stage: Any) -> None:
-    assert told(stage, "stop paxos on n1") == 'there is no service "paxos"; there are raft'
+    assert told(stage, "stop paxos on n1") == 'unknown service "paxos"; valid services: raft'
     assert told(stage, "stop raft on c1").startswith("c1 is a client")
 
 
@@ -174,7 +174,7 @@ def test_at_a_point_it_is_the_node_that_does_something(stage: Any) -> None:
 
 def test_what_can_never_happen_at_a_point_is_refused(stage: Any) -> None:
     assert told(stage, "when n1 receives AppendEntry kill n1").endswith('did you mean "AppendEntries"?')
-    assert "only a disk of a node that is down" in told(stage, "when n1 saves log disk n2 wipe")
+    assert "the node must be down first" in told(stage, "when n1 saves log disk n2 wipe")
 
 
 def test_it_needs_something_before(stage: Any) -> None:
@@ -308,4 +308,4 @@ def test_each_request_comes_to_what_a_client_is_asked(stage: Any, text: str, com
 
 @pytest.mark.parametrize("text", ["members n1 n2 c1", "transfer c1"])
 def test_a_client_is_no_server(stage: Any, text: str) -> None:
-    assert told(stage, text).startswith("c1 is a client; this needs a server")
+    assert told(stage, text).startswith("c1 is a client, not a server")

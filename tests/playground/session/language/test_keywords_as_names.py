@@ -106,7 +106,7 @@ def test_a_reserved_word_is_a_keyword_where_that_fits_and_a_name_in_quotes(word)
 
 @pytest.mark.parametrize("line", ["consume stop orders", "create /a on", "consume orders then"])
 def test_the_error_says_to_quote_a_reserved_word(line):
-    with pytest.raises(BadInput, match=r'is a reserved word, so quote it if it is meant as a name: "(stop|on|then)"'):
+    with pytest.raises(BadInput, match=r'is a reserved word, so quote it to use it as a name: "(stop|on|then)"'):
         parse_step(line)
 
 
@@ -116,15 +116,15 @@ def test_null_is_not_compared_as_if_it_were_a_text():
 
 
 def test_a_mistake_behind_a_keyword_that_is_a_name_is_the_one_reported():
-    with pytest.raises(BadInput, match="column 10: something is missing here"):
+    with pytest.raises(BadInput, match="column 10: unexpected end of line"):
         parse("put start")
-    with pytest.raises(BadInput, match='column 16: there is no node "c9"'):
+    with pytest.raises(BadInput, match='column 16: unknown node "c9"'):
         parse("put start 1 on c9", names=Names(("c1",), ("raft",)))
 
 
 @pytest.mark.slow
 def test_a_long_line_of_words_with_two_readings_is_refused_without_trying_every_combination():
-    with pytest.raises(BadInput, match="does not fit here"):
+    with pytest.raises(BadInput, match='unexpected "'):
         parse("disk " + "ok slow " * 2_000 + "|")
 
 

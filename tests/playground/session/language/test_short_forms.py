@@ -49,7 +49,7 @@ def test_a_node_that_is_called_leader_is_that_node():
 
 
 def test_a_cluster_without_leaders_says_so():
-    with pytest.raises(BadInput, match="ring has no leader: its servers are all alike"):
+    with pytest.raises(BadInput, match="ring has no leader because all of its servers are peers"):
         session_of("ring").do("kill leader")
     with pytest.raises(BadInput, match="column 6: raft has no primary"):
         read_scenario('title = "No"\nsteps = "kill primary"', "no", "no.toml")
@@ -69,7 +69,7 @@ def test_consumers_are_added_without_any_setting_once_there_is_a_topic():
     session.run_until(1_500_000)
     assert session.do("add consumer c2").text == "broker: consume orders --group readers on c2"
     assert session.do("add consumer").text == "broker: consume orders --group readers on c1"
-    with pytest.raises(BadInput, match="c2 is a consumer already"):
+    with pytest.raises(BadInput, match="c2 is already a consumer"):
         session.do("add consumer on c2")
     with pytest.raises(BadInput, match="c3 is not a consumer; the consumers are c1, c2"):
         session.do("remove consumer c3")

@@ -64,7 +64,7 @@ def test_a_reassignment_waits_for_its_broker_only_as_long_as_it_is_told_to():
 @pytest.mark.parametrize(
     ("tables", "sentence"),
     [
-        ('[cluster.broker]\ninitial_topics = ["a b"]', '"a b" cannot be the name of a topic'),
+        ('[cluster.broker]\ninitial_topics = ["a b"]', '"a b" is not a valid topic name'),
         ('[cluster.broker.client]\nsubscribe = ["orders"]', "a client that subscribes needs a group"),
     ],
 )

@@ -96,7 +96,7 @@ def test_selectors_are_resolved_when_the_command_runs() -> None:
         ("kill partition-leader(orders)", '"orders" is not a partition; write its topic and number, like orders/0'),
         ("reassign orders/0 n1 c1", '"c1" is not a broker'),
         ("put x 1", 'broker has no command "put"'),
-        ("group g add c9 orders", 'there is no client "c9"'),
+        ("group g add c9 orders", 'unknown client "c9"'),
     ],
 )
 def test_an_impossible_command_is_refused_in_one_sentence(command: str, sentence: str) -> None:

@@ -80,8 +80,8 @@ def test_the_order_of_replicas_is_kept(brokers: Session) -> None:
         ("kill partition-leader(orders/7)", "orders/7 has no leader at the moment"),
         ("kill partition-follower(orders/7)", "orders/7 has no other follower at the moment"),
         ("kill partition-leader(orders)", '"orders" is not a partition; write its topic and number, like orders/0'),
-        ("kill owner(x)", "owner() is asked of a service of kind ring, and this cluster has none"),
-        ("produce orders k v on c9", 'there is no client "c9"'),
+        ("kill owner(x)", "owner() requires a ring service, but this cluster has none"),
+        ("produce orders k v on c9", 'unknown client "c9"'),
     ],
 )
 def test_what_makes_no_sense_is_refused(brokers: Session, text: str, sentence: str) -> None:

@@ -74,7 +74,7 @@ def test_a_selector_or_command_without_a_target_is_refused(keeper: Session) -> N
     assert refusal(keeper, "pause znode-owner(/e)") == "no client owns an ephemeral znode at /e at the moment"
     assert refusal(keeper, "kill server-of(c9)") == '"c9" is not a client that is up; there are c1, c2, c3'
     assert refusal(keeper, 'pause lock-holder("l")') == '"l" is no path: a path begins with "/"'
-    assert "there is no server" in refusal(keeper, "reconnect c2 on c1")
+    assert "unknown server" in refusal(keeper, "reconnect c2 on c1")
     assert 'keeper has no command "put"; it has create' in refusal(keeper, "put x 1")
     why = "keeper stores znodes, whose paths begin with / and are not quoted"
     assert refusal(keeper, "get x") == f"{why}: get /a"

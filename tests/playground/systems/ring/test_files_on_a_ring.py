@@ -101,7 +101,7 @@ def test_a_replay_of_another_file_says_so(ring: Session, report: Path) -> None:
     then, now = ring.interventions[-1].text.split("sha256 ")[1][:64], hashlib.sha256(b"other").hexdigest()
     with pytest.raises(BadInput) as caught:
         replay(ring.recording())
-    assert str(caught.value) == f"{report} is not the file that was put then: its SHA-256 is {now}, and it was {then}"
+    assert str(caught.value) == f"{report} has changed since it was stored: its SHA-256 is {now}, expected {then}"
 
 
 def test_a_replay_without_the_file_says_so(ring: Session, report: Path) -> None:
@@ -153,7 +153,7 @@ def test_a_chunk_that_is_another_one_is_caught() -> None:
     spool, manifest = taken()
     wrong = (spool.take_bytes(b"else").chunks[0], *manifest.chunks[1:])
     whole, sentence = verify("f", FileFound("f", manifest, wrong), spool)
-    assert (whole, sentence) == (False, "f: 3 chunks, 10.2 kB, chunk number 1 is not what the manifest says")
+    assert (whole, sentence) == (False, "f: 3 chunks, 10.2 kB, chunk 1 does not match the manifest")
 
 
 def test_a_chunk_whose_bytes_are_nowhere_is_caught() -> None:
@@ -167,7 +167,7 @@ def test_chunks_in_the_wrong_order_are_caught_by_the_whole() -> None:
     turned = msgspec.structs.replace(manifest, chunks=(manifest.chunks[2], *manifest.chunks[:2]))
     whole, sentence = verify("f", FileFound("f", turned, turned.chunks), spool)
     assert not whole
-    assert "together they are not what the manifest says" in sentence
+    assert "the assembled file does not match the manifest" in sentence
 
 
 @pytest.mark.parametrize("outcome", [Failed("no quorum"), Unknown("no quorum")])

@@ -95,11 +95,11 @@ def test_who_is_down_has_nothing_to_say(ring: Session) -> None:
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ("keys(n9)", 'there is no node "n9"; did you mean "n5"?'),
-        ("epoch(rong)", 'there is no service or node "rong"; did you mean "ring"?'),
-        ("converged(rong)", 'there is no service "rong"; did you mean "ring"?'),
-        ("alive(n1, n9)", 'there is no node "n9"; did you mean "n5"?'),
-        ("value(x, n9)", 'there is no service or node "n9"; did you mean "n5"?'),
+        ("keys(n9)", 'unknown node "n9"; did you mean "n5"?'),
+        ("epoch(rong)", 'unknown service or node "rong"; did you mean "ring"?'),
+        ("converged(rong)", 'unknown service "rong"; did you mean "ring"?'),
+        ("alive(n1, n9)", 'unknown node "n9"; did you mean "n5"?'),
+        ("value(x, n9)", 'unknown service or node "n9"; did you mean "n5"?'),
     ],
 )
 def test_a_question_about_what_there_is_not_is_bad_input(ring: Session, text: str, sentence: str) -> None:

@@ -112,7 +112,7 @@ def told(path: str) -> str:
 @needs_linux
 def test_a_path_that_is_not_a_file_is_reported(folder: Path) -> None:
     assert told("/nowhere/at/all") == "/nowhere/at/all cannot be read: No such file or directory"
-    assert told(str(folder)) == f"{folder} is a folder; name a file in it"
+    assert told(str(folder)) == f"{folder} is a directory, not a file"
     assert told("/dev/zero") == "/dev/zero is not a regular file; copy its output into one"
     assert told("/proc/self/mem") == "/proc/self/mem cannot be read: Input/output error"
 

@@ -144,17 +144,17 @@ def test_raft_on_a_new_node_waits_outside(both: Session) -> None:
             "W = 2 is more than N = 1; add --w 1, because the store's own W is 2",
         ),
         ("cas x 1 2", 'ring has no command "cas": without a leader no server can compare and set'),
-        ("get /a", 'ring has keys, not paths; quote a key that begins with a slash, as in get "/a"'),
+        ("get /a", 'ring has keys, not paths; quote a key that starts with a slash, as in get "/a"'),
         ("append x a", 'ring has no command "append"'),
         ("transfer n1", 'ring has no command "transfer": it has no leader'),
         ("members n1 n2", 'ring has no command "members": its members join and leave one by one'),
-        ("kill leader(ring)", "ring has no leader: its servers are all alike"),
+        ("kill leader(ring)", "ring has no leader because all of its servers are peers"),
         ("add node n1", "n1 is already a member of ring"),
         ("add node c1", "c1 is a client; choose another name for the node"),
-        ("add node it", 'a node cannot be called "it"'),
-        ("add node ring", 'a node cannot be called "ring"'),
+        ("add node it", 'invalid node name "it"'),
+        ("add node ring", 'invalid node name "ring"'),
         ("remove node c1", "c1 is not a member of the ring; members are n1, n2, n3, n4, n5"),
-        ("weight n9 2", 'there is no node "n9"; did you mean "n5"?'),
+        ("weight n9 2", 'unknown node "n9"; did you mean "n5"?'),
         ("file get report", 'there is no file "report"; no file has been stored yet'),
         ("kill replica(x, 4)", "x has 3 replicas, not 4"),
     ],
@@ -173,7 +173,7 @@ def test_the_last_member_stays() -> None:
 def test_a_cluster_has_so_many_nodes_at_most(ring: Session) -> None:
     for number in range(6, 51):
         ring.do(f"add node n{number}")
-    assert told(ring, "add node n51") == "there are 50 nodes, and a cluster has 50 at most"
+    assert told(ring, "add node n51") == "the cluster already has 50 nodes; the limit is 50"
 
 
 def test_what_some_server_may_know_goes_through(ring: Session) -> None:
@@ -228,5 +228,5 @@ def test_two_outsiders_of_one_command_differ(ring: Session) -> None:
 
 
 def test_raft_has_no_places(stage: Any) -> None:
-    with pytest.raises(BadInput, match=r"owner\(\) is asked of a service of kind ring, and this cluster has none"):
+    with pytest.raises(BadInput, match=r"owner\(\) requires a ring service, but this cluster has none"):
         resolve(parse("kill owner(x)"), stage.world, stage.spec, Random(1))

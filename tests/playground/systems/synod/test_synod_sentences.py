@@ -40,11 +40,11 @@ def test_numbers_and_truths_are_proposed_as_texts() -> None:
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ("propose red at n7", 'there is no node "n7"'),
-        ("propose", "something is missing here"),
-        ("propose red to n1", '"to" does not fit here'),
-        ("learn n1", '"n1" does not fit here'),
-        ("prpose red", 'there is no command "prpose"; did you mean "propose"?'),
+        ("propose red at n7", 'unknown node "n7"'),
+        ("propose", "unexpected end of line"),
+        ("propose red to n1", 'unexpected "to"'),
+        ("learn n1", 'unexpected "n1"'),
+        ("prpose red", 'unknown command "prpose"; did you mean "propose"?'),
     ],
 )
 def test_a_mistake_is_reported(text: str, sentence: str) -> None:
@@ -55,9 +55,9 @@ def test_a_mistake_is_reported(text: str, sentence: str) -> None:
 
 def test_a_name_that_was_given_can_be_asked() -> None:
     session = Session(SPEC, 1)
-    with pytest.raises(BadInput, match="c2 has no server of synod"):
+    with pytest.raises(BadInput, match="c2 does not run synod"):
         session.do("propose red at c2")
-    with pytest.raises(BadInput, match="n9 has no server of synod; did you mean"):
+    with pytest.raises(BadInput, match="n9 does not run synod .*; did you mean"):
         session.do("learn at n9")
 
 

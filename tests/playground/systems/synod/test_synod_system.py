@@ -55,11 +55,11 @@ def test_majorities_are_usual() -> None:
     [
         (
             "phase_1_quorum = 3\nphase_2_quorum = 2",
-            "line 10: quorums of 3 and 2 need not meet among 5 acceptors, so two values could be chosen; "
+            "line 10: quorums of 3 and 2 may not overlap among 5 acceptors, so two values could be chosen; "
             "their sum must be above 5",
         ),
         ("phase_1_quorum = 2", "line 9: quorums of 2 and 3 need not meet"),
-        ("phase_2_quorum = 6", 'line 9: "phase_2_quorum" cannot be above 5: there are no more acceptors'),
+        ("phase_2_quorum = 6", 'line 9: "phase_2_quorum" cannot exceed the number of acceptors (5)'),
         ('backoff_shortest = "1s"', "the longest back-off cannot be below the shortest"),
         ('retry_timeout = "0s"', '"retry_timeout" must be at least 1ms'),
         ("phase_1_quorums = 3", 'did you mean "phase_1_quorum"?'),
@@ -88,8 +88,8 @@ def test_there_is_no_workload_for_one_value() -> None:
     ("line", "sentence"),
     [
         ("put x 1", 'synod has no command "put", because it decides a single value; it has propose, learn'),
-        ("kill owner(x)", r"owner\(\) is asked of a service of kind ring"),
-        ("kill leader(synod)", "synod has no leader: its servers are all alike"),
+        ("kill owner(x)", r"owner\(\) requires a ring service"),
+        ("kill leader(synod)", "synod has no leader because all of its servers are peers"),
     ],
 )
 def test_what_it_cannot_do_is_reported(line: str, sentence: str) -> None:

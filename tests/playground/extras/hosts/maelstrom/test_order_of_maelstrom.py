@@ -80,7 +80,7 @@ for source, kind, body in messages():
         ask(lambda read, to=(source, body): answer(*to, value=read["value"]), type="read")
 """
 )
-"""A correct counter. Each server sets the total to 0 before it answers `init`, which is before any `add`."""
+"""A correct counter. Each server sets the total to 0 before it responds `init`, which is before any `add`."""
 IN_TURN = (
     TALK
     + """

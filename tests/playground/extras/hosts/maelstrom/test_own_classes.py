@@ -178,7 +178,7 @@ def test_a_damaged_transcript_is_refused() -> None:
         ("a.py", "import sys", "is a plain program"),
         ("a.py", "dest = in_reply_to = input()", "a.py --workload echo"),
         ("a.py", subclass("Node", "workload = 'eco'"), 'did you mean "echo"'),
-        ("a.py --node cat", "", "leave one out"),
+        ("a.py --node cat", "", "use only one"),
         ("b.py", "", "cannot be read"),
         ("raft-leader-crash --node cat", "", "a service of kind maelstrom"),
         ("maelstrom-echo --node no-such-program", "", "no such program"),

@@ -145,7 +145,7 @@ def test_a_fault_finds_a_topic_that_a_fetch_names_by_its_id() -> None:
 
 
 def test_a_request_without_topics_cannot_be_picked_by_one() -> None:
-    with pytest.raises(BadInput, match="Heartbeat names no topic; Produce, Fetch"):
+    with pytest.raises(BadInput, match="Heartbeat has no topic field; requests with topics: Produce, Fetch"):
         Brokers().do("broker: cut-next Heartbeat topic t")
 
 

@@ -172,7 +172,7 @@ def test_the_tested_version_of_fakeredis_is_the_one_that_the_extra_installs():
 def test_another_version_of_fakeredis_is_refused_before_it_can_fail_a_program(monkeypatch):
     installed = process.FAKEREDIS
     monkeypatch.setattr(process, "FAKEREDIS", "9.0")
-    with pytest.raises(BadInput, match=f"needs fakeredis 9.0, not {installed}; to get it, run pip install"):
+    with pytest.raises(BadInput, match=f"needs fakeredis 9.0, not {installed}; to install it, run pip install"):
         process.require_libraries()
 
 

@@ -57,7 +57,7 @@ def test_a_fail_over_ends_only_once_the_clients_are_served_again():
     walk, watched = ended("raft", "kill leader")
     assert watched.meter.figures(walk.follower.steps[-1].at).longest_outage
     assert not watched.outcome().is_unserved
-    assert re.match(r"n\d leads term 2.*\. The checks have found no lost write\.", walk.texts[-1])
+    assert re.match(r"n\d leads term 2.*\. The checks have found no lost writes\.", walk.texts[-1])
 
 
 def report_of(script, folder):
@@ -67,7 +67,7 @@ def report_of(script, folder):
 
 def test_a_walk_goes_on_through_the_repair_and_the_report_has_the_cost(tmp_path):
     report = report_of('set services=["raft"]\nwait 1s\nfollow kill leader for 2s\nwait 2s', tmp_path)
-    assert re.search(r"n\d leads term 2\. The checks have found no lost write\. No fault is in force\.", report)
+    assert re.search(r"n\d leads term 2\. The checks have found no lost writes\. No fault is in force\.", report)
     assert re.search(r"[Dd]own for \d+ ms", report)
 
 

@@ -152,7 +152,7 @@ def test_a_hint_is_followed_until_it_is_delivered():
     assert follower.is_resting
     session.do("calm")
     run_to(session, follower, f"{dead.name} ")
-    assert_told(follower, "as a hint", f"{dead.name} lacks the write", "Ended all faults")
+    assert_told(follower, "as a hint", f"{dead.name} lacks the write", "Cleared all process, network and disk faults")
     assert dead.name in follower.followed().holders
 
 
