@@ -7,8 +7,9 @@ import os
 import click
 
 from playground.cli.commands import PLANT, RUN, a_seed, plantable, profile_of
-from playground.cli.node_options import node_options
-from playground.cli.repeat_line import EPILOG, TakesRepeatLine, run_options
+from playground.cli.node_options import NODE_SECTION, node_options
+from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
+from playground.cli.sections import Sectioned
 from playground.io.escaping import brief
 from playground.io.notices import warn
 from playground.io.ranges import MOST_JOBS
@@ -17,17 +18,27 @@ from playground.io.terminal import say, say_file, say_json
 SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto", ".txt": "text", ".mmd": "mermaid"}
 TRACE_FORMATS = tuple(SUFFIXES.values())
 
-another_seed = click.option("--seed", type=a_seed, metavar="NUMBER", help="The seed; by default the run's own.")
+another_seed = click.option("--seed", type=a_seed, metavar="N", help="Random seed (default: the run's original seed).")
 
 
-@click.command(cls=TakesRepeatLine, epilog=f"{RUN} {EPILOG}")
+WHY_SECTIONS = {
+    "Common options": "--seed --at --verbose --json",
+    **SCENARIO_SECTIONS,
+}
+
+
+@click.command(cls=TakesRepeatLine, argument_help=f"{RUN} {EPILOG}", sections=WHY_SECTIONS)
 @click.argument("run")
 @click.argument("subject", default="violation")
 @another_seed
-@click.option("--at", metavar="TIME", help='The moment of the question, such as "2.5s"; by default the end.')
+@click.option(
+    "--at",
+    metavar="TIME",
+    help="Simulated time at which to evaluate SUBJECT, such as 2.5s (default: the end of the run).",
+)
 @plantable
-@click.option("--json", is_flag=True, help="Print JSON.")
-@click.option("--verbose", "-v", is_flag=True, help="Print every turn and message of the chain, newest first.")
+@click.option("--json", is_flag=True, help="Print the output as JSON.")
+@click.option("--verbose", "-v", is_flag=True, help="Print every step and message in the causal chain, newest first.")
 @run_options
 @node_options
 def why(
@@ -44,8 +55,8 @@ def why(
 ) -> int:
     """Trace a failure or any other state back to its causes.
 
-    SUBJECT is a question or condition like "role(n3)", a field like n3.term, a message like "#48", a node (for the last
-    thing that it did), or the name of a check that fails. By default it is the check that failed the run.
+    SUBJECT is a query or condition such as "role(n3)", a field such as n3.term, a message such as "#48", a node (to
+    explain its last action), or a failed check. It defaults to the check that failed the run.
     """
     from playground.cli.handlers.causes import as_json, explain
     from playground.cli.handlers.opening import opened
@@ -64,21 +75,24 @@ def why(
     return found.code
 
 
-@click.command(cls=TakesRepeatLine, epilog=f"{RUN} {EPILOG}")
+BLAME_SECTIONS = {
+    "Common options": "--seed --check --futures --jobs",
+    **SCENARIO_SECTIONS,
+}
+
+
+@click.command(cls=TakesRepeatLine, argument_help=f"{RUN} {EPILOG}", sections=BLAME_SECTIONS)
 @click.argument("run")
 @another_seed
-@click.option(
-    "--check", default="", metavar="NAME", help="The check that fails; by default the one that failed the run."
-)
+@click.option("--check", default="", metavar="NAME", help="Check to analyze (default: the check that failed the run).")
 @click.option("--plant", metavar="BUG", help=PLANT)
 @click.option(
     "--futures",
     type=click.IntRange(96, 100_000),
     default=400,
-    show_default=True,
-    help="The most runs to try for a check that fails.",
+    help="Maximum number of alternative runs used to analyze a failed check.",
 )
-@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
+@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 @run_options
 @node_options
 def blame(
@@ -93,14 +107,14 @@ def blame(
     given: str | None = None,
     settings: tuple[str, ...] = (),
 ) -> int:
-    """Find the faults that an outage or a failure depends on.
+    """Find the faults that caused an outage or failure.
 
-    If the run passes, or only its "expect" lines fail, it is repeated without each fault. A table shows which outages,
-    failed requests and lost writes go away. More than 8 faults are left out in 8 groups.
+    If the run passes, or only its "expect" lines fail, it is rerun with each fault removed in turn. A table shows which
+    outages, failed requests and lost writes disappear. If there are more than 8 faults, they are removed in 8 groups.
 
-    If a check fails, the run is repeated without each command. It is also continued from earlier moments with other
-    random choices, to show when the failure became likely. Every attempt takes as long as the run, so shrink a long run
-    first.
+    If a check fails, the run is repeated with each command removed in turn. It is also resumed from earlier points with
+    different random choices to show when the failure became likely. Each attempt takes as long as the original run, so
+    shrink long runs first.
     """
     from playground.cli.handlers.causes import blamed
     from playground.cli.handlers.opening import opened
@@ -115,18 +129,49 @@ def blame(
     return found.code
 
 
-@click.command(epilog=RUN)
+TRACE_SECTIONS = {
+    "Common options": "--output --since --until --only",
+    "Output": "--format --unfold --force",
+    "Scenario": "--seed --plant",
+    **NODE_SECTION,
+}
+
+
+@click.command(cls=Sectioned, argument_help=RUN, sections=TRACE_SECTIONS)
 @click.argument("run")
 @another_seed
-@click.option("--since", metavar="TIME", help="Begin at this time; by default at the start, or at the first fault.")
-@click.option("--until", metavar="TIME", help="End at this time; by default at the end.")
-@click.option("--only", default="", metavar="WORDS", help="Services, nodes, messages or keys, as in raft,n3,-Ping.")
-@click.option("--format", "form", type=click.Choice(TRACE_FORMATS), help="By default from --output, or svg.")
-@click.option("--unfold", is_flag=True, help="For text and mermaid: draw all messages, not only the reactions.")
 @click.option(
-    "--output", "-o", metavar="FILE", help="Write FILE.svg, .txt, .mmd (Mermaid), .log (ShiViz) or .json (Perfetto)."
+    "--since",
+    metavar="TIME",
+    help="Start time of the diagram (default: the first fault for text and mermaid, otherwise 0s).",
 )
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@click.option("--until", metavar="TIME", help="End time of the diagram (default: the end of the run).")
+@click.option(
+    "--only",
+    default="",
+    metavar="WORDS",
+    help='Filter by service, node, message type or key, such as raft,n3,-Ping. A leading "-" excludes matches.',
+)
+@click.option(
+    "--format",
+    "form",
+    type=click.Choice(TRACE_FORMATS),
+    metavar="NAME",
+    help="Output format (default: inferred from the --output extension, otherwise svg).",
+)
+@click.option(
+    "--unfold",
+    is_flag=True,
+    help="Include all messages in text and mermaid diagrams, not just those triggered by faults.",
+)
+@click.option(
+    "--output",
+    "-o",
+    metavar="FILE",
+    help="Output file (default: standard output). Recognized extensions are .svg, .txt, .mmd (Mermaid), .log "
+    "(ShiViz) and .json (Perfetto).",
+)
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
 @plantable
 @node_options
 def trace(
@@ -142,8 +187,9 @@ def trace(
 ) -> int:
     """Draw a run's messages as a space-time or sequence diagram.
 
-    The formats text and mermaid are sequence diagrams, for a wiki or a post-mortem. By default they draw the reaction
-    to the faults; --since 0s draws the whole run. It can also export the messages for ShiViz or Perfetto.
+    The text and mermaid formats produce sequence diagrams suitable for a wiki or postmortem. By default, these show
+    only the response to faults; use --since 0s to include the whole run. Messages can also be exported to ShiViz or
+    Perfetto.
     """
     from playground.cli.handlers.causes import traced
     from playground.cli.handlers.opening import opened
@@ -166,5 +212,5 @@ def _format_of(path: str) -> str:
     suffix = os.path.splitext(path)[1].lower()
     if suffix and suffix not in SUFFIXES:
         known = ", ".join(SUFFIXES)
-        warn(f'"{brief(suffix)}" stands for no format, so the file gets SVG; use --format, or one of {known}')
+        warn(f'unknown file extension "{brief(suffix)}", defaulting to SVG; use --format or one of {known}')
     return SUFFIXES.get(suffix, "svg")

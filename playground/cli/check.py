@@ -7,6 +7,7 @@ from typing import Any
 import click
 
 from playground.cli.habits import former_name, time_option
+from playground.cli.sections import Sectioned
 
 MODELS = """\b
 Models:
@@ -16,48 +17,74 @@ Models:
   collections   set, set-full, broadcast, queue, total-queue, fifo-queue
   locks         mutex, fencing-lock, fencing-lease
   others        counter, pn-counter, unique-ids, echo, kafka
-The names of Maelstrom's workloads, such as lin-kv, work too.
-Your own model is a Python file with init() and step(state, op)."""
+Maelstrom workload names, such as lin-kv, are also accepted.
+A custom model is a Python file that defines init() and step(state, op)."""
 
 
-@click.command(epilog=MODELS)
+CHECK_SECTIONS = {
+    "Common options": "--model --consistency --key --quiet --html",
+    "Input": "--service --order",
+    "Model parameters": "--initial --assume --ignore-nil-reads --ignore-write-results --total-amount "
+    "--allow-negative-balances",
+    "Limits": "--time --fail-fast",
+    "Output": "--json --svg --force",
+}
+
+
+@click.command(cls=Sectioned, epilog=MODELS, sections=CHECK_SECTIONS)
 @click.argument("files", nargs=-1, required=True, metavar="FILE...")
 @click.option(
-    "--model", "-m", metavar="NAME", help="A built-in model, or FILE.py. Guessed from the operations by default."
+    "--model",
+    "-m",
+    metavar="NAME",
+    help="Built-in model or Python file to check against (default: inferred from the operations).",
 )
-@click.option("--initial", metavar="VALUE", help="What registers and counters start with, in JSON or EDN.")
-@click.option("--key", "keys", multiple=True, metavar="KEY", help="Check only this key; may be repeated.")
+@click.option(
+    "--initial",
+    metavar="VALUE",
+    help="Initial value of registers and counters, in JSON or EDN (default: inferred from the model and history).",
+)
+@click.option("--key", "keys", multiple=True, metavar="KEY", help="Check only the operations on this key.")
 @click.option("--service", metavar="NAME", help="Check only the operations on this service.")
 @click.option(
     "--consistency",
     metavar="NAME",
-    help="What transactions guarantee, such as snapshot-isolation; strict-serializable by default.",
+    help="Consistency model for transactions, such as snapshot-isolation (default: strict-serializable).",
 )
 @click.option(
     "--assume",
     multiple=True,
     metavar="NAME",
-    help="For rw-register: wfr-keys, sequential-keys, linearizable-keys or complete-history. For kafka: rebalances. "
-    "May be repeated.",
+    help="Additional assumption for the checker. The rw-register model accepts wfr-keys, sequential-keys, "
+    "linearizable-keys and complete-history. The kafka model accepts rebalances.",
 )
-@click.option("--ignore-nil-reads", is_flag=True, help="Accept a read of nil at any time, as Knossos does.")
-@click.option("--ignore-write-results", is_flag=True, help="Disregard the value in the completion of a write.")
-@click.option("--total-amount", type=int, metavar="NUMBER", help="For bank: the sum of all balances.")
-@click.option("--allow-negative-balances", is_flag=True, help="For bank: accounts may be overdrawn.")
+@click.option("--ignore-nil-reads", is_flag=True, help="Treat reads that return nil as always valid, as Knossos does.")
+@click.option("--ignore-write-results", is_flag=True, help="Ignore the values returned by completed writes.")
+@click.option(
+    "--total-amount",
+    type=int,
+    metavar="N",
+    help="Expected sum of all balances in the bank model (default: the total in the test's log, or the most "
+    "frequently read total).",
+)
+@click.option("--allow-negative-balances", is_flag=True, help="Allow overdrawn accounts in the bank model.")
 @click.option(
     "--order",
     type=click.Choice(["file", "time", "index"]),
-    help="Sort the events by their time or index, or take them as they are in the file even if these run backwards.",
+    help="Order events by file position, timestamp or index (default: file position, which must agree with the "
+    "timestamps and indexes).",
 )
 @time_option(
-    "timeout", "Give up after this time, such as 90s, not after so many steps.", former_name("--timeout", float)
+    "timeout",
+    "Time limit for the check, such as 90s (default: a fixed number of search steps).",
+    former_name("--timeout", float),
 )
-@click.option("--fail-fast", is_flag=True, help="Stop at the first key and the first file with a violation.")
-@click.option("--quiet", "-q", is_flag=True, help="Print only the verdict, as soon as it is certain.")
-@click.option("--json", is_flag=True, help="Print JSON, one line for each file.")
-@click.option("--svg", metavar="FILE", help="Draw the operations of the violation as SVG.")
-@click.option("--html", metavar="FILE", help="Write the verdict and the drawing as a page.")
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@click.option("--fail-fast", is_flag=True, help="Stop at the first violation, skipping the remaining keys and files.")
+@click.option("--quiet", "-q", is_flag=True, help="Print only the verdict, as soon as it is known.")
+@click.option("--json", is_flag=True, help="Print the results as JSON, one line per file.")
+@click.option("--svg", metavar="FILE", help="Write an SVG diagram of the operations involved in the violation.")
+@click.option("--html", metavar="FILE", help="Write an HTML report with the verdict and diagram.")
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
 def check(**options: Any) -> int:
     """Check a real system's history for consistency anomalies.
 
@@ -65,9 +92,13 @@ def check(**options: Any) -> int:
     Example:  playground run raft-leader-crash --history history.jsonl
     and then: playground check history.jsonl
 
-    Reads the EDN, JSON and logs of Jepsen, Knossos, Elle, Porcupine and Maelstrom, and the files of `run --history`.
-    FILE may be a test's folder in Jepsen's store, or - for standard input. Exit code 0 if all are valid, 1 if one is
-    not, 2 for bad input, 3 if one could not be decided or has nothing to check.
+    FILE is a history file, a test directory in a Jepsen store, or "-" for standard input.
+
+    Supports EDN, JSON and log files from Jepsen, Knossos, Elle, Porcupine and Maelstrom, as well as files written by
+    `run --history`.
+
+    Exit codes: 0 if all histories are valid, 1 if a history has a violation, 2 for invalid input, 3 if a result is
+    undecided or there is nothing to check.
     """
     from playground.cli.handlers.check import check_files
 

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from functools import wraps
 from typing import Any
 
 import click
 
-from playground.cli.sections import Sectioned
+from playground.cli.sections import Rows, Sectioned
 from playground.io.errors import BadInput, nearest
 from playground.io.notices import warn
 from playground.io.ranges import MOST_JOBS, NODES, WHOLE
@@ -20,28 +21,47 @@ class Seed(click.types.IntParamType):
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
         number: int = super().convert(value, param, ctx)
         if not WHOLE.least <= number <= WHOLE.most:
-            self.fail(f"{number} is not in the range of a seed, which has 64 bits.", param, ctx)
+            self.fail(f"{number} is out of range for a 64-bit seed.", param, ctx)
         return number
 
 
 a_seed = Seed()
 
 
-RUN = "A run is a scenario, SCENARIO@SEED[:PROFILE], a file from --save, or a line from `playground share`."
-PLANT = 'Run with this bug planted in the system; "playground museum" lists them.'
-
-
-KNOWN = "Go on past failures whose cause contains this text, and only count them."
-PROFILE = (
-    "Inject random faults: leaders, partitions, disks, clocks, clients, membership, calm (only delays and duplicates), "
-    "rounds (each fault interrupts the recovery from the last), "
-    "recovery (restarts that remove redundancy), outages (longer than the timeouts), retries (aimed at clients), "
-    "programs (aimed at your programs), blackouts (the same, with several servers down, races and varied settings), "
-    "deployments (the same, with SIGTERM), consumers (the same, with kills just after a commit), "
-    "peers (for a cluster of programs), "
-    "uniform (one mix for all seeds) or swarm (each seed picks its own mix and settings). "
-    "Options follow after a comma, as in swarm,fixed=nodes."
+RUN = (
+    "Specify a run as a scenario name or file, SCENARIO@SEED[:PROFILE], a recording created with --save, or "
+    "the output of `playground share`."
 )
+PLANT = "Inject a known bug into the system. Run `playground museum` to list the bugs."
+
+
+KNOWN = "Treat failures whose cause contains TEXT as known issues, which are counted but do not stop the search."
+PROFILE = "Inject random faults from this profile, such as swarm, leaders or partitions."
+FAULT_PROFILES = """\b
+Fault profiles:
+  swarm        A different mix of faults and settings for each seed
+  uniform      The same mix of faults for every seed
+  calm         Message delays, duplicates and reordering only
+  leaders      Faults that target the leader
+  partitions   Network partitions
+  disks        Power loss and disk faults
+  clocks       Clock drift and clock jumps
+  clients      Client crashes, pauses and partitions
+  membership   Membership changes during faults
+  rounds       Faults that interrupt recovery from the previous fault
+  recovery     Restarts that remove redundancy and expose data loss
+  outages      Outages that last longer than the timeouts
+  retries      Faults timed to coincide with client retries
+  programs     Faults that target your own programs
+  blackouts    Like programs, plus multi-server outages, races and
+               randomized settings
+  deployments  Like blackouts, plus SIGTERM
+  consumers    Like deployments, plus kills just after an offset commit
+  sinks        Like consumers, with power loss just after an offset commit
+  leases       Pauses that last until a lock holder's lease expires
+  peers        Faults for a cluster of your own programs
+
+Append profile options after a comma, as in --profile swarm,fixed=nodes."""
 
 
 def _plant(context: click.Context, option: click.Parameter, name: str | None) -> None:
@@ -62,8 +82,15 @@ plantable = click.option("--plant", metavar="BUG", help=PLANT, expose_value=Fals
 """Plants a bug in this process for as long as the command runs."""
 
 
-class Commands(click.Group):
+class Commands(Sectioned, click.Group):
     """Commands in the order of this file. The error for an unknown one suggests the nearest."""
+
+    command_class = Sectioned
+
+    def command_sections(self, context: click.Context) -> dict[str, Rows]:
+        return {
+            "Commands": [(name, command.get_short_help_str(sys.maxsize)) for name, command in self.commands.items()]
+        }
 
     def list_commands(self, context: click.Context) -> list[str]:
         """In the order of this file; Click sorts them by name."""
@@ -75,8 +102,8 @@ class Commands(click.Group):
         """Raises BadInput for an unknown command."""
         name = arguments[0]
         if name not in self.commands and not name.startswith("-") and not context.resilient_parsing:
-            hint = nearest(name, self.commands) or f"; there are {', '.join(self.list_commands(context))}"
-            raise BadInput(f'there is no command "{name}"{hint}')
+            hint = nearest(name, self.commands) or f"; valid commands: {', '.join(self.list_commands(context))}"
+            raise BadInput(f'unknown command "{name}"{hint}')
         return super().resolve_command(context, arguments)
 
 
@@ -87,11 +114,13 @@ class WarnsOfRepeats(Sectioned):
         given = [] if context.resilient_parsing else self.make_parser(context).parse_args(list(arguments))[2]
         for option in dict.fromkeys(given):
             if option.metavar == "PATTERN" and not option.multiple and given.count(option) > 1:
-                warn(f"{option.opts[0]} is given twice, and only the last counts; join them, as in 'one|other'")
+                warn(f"{option.opts[0]} is repeated, so only the last pattern is used; combine them as 'one|other'")
         return super().parse_args(context, arguments)
 
 
-unfair_option = click.option("--unfair", is_flag=True, help="Let faults stop any number of servers; check only safety.")
+unfair_option = click.option(
+    "--unfair", is_flag=True, help="Allow faults to take down any number of servers, and check only safety properties."
+)
 
 
 def profile_of(profile: str | None, unfair: bool) -> str | None:
@@ -100,20 +129,27 @@ def profile_of(profile: str | None, unfair: bool) -> str | None:
 
 
 jobs_option = click.option(
-    "--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="Processes; by default one for each core."
+    "--jobs",
+    type=click.IntRange(1, MOST_JOBS),
+    metavar="N",
+    help="Number of worker processes (default: one per CPU core).",
 )
 dask_option = click.option(
-    "--dask", metavar="ADDRESS", help="Use a Dask cluster: tcp://host:8786, or local for a new one here."
+    "--dask",
+    metavar="ADDRESS",
+    help='Run on the Dask cluster at ADDRESS, such as tcp://host:8786. Use "local" to start one on this machine.',
 )
 use_option = click.option(
-    "--use", metavar="CLUSTER", help="Start from this cluster: production has the real systems' defaults."
+    "--use",
+    metavar="CLUSTER",
+    help='Cluster preset to start from. The "production" preset uses the real systems\' default settings.',
 )
 settings_option = click.option(
     "--set",
     "settings",
     multiple=True,
     metavar="KEY=VALUE",
-    help="Change a setting of the cluster, as in nodes=3, ring.w=1 or broker.client.acks=1.",
+    help="Override a cluster setting, such as nodes=3, ring.w=1 or broker.client.acks=1.",
 )
 
 
@@ -121,7 +157,12 @@ def cluster_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add `--use`, `--nodes` and `--set` to a command, which gets all three as its `settings`."""
 
     @use_option
-    @click.option("--nodes", type=click.IntRange(1, int(NODES.most)), metavar="N", help="Short for --set nodes=N.")
+    @click.option(
+        "--nodes",
+        type=click.IntRange(1, int(NODES.most)),
+        metavar="N",
+        help="Number of nodes (shorthand for --set nodes=N).",
+    )
     @settings_option
     @wraps(command)
     def with_settings(use: str | None, nodes: int | None, settings: tuple[str, ...], **others: Any) -> Any:

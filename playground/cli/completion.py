@@ -7,11 +7,13 @@ from collections.abc import Callable, Sequence
 import click
 from click.shell_completion import CompletionItem, get_completion_class
 
+from playground.cli.sections import Sectioned
+
 VARIABLE = "_PLAYGROUND_COMPLETE"
 """Set by the shell when it asks for completions."""
 
 
-@click.command()
+@click.command(cls=Sectioned)
 @click.argument("shell", type=click.Choice(("bash", "zsh", "fish")))
 @click.pass_context
 def completion(context: click.Context, shell: str) -> None:

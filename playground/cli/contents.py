@@ -10,6 +10,7 @@ from typing import Any
 import click
 
 from playground.cli.commands import Commands
+from playground.cli.sections import Rows
 from playground.io.errors import BadInput
 from playground.session.plugin.catalogue import OWN_CODE
 
@@ -89,15 +90,16 @@ class MainCommands(Commands):
         for heading, names in GROUPS.items():
             yield heading, {name: self.commands[name] for name in names if name in self.commands}
 
-    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """The commands come before the options, and the summaries of all groups line up."""
-        shown = [name for name in self.commands if name in FIRST or ctx.meta.get(SHOWS_ALL)]
-        width = max(map(len, shown))
+    def command_sections(self, context: click.Context) -> dict[str, Rows]:
+        shown = self.commands if context.meta.get(SHOWS_ALL) else FIRST
+        sections = {}
         for heading, names in GROUPS.items():
-            if rows := [(name.ljust(width), summary(self.commands[name])) for name in names if name in shown]:
-                with formatter.section(heading):
-                    formatter.write_dl(rows)
-        click.Command.format_options(self, ctx, formatter)
+            if rows := [(name, summary(self.commands[name])) for name in names if name in shown]:
+                sections[heading] = rows
+        return sections
+
+    def brief_sections(self, context: click.Context) -> dict[str, Rows]:
+        return {"Common commands": [(name, summary(self.commands[name])) for name in FIRST]}
 
     def parse_args(self, context: click.Context, arguments: list[str]) -> list[str]:
         """`help`, `help COMMAND` and `version` do what the options of those names do."""
@@ -110,8 +112,8 @@ class MainCommands(Commands):
                 arguments = ["--help"]
             case ["help", *command]:
                 arguments = [*command, "--help"]
-            case ["--help" | "-h", name] if name in self.commands:
-                arguments = [name, "--help"]
+            case ["--help" | "-h" as flag, name] if name in self.commands:
+                arguments = [name, flag]
             case ["version"]:
                 arguments = ["--version"]
         return super().parse_args(context, arguments)

@@ -6,23 +6,29 @@ import json
 
 import click
 
+from playground.cli.sections import Sectioned
 from playground.io.errors import BadInput
 from playground.io.terminal import say, say_json, tell
 
 which_cluster = click.option(
-    "--control", metavar="URL|PORT", help="The cluster's control API. By default $PLAYGROUND_CONTROL, or the only one."
+    "--control",
+    metavar="URL|PORT",
+    help="Address of the cluster's control API (default: $PLAYGROUND_CONTROL, or the running cluster if there is "
+    "only one).",
 )
-as_json = click.option("--json", "as_json", is_flag=True, help="Print the reply of the control API.")
+as_json = click.option("--json", "as_json", is_flag=True, help="Print the control API's JSON response.")
 
 
-@click.command()
+@click.command(cls=Sectioned)
 @click.argument("commands", nargs=-1, required=True, metavar="COMMAND...")
 @which_cluster
 @as_json
 def do(commands: tuple[str, ...], control: str | None, as_json: bool) -> int:
-    """Send commands such as "kill n1" to a running `serve`.
+    """Send commands such as "kill n1" to `playground serve`.
 
-    Put each command in quotes. Exit code 2 if one is mistyped or impossible, 1 if a client's request does not succeed.
+    Enclose each command in quotes.
+
+    Exit codes: 0 on success, 1 if a client request does not succeed, 2 if a command is invalid or cannot be executed.
     """
     from playground.extras.serving.running import call
 
@@ -40,22 +46,24 @@ def do(commands: tuple[str, ...], control: str | None, as_json: bool) -> int:
     return 0
 
 
-@click.command()
+@click.command(cls=Sectioned)
 @click.argument("question", required=False)
-@click.option("--within", metavar="TIME", help='Wait until it is true, for this long at most, such as "10s".')
-@click.option("--verdict", is_flag=True, help="Instead of a question: whether all checks have passed so far.")
+@click.option("--within", metavar="TIME", help="Wait up to TIME, such as 10s, for the condition to become true.")
+@click.option(
+    "--verdict", is_flag=True, help="Report whether all checks have passed so far. Cannot be combined with QUESTION."
+)
 @which_cluster
 @as_json
 def ask(question: str | None, within: str | None, verdict: bool, control: str | None, as_json: bool) -> int:
-    """Query a running `serve`, or wait until a condition is true.
+    """Query `playground serve`, or wait until a condition is true.
 
-    A question is written like "up(n1)" or "leader(raft)". Exit code 1 if the answer is false or empty, if the wait
-    times out, or if the verdict is not "pass".
+    QUESTION is a query such as "up(n1)" or "leader(raft)". Exits with code 1 if the result is false or empty, the wait
+    times out, or the verdict is not "pass".
     """
     from playground.extras.serving.running import call
 
     if verdict == (question is not None) or (verdict and within is not None):
-        raise BadInput('ask takes a question such as "up(n1)", or else --verdict alone')
+        raise BadInput('ask requires either a query such as "up(n1)", or --verdict without --within')
     if question is None:
         report = call(control, "/verdict")
         failed = [f"{each['name']}: {each['detail']}" for each in report["checks"] if each["verdict"] != "pass"]

@@ -39,7 +39,7 @@ class EventOptions(msgspec.Struct, frozen=True):
         """From the command line. Rule ids have dots and partitions have slashes, so neither alone makes a file."""
         if events and re.search(r"^\.{0,2}[/\\]|\.(jsonl?|ndjson|log|txt)$", events):
             if file is not None:
-                raise BadInput(f"--events and {FILE} both name a file; leave one out")
+                raise BadInput(f"--events and {FILE} both specify an output file; use only one of them")
             return cls(False, events, only, around, routine, ids)
         return cls(events is not None, file, ",".join(filter(None, (events, only))) or only, around, routine, ids)
 
@@ -51,10 +51,10 @@ class EventOptions(msgspec.Struct, frozen=True):
         """Raise BadInput if the options make no sense together."""
         for option, value in (("--only", self.only), ("--around", self.around)):
             if value is not None and not self.wanted:
-                raise BadInput(f"{option} chooses among events; add --events, or {FILE} FILE")
+                raise BadInput(f"{option} requires --events or {FILE} FILE")
         for option, is_given in (("--routine", self.routine), ("--ids", self.ids)):
             if is_given and not self.wanted:
-                raise BadInput(f"{option} changes how events are printed; add --events")
+                raise BadInput(f"{option} requires --events")
         if self.around is not None:
             self.time()
 
@@ -62,7 +62,7 @@ class EventOptions(msgspec.Struct, frozen=True):
         """How far from the first violation an event may be, microseconds."""
         time = read_duration(self.around or "")
         if time < 0:
-            raise BadInput(f"--around takes a time on both sides of the first violation, such as 2s, not {self.around}")
+            raise BadInput(f"--around must be a non-negative duration such as 2s, not {self.around}")
         return time
 
 

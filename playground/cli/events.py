@@ -4,14 +4,19 @@ from __future__ import annotations
 
 import click
 
+from playground.cli.sections import Sectioned
 
-@click.command()
+
+@click.command(cls=Sectioned)
 @click.argument("systems", nargs=-1, metavar="[SYSTEM]...")
-@click.option("--verbose", "-v", is_flag=True, help="Also show each event's plural form, and its short text in JSON.")
+@click.option(
+    "--verbose", "-v", is_flag=True, help="Also show each event's plural form and the short text used in JSON output."
+)
 def events(systems: tuple[str, ...], verbose: bool) -> None:
-    """List every kind of event, with an example.
+    """List all event types, with an example of each.
 
-    Name systems to see only theirs. `playground run NAME --events` prints the events of a run.
+    Specify one or more systems to list only their events. To print the events of a run, use `playground run NAME
+    --events`.
     """
     from playground.cli.handlers.events import list_sentences
 

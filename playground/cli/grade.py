@@ -6,42 +6,75 @@ from typing import Any
 
 import click
 
-from playground.cli.node_options import node_options
+from playground.cli.node_options import NODE_SECTION, node_options
+from playground.cli.sections import Sectioned
+
+GRADE_SECTIONS = {
+    "Common options": "--part --full --csv --json",
+    "Lessons": "--course --edition",
+    "Labs": "--check --junit --gradescope",
+    "Grading a class": "--reports --layout --gradebook --column",
+    **NODE_SECTION,
+}
 
 
-@click.command()
+@click.command(cls=Sectioned, sections=GRADE_SECTIONS)
 @click.argument("name", metavar="LESSON|LAB")
 @click.argument("solution", required=False)
-@click.option("--course", metavar="FOLDER", help="The lesson is in this folder.")
-@click.option("--edition", metavar="RELEASE", help="Grade under a built-in lesson as this release had it, as in 0.9.0.")
-@click.option("--json", is_flag=True, help="Print JSON.")
-@click.option("--part", metavar="NAME", help="Grade only this part of a lab.")
-@click.option("--full", is_flag=True, help="Explain every failure of a lab, with whole traces.")
-@click.option("--check", is_flag=True, help="Check the lab itself, with a folder of correct and wrong solutions.")
-@click.option("--junit", metavar="FILE", help="Write a lab's marks as JUnit XML.")
-@click.option("--gradescope", metavar="FILE", help="Write a lab's marks as Gradescope's results.json.")
-@click.option("--csv", is_flag=True, help="Grade a class's folder or zip, and print a row for each student.")
-@click.option("--reports", metavar="FOLDER", help="With --csv: write the students' reports here, not to NAME-reports.")
+@click.option("--course", metavar="DIR", help="Directory that contains the lesson (default: the built-in course).")
+@click.option(
+    "--edition",
+    metavar="RELEASE",
+    help="Grade against the version of a built-in lesson that shipped in RELEASE, such as 0.9.0.",
+)
+@click.option("--json", is_flag=True, help="Print the output as JSON.")
+@click.option("--part", metavar="NAME", help="Grade only this part of a lab (default: all parts).")
+@click.option("--full", is_flag=True, help="Explain every failed lab test, with full traces.")
+@click.option(
+    "--check", is_flag=True, help="Validate the lab itself against a directory of correct and incorrect solutions."
+)
+@click.option("--junit", metavar="FILE", help="Write lab scores as JUnit XML.")
+@click.option("--gradescope", metavar="FILE", help="Write lab scores in Gradescope's results.json format.")
+@click.option(
+    "--csv", is_flag=True, help="Grade a directory or ZIP archive of submissions and print one CSV row per student."
+)
+@click.option(
+    "--reports", metavar="DIR", help="Directory for per-student reports (default: NAME-reports). Requires --csv."
+)
 @click.option(
     "--layout",
     type=click.Choice(["moodle", "canvas", "blackboard", "gradescope", "classroom", "plain"], case_sensitive=False),
-    help="With --csv: how the download names its students; by default its files decide.",
+    metavar="NAME",
+    help="Naming scheme of the downloaded submissions (default: auto-detected). Requires --csv.",
 )
-@click.option("--gradebook", metavar="FILE", help="With --csv: fill in a copy of this export of Canvas or Moodle.")
-@click.option("--column", metavar="NAME", help="With --gradebook: the assignment, if Canvas's export has several.")
+@click.option(
+    "--gradebook",
+    metavar="FILE",
+    help="Write the scores to a copy of this Canvas or Moodle gradebook export. Requires --csv.",
+)
+@click.option(
+    "--column",
+    metavar="NAME",
+    help="Assignment column to fill in if the Canvas export has more than one. Requires --gradebook.",
+)
 @node_options
 def grade(**options: Any) -> int:
-    """Grade a learner's solution to a lesson or a lab.
+    """Grade a student's solution to a lesson or lab.
 
-    SOLUTION is a file of commands for the lesson's goals, or the output of `playground learn --record`. Exit code 1 if
-    the commands miss something, or if the record claims other marks than it earns; 3 if another release made the
-    record, and this one cannot repeat its run. With --csv, it has such a file from each student of a class.
+    For a lesson, SOLUTION is a file of commands that achieve the lesson's goals, or the output of `playground learn
+    --record`. For a lab, it is the directory containing the student's Python file, which runs in a sandbox. Use --node
+    to grade a program instead.
 
-    For a lab, SOLUTION is the folder with the learner's Python file, which runs in a sandbox; or give a program with
-    --node. Exit code 1 if a test fails, 3 if the search is undecided. With --csv, it is the submissions of a whole
-    class, as Moodle, Canvas, Blackboard, Gradescope or GitHub Classroom deliver them, and the exit code is 0 whatever
-    the marks are. With --check, it has the files correct/NAME.py and wrong/PART/NAME.py; exit code 1 if a correct one
-    loses points, or a wrong one gets full marks in its part.
+    With --csv, SOLUTION contains the submissions of a whole class, as downloaded from Moodle, Canvas, Blackboard,
+    Gradescope or GitHub Classroom. The scores do not affect the exit code.
+
+    With --check, SOLUTION contains files named correct/NAME.py and wrong/PART/NAME.py. The exit code is 1 if a correct
+    solution loses points or an incorrect one gets full marks for its part.
+
+    Exit codes for a lesson: 1 if the solution is incomplete or the recorded score does not match the earned score, 3 if
+    the record is from another release and cannot be replayed.
+
+    Exit codes for a lab: 1 if a test fails, 3 if the result is undecided.
     """
     from playground.cli.handlers.grade import grade_work
 

@@ -44,7 +44,7 @@ def misplaced(command: str, words: Sequence[str]) -> str:
     if command in FOR_SCENARIOS and (advice := on_step(words)):
         return advice
     if command in FOR_SCENARIOS and words[1:] and is_built_in(joined := "-".join(words)):
-        return f"a scenario's name is one word; try: playground {command} {joined}"
+        return f"scenario names cannot contain spaces; try: playground {command} {joined}"
     # After the first, other commands take folders, conditions and programs, which may have any name.
     for word in words if command in ("run", "sweep", "play") else words[:1]:
         meanings = meanings_of(word)
@@ -83,7 +83,7 @@ def _meaning_of_file(path: str) -> Meaning | None:
     if suffix == SCRIPT_SUFFIX:
         return Meaning("a chaos script", f"playground run {file}", FOR_OTHER_THINGS)
     if suffix == SUFFIX:  # `test` takes one that it has saved.
-        return Meaning("not a recording or a history, but TOML", f"playground run {file}", ("replay", "check"))
+        return Meaning("a TOML file, not a recording or history", f"playground run {file}", ("replay", "check"))
     if suffix == ".py":
         return Meaning("a Python program", f"playground test {file}", ("replay", "check", "learn", "lab"))
     if re.match(r'\s*[\[({].*(:type\s+:invoke|"type":\s*"invoke")', beginning):
@@ -113,23 +113,23 @@ def on_step(words: Sequence[str]) -> str:
         parse_step(text.partition(";")[0])
     except BadInput:
         return ""
-    return f"steps belong in a file, such as mine.chaos, or in a pipe: echo {as_argument(text)} | playground run -"
+    return f"put script steps in a .chaos file, or pipe them in: echo {as_argument(text)} | playground run -"
 
 
 def _on_other_word(command: str, word: str) -> str:
     if os.path.isdir(word) and not (is_built_in(word) or system_called(word)):
         script = min(Path(word).glob(f"*{SCRIPT_SUFFIX}"), default=None)
-        return f"{word} is a folder; try: playground {command} {as_argument(str(script))}" if script else ""
+        return f"{word} is a directory; try: playground {command} {as_argument(str(script))}" if script else ""
     if os.path.exists(word):
         return ""
     if word in CLUSTERS:
-        return f"{word} is a cluster, and needs an option: --use {word}"
+        return f"{word} is a cluster preset; try: --use {word}"
     if re.fullmatch(r"[\w.-]+=\S+", word):
         key, _, value = word.partition("=")
         option = "--seed " + as_argument(value) if key == "seed" else "--set " + as_argument(word)
-        return f"{brief(word)} needs an option: {option}"
+        return f"{brief(word)} must be passed as an option; try: {option}"
     stem = os.path.splitext(word)[0]
     for meant in (stem + SCRIPT_SUFFIX, stem + SUFFIX, stem):
         if "@" not in word and (os.path.isfile(meant) or is_built_in(meant)):
-            return f'there is no scenario and no file "{word}"; did you mean "{meant}"?'
+            return f'no such scenario or file "{word}"; did you mean "{meant}"?'
     return ""

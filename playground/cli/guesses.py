@@ -19,8 +19,8 @@ from playground.session.plugin.catalogue import system_called
 from playground.session.variation import is_other_name_of_setting, is_setting
 
 WAYS_TO_BEGIN = (
-    'begin with "playground" to watch, "playground run one-crash" to script faults, or "playground learn first-look"; '
-    '"playground --help" lists the commands'
+    'Run "playground" to watch a cluster, "playground run one-crash" to script faults, or "playground learn '
+    'first-look" to take a lesson. See "playground --help" for more commands.'
 )
 OTHER_TOOLS = {
     "ls examples example scenarios scenario search find systems": "list",
@@ -68,14 +68,16 @@ def on_unknown_command(arguments: Sequence[str], commands: Sequence[str]) -> str
     if system_called(name):
         ways = f'"playground play {name}", "playground learn {name}" or "playground list {name}"'
         return f'"{name}" is a system, not a command; try {ways}'
-    fact = f'there is no command "{brief(name)}"'
+    fact = f'unknown command "{brief(name)}"'
     if line := _line_for(name):
         return f"{fact}; try: {line}"
     if meanings := meanings_of(name):
         return meanings[0].advice(name)
     if meant := _mistyped(name, (*commands, "help", "version")):
         return fact + did_you_mean(meant)
-    return f"{fact}; {on_step(arguments) or WAYS_TO_BEGIN}"
+    if advice := on_step(arguments):
+        return f"{fact}; {advice}"
+    return f"{fact}. {WAYS_TO_BEGIN}"
 
 
 def _line_for(word: str) -> str:
@@ -93,7 +95,7 @@ def on_refusal(app: click.Group, arguments: Sequence[str], error: BadInput | cli
     """A sentence that helps more than the error's own; usually empty."""
     if isinstance(error, click.NoSuchOption) and error.ctx:
         advice = _on_option(app, error.ctx.command, error.option_name, _value_after(error.option_name, arguments))
-        return advice and f"there is no option {brief(error.option_name)} here; {advice}"
+        return advice and f"unknown option {brief(error.option_name)}; {advice}"
     if isinstance(error, click.MissingParameter) and error.ctx:
         lines = example_of(error.ctx.command) or [f"{error.ctx.command_path} --help"]
         return f"{error.format_message()} Try: {', and then: '.join(lines)}"
@@ -103,7 +105,7 @@ def on_refusal(app: click.Group, arguments: Sequence[str], error: BadInput | cli
     if words == ["help"]:
         return f"for help, try: playground {name} --help"
     if name == "list" and words in (["lessons"], ["labs"], ["commands"], ["settings"]):
-        return f"this lists scenarios; for {words[0]}, try: {_line_for(words[0])}"
+        return f"this command lists only scenarios; for {words[0]}, try: {_line_for(words[0])}"
     return misplaced(name, words)
 
 
@@ -145,7 +147,7 @@ def _on_option(app: click.Group, command: click.Command, option: str, value: str
     if command.name == "run" and name in ("watch", "ui", "tui", "live", "interactive"):
         return 'to watch a run, use "playground play"'
     if name in ("f", "file", "script", "scenario") and command.name in FOR_SCENARIOS:
-        return "name the file or the scenario without an option"
+        return "pass the file or scenario as a positional argument"
     meant = [each for theirs, ours in OTHER_OPTIONS.items() if option in theirs.split() for each in ours.split()]
     if offered := [each for each in meant if each in own]:
         return f"try {' or '.join(offered)}"
@@ -153,7 +155,7 @@ def _on_option(app: click.Group, command: click.Command, option: str, value: str
         return advice
     sisters = [each for each in app.list_commands(click.Context(app)) if option in _options_of(app.commands[each])]
     if sisters and len(name) > 1:
-        return f"it is for {', '.join(sisters)}{did_you_mean(_mistyped(option, own))}"
+        return f"it is accepted only by {', '.join(sisters)}{did_you_mean(_mistyped(option, own))}"
     return ""
 
 
@@ -162,7 +164,7 @@ def _on_option_of_script(name: str, value: str) -> str:
     if name in CLUSTERS:
         return f"try: --use {name}"
     if name in ("time", "duration", "for", "until"):
-        return 'a script lasts as long as its steps, so end it with one such as "wait 10s"'
+        return 'to extend the run, end the script with a step such as "wait 10s"'
     if system := system_called(value if name in ("system", "service", "services") else name):
         return "try: --set " + as_argument(f'services=["{system}"]')
     spec = named_cluster(FOR_SCRIPTS, "")

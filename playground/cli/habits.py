@@ -44,7 +44,7 @@ def read_seconds(text: str) -> float:
     part = r"([0-9]{1,9}(?:\.[0-9]{1,9})?) ?(us|ms|s|min|m|h|d) ?"
     seconds: float = sum(float(number) * UNITS[unit] for number, unit in re.findall(part, text))
     if not seconds or not re.fullmatch(f"(?:{part})+", text):
-        raise BadInput(f'--time takes a time above 0 with its unit, such as 90s, 10min or 2h, not "{brief(text)}"')
+        raise BadInput(f'invalid --time "{brief(text)}"; expected a positive duration such as 90s, 10min or 2h')
     return seconds
 
 
@@ -57,7 +57,7 @@ def time_option(parameter: str, help: str, former: Decorator, default: float | N
         @wraps(command)
         def with_time(*arguments: Any, time: str | None = None, formerly: float | None = None, **others: Any) -> Any:
             if time is not None and formerly is not None:
-                raise BadInput("there are two time limits; give only --time")
+                raise BadInput("the time limit was given twice; use only --time")
             seconds = formerly if time is None else read_seconds(time)
             others.setdefault(parameter, default if seconds is None else seconds)
             return command(*arguments, **others)

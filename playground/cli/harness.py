@@ -32,7 +32,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 def harness(context: click.Context) -> None:
     """Test a node written for Jepsen's Maelstrom workbench.
 
-    The options are those of Maelstrom's own `test` command.
+    The `test` subcommand accepts Maelstrom's command-line options.
     """
     if context.invoked_subcommand is None:
         say(context.get_help())
@@ -46,58 +46,115 @@ def _ignoring(command: F) -> F:
 
 def _number(name: str, default: float | None, least: float, most: float, help: str) -> Callable[[F], F]:
     kind = click.FloatRange(least, most) if isinstance(least, float) else click.IntRange(int(least), int(most))
-    return click.option(name, type=kind, default=default, metavar="NUMBER", help=help)
+    return click.option(name, type=kind, default=default, metavar="N", help=help)
 
 
-@harness.command(context_settings={"show_default": True})
-@click.argument("arguments", nargs=-1, metavar="[-- ARGUMENTS OF THE PROGRAM]")
-@click.option("--workload", "-w", type=click.Choice(WORKLOADS), default="lin-kv", help="What the clients ask for.")
-@click.option("--bin", "program", required=True, metavar="FILE", help="The program of a node, or a Python class.")
-@_number("--node-count", None, 1, NODES.most, "How many nodes run, called n0, n1 and so on. Otherwise n1 to n5 do.")
-@click.option("--nodes", metavar="NAME,...", help="The names of the nodes.")
-@click.option("--node", "-n", multiple=True, metavar="NAME", help="The name of one node.")
-@click.option("--nodes-file", metavar="FILE", help="A file with the name of a node on each line.")
-@click.option("--concurrency", default="1n", metavar="NUMBER[n]", help="How many clients; 2n is two for each node.")
-@_number("--time-limit", 60, 1, DAY, "Seconds for which clients make requests.")
-@_number("--rate", 5, 0.0, 10_000, "Requests of all clients in a second, roughly.")
-@_number("--latency", 0, 0, 60_000, "Mean milliseconds between two nodes, or a node and a service.")
+TEST_SECTIONS = {
+    "Common options": "--workload --bin --node-count --time-limit --rate --nemesis",
+    "Node names": "--nodes --node --nodes-file",
+    "Workload": "--concurrency --topology --key-count --max-txn-length --max-writes-per-key --test-count",
+    "Network": "--latency --latency-dist --nemesis-interval",
+    "Checks": "--availability --consistency-models",
+    "Logging": "--log-stderr --log-net-send --log-net-recv",
+    "Simulator (not in Maelstrom)": "--seed --real-time --lockstep --with",
+    "Output (not in Maelstrom)": "--verbose --json --junit --html --history --save --force",
+}
+
+
+@harness.command(sections=TEST_SECTIONS)
+@click.argument("arguments", nargs=-1, metavar="[-- ARGS...]")
+@click.option(
+    "--workload", "-w", type=click.Choice(WORKLOADS), metavar="NAME", default="lin-kv", help="Workload to run."
+)
+@click.option(
+    "--bin",
+    "program",
+    required=True,
+    metavar="FILE",
+    help="Node executable, or a Python file that defines a node class.",
+)
+@_number(
+    "--node-count",
+    None,
+    1,
+    NODES.most,
+    "Number of nodes, named n0, n1 and so on (default: five nodes, named n1 to n5).",
+)
+@click.option("--nodes", metavar="NAME,...", help="Comma-separated list of node names.")
+@click.option("--node", "-n", multiple=True, metavar="NAME", help="Add a node with this name.")
+@click.option("--nodes-file", metavar="FILE", help="Read node names from FILE, one per line.")
+@click.option("--concurrency", default="1n", metavar="N[n]", help="Number of clients, where 2n means two per node.")
+@_number("--time-limit", 60, 1, DAY, "Workload duration in seconds.")
+@_number("--rate", 5, 0.0, 10_000, "Approximate total requests per second.")
+@_number(
+    "--latency", 0, 0, 60_000, "Mean network latency between nodes, or between a node and a service, in milliseconds."
+)
 @click.option(
     "--latency-dist",
     type=click.Choice(("constant", "uniform", "exponential")),
+    metavar="NAME",
     default="constant",
-    help="How latencies vary.",
+    help="Distribution of network latencies.",
 )
-@click.option("--nemesis", metavar="partition", help="Partition the network and heal it, in turns.")
-@_number("--nemesis-interval", 10, 0.001, DAY, "Mean seconds between two steps of the nemesis.")
-@click.option("--topology", type=click.Choice(TOPOLOGIES), default="grid", help="The neighbours in broadcast.")
-@click.option("--availability", metavar="total|0..1", help="The share of requests that must succeed.")
+@click.option("--nemesis", metavar="partition", help="Alternately partition and heal the network.")
+@_number("--nemesis-interval", 10, 0.001, DAY, "Mean interval between nemesis operations, in seconds.")
 @click.option(
-    "--consistency-models", default="strict-serializable", metavar="NAME,...", help="What transactions guarantee."
+    "--topology",
+    type=click.Choice(TOPOLOGIES),
+    metavar="NAME",
+    default="grid",
+    help="Network topology for the broadcast workload.",
 )
-@_number("--key-count", None, 1, 100_000, "Keys in use at once, in transactions and logs; by default 10.")
-@_number("--max-txn-length", 4, 1, 1_000, "The most reads and writes of a transaction.")
+@click.option("--availability", metavar="total|0..1", help="Fraction of requests that must succeed (default: 0).")
+@click.option(
+    "--consistency-models",
+    default="strict-serializable",
+    metavar="NAME,...",
+    help="Consistency models to check transactions against.",
+)
+@_number(
+    "--key-count",
+    None,
+    1,
+    100_000,
+    "Number of concurrently active keys in the transaction and kafka workloads (default: 10).",
+)
+@_number("--max-txn-length", 4, 1, 1_000, "Maximum number of operations per transaction.")
 @_number("--max-writes-per-key", 16, 1, 1_000_000, "Number of writes before a key is retired.")
-@_number("--test-count", 1, 1, 100_000, "Run so many tests, each with the next seed, until one does not pass.")
-@click.option("--log-stderr", is_flag=True, help="Print what the nodes log, and how each request ends.")
+@_number(
+    "--test-count",
+    1,
+    1,
+    100_000,
+    "Number of tests to run with consecutive seeds, stopping at the first that does not pass.",
+)
+@click.option("--log-stderr", is_flag=True, help="Print node logs and the outcome of each request.")
 @click.option("--log-net-send", is_flag=True, help="Print each message when it is sent.")
 @click.option("--log-net-recv", is_flag=True, help="Print each message when it arrives.")
-@click.option("--seed", type=a_seed, default=1, metavar="NUMBER", help="Decides requests, latencies and partitions.")
+@click.option("--seed", type=a_seed, default=1, metavar="N", help="Random seed for requests, latencies and partitions.")
 @real_time_option
 @lockstep_option
-@click.option("--with", "varied", multiple=True, metavar="KEY=VALUE,...", help="Further changes, such as cas=0.")
+@click.option(
+    "--with",
+    "varied",
+    multiple=True,
+    metavar="KEY=VALUE,...",
+    help="Override additional workload parameters, such as cas=0.",
+)
 @json_option("the report")
-@click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each check.")
-@click.option("--html", metavar="FILE", help="Write the report as one page, with diagrams.")
-@click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
-@click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
-@click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
+@click.option("--junit", metavar="FILE", help="Write a JUnit XML report with one test case per check.")
+@click.option("--html", metavar="FILE", help="Write an HTML report with diagrams.")
+@click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
+@click.option("--save", metavar="FILE", help="Save a recording of the run for `playground replay`.")
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--verbose", "-v", is_flag=True, help="Include all checks and statistics in the report.")
 @_ignoring
 def test(program: str, arguments: tuple[str, ...], seed: int, test_count: int, lockstep: bool, **given: Any) -> int:
-    """Run a program as the nodes of one of Maelstrom's workloads.
+    """Run a Maelstrom workload against your program.
 
-    The options up to --log-net-recv are Maelstrom's. Files are those of the last test. Exit code 0 if all checks pass,
-    1 if one fails, 3 if one is undecided.
+    ARGS are passed to the program. With --test-count, output files describe only the last test.
+
+    Exit codes: 0 if all checks pass, 1 if a check fails, 3 if the result is undecided.
     """
     from playground.cli.handlers.harness import run_tests
 

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import click
 
+from playground.cli.sections import Sectioned
 
-@click.command()
+
+@click.command(cls=Sectioned)
 @click.argument("name", required=False)
-@click.argument("folder", required=False)
+@click.argument("folder", required=False, metavar="[DIR]")
 def lab(name: str | None, folder: str | None) -> None:
-    """List the labs, or do one. In a lab, you write a server.
+    """List or start labs, in which you implement a server.
 
     Example: playground lab echo-lab my-echo
 
-    With a NAME, it prints the lab's handout. With a FOLDER too, it puts the handout and starter code there.
+    Specify NAME to print a lab's handout. Add DIR to copy the handout and starter code to that directory.
     """
     from playground.cli.handlers.lab import show_or_start
 

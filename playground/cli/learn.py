@@ -6,39 +6,63 @@ from typing import Any
 
 import click
 
+from playground.cli.sections import Sectioned
 
-@click.command()
+LEARN_SECTIONS = {
+    "Common options": "--plain --restart --progress --lang --course",
+    "Display": "--speed --glyphs",
+    "Output": "--text --html --record --name --json --csv",
+    "Writing lessons": "--new --watch --check --seeds --catalogue",
+}
+
+
+@click.command(cls=Sectioned, sections=LEARN_SECTIONS)
 @click.argument("lessons", nargs=-1, metavar="[LESSON]")
-@click.option("--plain", is_flag=True, help="Take the lesson as plain text, as for a screen reader.")
-@click.option("--text", is_flag=True, help="Print the lesson, without answers and solutions.")
-@click.option("--html", is_flag=True, help="Print the lesson as a web page that plays recordings of its runs.")
-@click.option("--restart", is_flag=True, help="Begin again with no points, instead of where you left off.")
+@click.option("--plain", is_flag=True, help="Run the lesson in plain-text mode, suitable for screen readers.")
+@click.option("--text", is_flag=True, help="Print the lesson without answers or solutions.")
+@click.option("--html", is_flag=True, help="Print the lesson as an HTML page with playable recordings.")
+@click.option("--restart", is_flag=True, help="Restart the lesson with zero points instead of resuming it.")
 @click.option(
     "--lang",
     default="en",
     metavar="en|zh",
-    help="The language. The Chinese is by a model, and no native reader has reviewed it.",
+    help="Lesson language (default: en). The Chinese version was translated by a language model and has not been "
+    "reviewed by a native speaker.",
 )
-@click.option("--speed", type=float, help="Simulated seconds per real second.")
-@click.option("--glyphs", metavar="unicode|ascii", help="The characters that the screen uses.")
-@click.option("--progress", is_flag=True, help="Print your points, hints and time in each lesson.")
-@click.option("--record", is_flag=True, help="Print all you did in the lesson, for `playground grade`.")
-@click.option("--name", metavar="NAME", help="With --record: put your name into the record.")
-@click.option("--course", metavar="FOLDER", help="Use the lessons in this folder, not the built-in ones.")
-@click.option("--new", is_flag=True, help="Write a small lesson of this name to start from.")
+@click.option("--speed", type=float, help="Playback speed in simulated seconds per real second (default: automatic).")
+@click.option(
+    "--glyphs",
+    metavar="unicode|ascii",
+    help="Character set for the terminal UI (default: unicode if the terminal supports it).",
+)
+@click.option("--progress", is_flag=True, help="Show your score, hints used and time spent per lesson.")
+@click.option(
+    "--record", is_flag=True, help="Print a record of your work in the lesson, for use with `playground grade`."
+)
+@click.option("--name", metavar="NAME", help="Student name to include in the record. Requires --record.")
+@click.option("--course", metavar="DIR", help="Load lessons from DIR (default: the built-in course).")
+@click.option("--new", is_flag=True, help="Create a starter lesson file named after LESSON.")
 @click.option("--watch", is_flag=True, help="Reload the lesson whenever its file changes.")
-@click.option("--check", is_flag=True, help="Verify these lessons (default: all); exit 1 if a claim fails.")
-@click.option("--seeds", type=click.IntRange(1, 5), help="With --check: how many seeds to try; 5 by default.")
-@click.option("--catalogue", is_flag=True, help="Print the lesson's sentences with ids, for translators.")
-@click.option("--json", is_flag=True, help="With --check or --progress: print JSON.")
-@click.option("--csv", is_flag=True, help="With --progress: print CSV.")
+@click.option(
+    "--check",
+    is_flag=True,
+    help="Verify the claims made in the given lessons (default: all lessons). Exits with code 1 if a claim is false.",
+)
+@click.option(
+    "--seeds",
+    type=click.IntRange(1, 5),
+    help="Number of seeds to verify each lesson with (default: 5). Requires --check.",
+)
+@click.option("--catalogue", is_flag=True, help="Print the lesson's translatable strings with their IDs.")
+@click.option("--json", is_flag=True, help="Print the output of --check or --progress as JSON.")
+@click.option("--csv", is_flag=True, help="Print the output of --progress as CSV.")
 def learn(lessons: tuple[str, ...], **options: Any) -> int:
     """Take an interactive lesson, or list the lessons.
 
     Example: playground learn first-look
 
-    LESSON is a name or a number from the list, a file, a system such as kafka for the first lesson about it, or a
-    topic such as consistent hashing.
+    LESSON is a lesson name or number, a file, a topic such as "consistent hashing", or a system such as kafka (which
+    opens its first lesson).
     """
     from playground.cli.handlers.learn import learn_lessons
 

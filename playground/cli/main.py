@@ -20,6 +20,7 @@ import click
 
 from nodes import is_compiled
 from playground.cli.commands import (
+    FAULT_PROFILES,
     PROFILE,
     RUN,
     a_seed,
@@ -34,8 +35,7 @@ from playground.cli.completion import VARIABLE, offer_names
 from playground.cli.contents import SHOWS_ALL, MainCommands
 from playground.cli.habits import json_option, scenarios_argument
 from playground.cli.hash_seed import restart_with_fixed_hashes
-from playground.cli.node_options import node_options
-from playground.cli.sections import Sectioned
+from playground.cli.node_options import NODE_SECTION, node_options
 from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed, mistakes_in
 from playground.io.escaping import as_command, brief, visible
 from playground.io.garbage import without_collector
@@ -50,30 +50,30 @@ LONGEST = 500
 OF_A_STREAM = (errno.ENOSPC, errno.EFBIG, errno.EDQUOT, errno.EIO, errno.EAGAIN, errno.EBADF)
 """Errors of a stream that cannot be written."""
 
-one_seed = click.option(
-    "--seed", type=a_seed, metavar="NUMBER", help="The seed of all random numbers; by default the scenario's."
-)
-as_json = click.option("--json", is_flag=True, help="Print JSON.")
-several_jobs = click.option(
-    "--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use."
-)
+one_seed = click.option("--seed", type=a_seed, metavar="N", help="Random seed (default: the scenario's seed).")
+as_json = click.option("--json", is_flag=True, help="Print the output as JSON.")
+several_jobs = click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 EVENT_OPTIONS = (
     click.option(
         "--events",
         is_flag=False,
         flag_value="",
         metavar="[WORDS|FILE.jsonl]",
-        help="Print what happened, event by event. WORDS are as for --only, and a FILE is as for --events-to.",
+        help="Print the event log. Pass WORDS to filter it (like --only), or a FILE to save it instead (like "
+        "--events-to).",
     ),
-    click.option("--events-to", metavar="FILE", help="Write the events as JSON lines."),
+    click.option("--events-to", metavar="FILE", help="Write the event log to FILE in JSON Lines format."),
     click.option(
         "--only",
         metavar="WORDS",
-        help="Keep only events with these words, as in raft,n3,leader. -commit drops those with that word.",
+        help='Filter the event log by comma-separated keywords, such as raft,n3,leader. Prefix a keyword with "-" to '
+        "exclude matching events.",
     ),
-    click.option("--around", metavar="TIME", help='Keep only events this close to the first violation, such as "2s".'),
-    click.option("--routine", is_flag=True, help="Also print routine events, such as each new commit index."),
-    click.option("--ids", is_flag=True, help="Print each event with its rule id and message numbers."),
+    click.option("--around", metavar="TIME", help="Show only events within TIME of the first violation, such as 2s."),
+    click.option(
+        "--routine", is_flag=True, help="Include routine events, such as commit index updates, in the event log."
+    ),
+    click.option("--ids", is_flag=True, help="Include rule IDs and message numbers in the event log."),
 )
 
 
@@ -102,8 +102,8 @@ def _help_all(context: click.Context, option: click.Parameter, wanted: bool) -> 
 @click.group(
     cls=MainCommands,
     invoke_without_command=True,
-    epilog='"playground COMMAND --help" explains a command.',
-    context_settings={"help_option_names": ["--help", "-h"]},
+    epilog='Run "playground COMMAND -h" for a command\'s common options, or "playground COMMAND --help" for all of '
+    "them.",
 )
 @click.option(
     "--version", is_flag=True, expose_value=False, is_eager=True, callback=_version, help="Show the version and exit."
@@ -118,13 +118,14 @@ def _help_all(context: click.Context, option: click.Parameter, wanted: bool) -> 
 )
 @click.pass_context
 def app(context: click.Context) -> int:
-    """A deterministic simulator of distributed systems: Raft, Paxos, and systems like Kafka, ZooKeeper and Dynamo.
+    """A deterministic simulator of distributed systems, including Raft, Paxos and models of Kafka, ZooKeeper and
+    Dynamo.
 
     \b
     Start with one of these:
-      playground                    watch three systems, and break them
+      playground                    watch three systems and inject faults
       playground run FILE           script faults, such as "kill leader for 2s"
-      playground learn first-look   learn the algorithms, step by step
+      playground learn first-look   learn the algorithms step by step
     """
     if context.invoked_subcommand is not None:
         return 0
@@ -137,47 +138,57 @@ def app(context: click.Context) -> int:
 
 RUN_SECTIONS = {
     "Common options": "--seed --use --set --verbose --html",
-    "What if": "--nodes --each-fault --show-settings --compare --seeds --jobs --dask",
-    "Harder tests": "--profile --unfair --plant --verify-determinism",
-    "Files": "--show-script --json --junit --save --history --input --force",
-    "The event log": "--events --events-to --only --around --routine --ids",
-    "For your own servers": "--node --with --real-time --lockstep",
+    "Scenario": "--nodes --input --show-script --show-settings",
+    "Fault injection": "--each-fault --profile --unfair --plant",
+    "Multiple runs": "--compare --seeds --jobs --dask --verify-determinism",
+    "Output": "--json --junit --save --history --force",
+    "Event log": "--events --events-to --only --around --routine --ids",
+    **NODE_SECTION,
 }
 RUN_EXIT_CODES = (
-    "The exit code is 0 if all checks pass, 1 if one fails, and 3 if one is undecided. "
-    "Ctrl-C reports the run up to that moment, with exit code 130."
+    "Exit codes: 0 if all checks pass, 1 if a check fails, 3 if the result is undecided, 130 if "
+    "interrupted. Pressing Ctrl-C prints a partial report."
 )
 
 
-@app.command(cls=Sectioned, sections=RUN_SECTIONS, epilog=RUN_EXIT_CODES)
+@app.command(sections=RUN_SECTIONS, epilog=f"{FAULT_PROFILES}\n\n{RUN_EXIT_CODES}")
 @scenarios_argument
 @one_seed
 @cluster_options
 @click.option(
     "--each-fault",
     is_flag=True,
-    help="Shut down, kill, pause and isolate each server and zone. Exit code 1 if something stays down or is lost.",
+    help="Shut down, kill, pause and isolate each server and zone in separate runs. Exits with code 1 if a "
+    "service stays unavailable or loses data.",
 )
-@click.option("--show-script", is_flag=True, help="Print a built-in scenario, to begin your own file, and do not run.")
-@click.option("--show-settings", is_flag=True, help="Print all settings in force as `set` lines, and do not run.")
+@click.option("--show-script", is_flag=True, help="Print the source of a built-in scenario and exit.")
+@click.option("--show-settings", is_flag=True, help="Print the effective settings as `set` lines and exit.")
 @click.option(
     "--compare",
     multiple=True,
     metavar="KEY=A,B",
-    help="Print a table with a column for each value, as in nodes=3,5,7. Given twice, it combines the values.",
+    help="Compare values of a setting side by side, such as nodes=3,5,7. With several settings, every "
+    "combination is run.",
 )
-@click.option("--seeds", metavar="N|A..B", help="Give the median and the worst of these seeds; five with --compare.")
+@click.option(
+    "--seeds",
+    metavar="N|A..B",
+    help="Run N seeds, or seeds A to B, and report the median and worst results (default: 5 for a comparison, "
+    "otherwise 1).",
+)
 @jobs_option
 @dask_option
 @json_option("the report")
-@click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each check.")
-@click.option("--html", metavar="FILE", help="Write the report as one page, with diagrams.")
-@click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
-@click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
-@click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
-@click.option("--verify-determinism", is_flag=True, help="Run twice and report the first difference, if any.")
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
-@click.option("--input", "given", metavar="PATH", help="For scenarios that store a file: use this one.")
+@click.option("--junit", metavar="FILE", help="Write a JUnit XML report with one test case per check.")
+@click.option("--html", metavar="FILE", help="Write an HTML report with diagrams.")
+@click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
+@click.option("--save", metavar="FILE", help="Save a recording of the run for `playground replay`.")
+@click.option("--verbose", "-v", is_flag=True, help="Include all checks and statistics in the report.")
+@click.option(
+    "--verify-determinism", is_flag=True, help="Run the scenario twice and report the first difference, if any."
+)
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--input", "given", metavar="PATH", help="Input file for scenarios that store a file in the cluster.")
 @event_options
 @click.option("--profile", metavar="NAME", help=PROFILE)
 @plantable
@@ -213,14 +224,15 @@ def run(
     each_fault: bool = False,
     show_script: bool = False,
 ) -> int:
-    """Run a chaos script or a scenario, and report outages and checks.
+    """Run a chaos script or scenario and report outages and checks.
 
     Example: playground run one-crash
 
-    NAME is from `playground list`, or a system such as kafka. FILE is a TOML scenario or a chaos script like this, and
-    - is standard input:
+    NAME is a scenario from `playground list` or a system such as kafka. FILE is a chaos script, a TOML scenario, or "-"
+    for standard input.
 
     \b
+      # Example chaos script
       kill leader for 2s
       partition n1 n2 | n3 n4 n5 for 2s
       expect lost-writes() == 0
@@ -230,12 +242,14 @@ def run(
 
     if show_script:
         if settings or compare or profile or unfair or seed is not None:
-            raise BadInput("--show-script prints a scenario as it is; make your changes in the copy")
+            raise BadInput(
+                "--show-script cannot be combined with options that modify the scenario; edit a copy instead"
+            )
         return print_script(scenarios)
     if show_settings:
         return print_settings(scenarios, settings)
     if given == "":
-        raise BadInput("--input needs the path of a file, not an empty text")
+        raise BadInput("--input requires a non-empty file path")
     log = EventOptions.typed(events, events_to, only, around, routine, ids)
     options = Options(seed, json, history, save, verify_determinism, given or "", force, verbose, log, junit, html)
     comparing = None
@@ -248,15 +262,18 @@ def run(
 
 @app.command("list")
 @click.argument("words", nargs=-1, metavar="[WORD...]")
-@click.option("--all", "-a", "shows_all", is_flag=True, help="List every scenario, also on a terminal.")
+@click.option("--all", "-a", "shows_all", is_flag=True, help="List every scenario, as when the output is piped.")
 @as_json
 def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = False) -> None:
-    """List the examples and the other built-in scenarios.
+    """List the examples and other built-in scenarios.
 
     Example: playground list kafka
 
-    Each WORD narrows the list. It is a system (raft, kafka, zookeeper, etcd, ...), or a part of a name or a title.
-    Without one, a terminal gets only the examples. With words, a terminal also gets the lessons on that topic.
+    Each WORD filters the list by system (such as raft, kafka or zookeeper), name or title. On a terminal, matching
+    lessons are also listed.
+
+    Without a filter, terminal output shows the examples and one line for each group of other scenarios. Piped output
+    lists every scenario.
     """
     from playground.runs.scenarios.listing import example_list, scenario_list
 
@@ -272,12 +289,26 @@ def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = Fa
         say(example_list())
 
 
-@app.command()
+REPLAY_SECTIONS = {
+    "Common options": "--until --as-typed --events",
+    "Fault injection": "--plant",
+    "Output": "--history --force",
+    "Event log": "--events-to --only --around --routine --ids",
+}
+
+
+@app.command(sections=REPLAY_SECTIONS)
 @click.argument("recording", metavar="FILE")
-@click.option("--until", metavar="TIME", help='Stop at this virtual time, such as "12.5s".')
-@click.option("--as-typed", is_flag=True, help="Evaluate leader(raft) and the like again, not as recorded.")
-@click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@click.option(
+    "--until", metavar="TIME", help="Stop at this simulated time, such as 12.5s (default: the end of the run)."
+)
+@click.option(
+    "--as-typed",
+    is_flag=True,
+    help="Re-evaluate expressions such as leader(raft) instead of using their recorded values.",
+)
+@click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
 @plantable
 @event_options
 def replay(
@@ -293,11 +324,13 @@ def replay(
     routine: bool,
     ids: bool,
 ) -> int:
-    """Repeat a saved run.
+    """Replay a saved run.
 
-    FILE comes from `run --save` or from the key S on the screen; a line from `playground share` works too. The command
-    prints the run's digest (a hash of all its events) and the state of the cluster. If this release plays the run
-    differently, it says where and why, shows the saved verdict, history and events, and exits with code 3.
+    FILE is a recording created with `run --save` or by pressing S in the dashboard. You can also pass the output of
+    `playground share`.
+
+    Prints the run's digest (a hash of all its events) and the cluster state. If the replay diverges from the recording,
+    the command reports where and why, shows the saved verdict, history and events, and exits with code 3.
     """
     from playground.cli.event_options import EventOptions
     from playground.cli.handlers.replay import Options, replay
@@ -308,15 +341,25 @@ def replay(
     return code
 
 
-@app.command(epilog=RUN)
+@app.command(argument_help=RUN)
 @click.argument("first", metavar="A")
 @click.argument("second", metavar="[B]", required=False)
 @click.option(
-    "--set", "settings", multiple=True, metavar="KEY=VALUE", help="A setting for B, as in raft.pre_vote=false."
+    "--set",
+    "settings",
+    multiple=True,
+    metavar="KEY=VALUE",
+    help="Override a setting in run B, such as raft.pre_vote=false.",
 )
-@click.option("--seeds", type=click.IntRange(1, 10_000), help="Seeds to compare; 100 with --set, otherwise 1.")
+@click.option(
+    "--seeds",
+    type=click.IntRange(1, 10_000),
+    help="Number of seeds to compare (default: 100 for scenarios with --set, otherwise 1).",
+)
 @several_jobs
-@click.option("--verbose", "-v", is_flag=True, help="Show every figure, also messages, requests and latencies.")
+@click.option(
+    "--verbose", "-v", is_flag=True, help="Show all metrics, including message counts, request counts and latencies."
+)
 @as_json
 def diff(
     first: str,
@@ -329,17 +372,21 @@ def diff(
 ) -> int:
     """Compare two runs, or measure the effect of a setting.
 
-    Prints where the runs A and B diverge, and their outcomes. With --set and no B, it compares A with a changed copy
-    of itself. Exit code 0 if the runs are equal, 1 if not.
+    Shows where runs A and B diverge and compares their outcomes. If B is omitted, A is run with and without the --set
+    overrides.
+
+    Exit codes: 0 if the runs are identical, 1 if they differ.
     """
     from playground.cli.handlers.travel import compare
 
     return compare(first, second, settings, seeds, jobs, verbose=verbose, prints_json=json)
 
 
-@app.command(epilog=RUN)
+@app.command(argument_help=RUN)
 @click.argument("run")
-@click.option("--at", metavar="TIME", help='Only up to this moment, such as "2.5s".')
+@click.option(
+    "--at", metavar="TIME", help="Truncate the run at this simulated time, such as 2.5s (default: the end of the run)."
+)
 @one_seed
 @cluster_options
 @plantable
@@ -350,34 +397,72 @@ def share(run: str, at: str | None, seed: int | None, settings: tuple[str, ...])
     return share(run, at, seed, settings)
 
 
-@app.command("open", epilog=RUN)
+OPEN_SECTIONS = {
+    "Common options": "--why --check --seed",
+    "Scenario": "--use --nodes --set --plant",
+}
+
+
+@app.command("open", argument_help=RUN, sections=OPEN_SECTIONS)
 @click.argument("run")
-@click.option("--why", is_flag=True, help="Open at the first violation instead, with its causes.")
-@click.option("--check", default="", metavar="NAME", help="Open at the violation of this check, with its causes.")
+@click.option("--why", is_flag=True, help="Jump to the first violation and show its causes.")
+@click.option("--check", default="", metavar="NAME", help="Jump to the violation of this check and show its causes.")
 @one_seed
 @cluster_options
 @plantable
 def open_run(run: str, why: bool, check: str, seed: int | None, settings: tuple[str, ...]) -> int:
-    """Replay a found bug step by step, or any other run at its end.
+    """Open a run in the terminal UI.
 
     Example: playground open primary-backup-lost-write --why
+
+    A counterexample opens as a step-by-step replay. Any other run opens at its final state.
     """
     from playground.cli.handlers.screen import open_recording
 
     return open_recording(run, why, check, seed, settings)
 
 
-@app.command()
+PLAY_SECTIONS = {
+    "Common options": "--seed --use --nodes --set --speed",
+    "Fault injection": "--profile --plant",
+    "Display": "--glyphs --from-zero",
+    "Your own servers": "--node --with --real-time --lockstep --write --variables",
+}
+
+
+@app.command(sections=PLAY_SECTIONS)
 @click.argument("scenario", required=False, metavar="[NAME|FILE|PROGRAM]")
 @click.argument("programs", nargs=-1, metavar="[PROGRAM]...")
-@click.option("--write", "writes", multiple=True, metavar="TEMPLATE", help="For programs: send writes, as in test.")
-@click.option("--variables", default="", metavar="NAME", help="For programs: what has a server's state, as in test.")
+@click.option(
+    "--write",
+    "writes",
+    multiple=True,
+    metavar="TEMPLATE",
+    help="Template for sending writes to your servers, with {key} and {value} placeholders.",
+)
+@click.option(
+    "--variables",
+    default="",
+    metavar="NAME",
+    help="Class, module or global dict that holds your server's state (default: auto-detected).",
+)
 @one_seed
 @cluster_options
-@click.option("--profile", metavar="NAME", help="Add random faults to a script or a scenario, as in run.")
-@click.option("--speed", type=float, help="Simulated seconds per real second; 0.005 is slow enough to watch messages.")
-@click.option("--glyphs", metavar="unicode|ascii", help="The characters that the screen uses.")
-@click.option("--from-zero", is_flag=True, help="Start at time zero, so that the first elections are visible.")
+@click.option(
+    "--profile", metavar="NAME", help="Add random faults from this profile, such as leaders, to the script or scenario."
+)
+@click.option(
+    "--speed",
+    type=float,
+    help="Playback speed in simulated seconds per real second (default: automatic). Use 0.005 to follow "
+    "individual messages.",
+)
+@click.option(
+    "--glyphs",
+    metavar="unicode|ascii",
+    help="Character set for the terminal UI (default: unicode if the terminal supports it).",
+)
+@click.option("--from-zero", is_flag=True, help="Start at time zero to show the initial elections.")
 @plantable
 @node_options
 def play(
@@ -392,32 +477,34 @@ def play(
     variables: str = "",
     profile: str | None = None,
 ) -> int:
-    """Watch a cluster in a terminal UI, and inject faults by hand.
+    """Watch a cluster in a terminal UI and inject faults manually.
 
     Example: playground play one-crash
 
-    NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. Without one, five
-    systems run side by side, and the screen opens when each has answered a client. To watch a cluster of your own,
-    give the start line of each server: playground play "raft.py 0" "raft.py 1" "raft.py 2".
+    NAME is a scenario from `playground list`, or a system such as kafka to open its introductory scenario.
+
+    Without arguments, five systems run side by side, and the dashboard opens once each has responded to a client. To
+    watch your own cluster, pass the command that starts each server: playground play "raft.py 0" "raft.py 1" "raft.py
+    2".
     """
     if profile is not None and (programs or not scenario):
-        raise click.UsageError('--profile needs a script or a scenario, as in "play outage.chaos --profile leaders"')
+        raise click.UsageError('--profile requires a script or scenario, as in "play outage.chaos --profile leaders"')
     if scenario and programs:
         from playground.cli.handlers.screen import show_programs
 
         return show_programs((scenario, *programs), writes, variables, seed, speed, glyphs, settings)
     if writes or variables:
-        raise click.UsageError('--write and --variables need the start lines of servers, as in "raft.py 0" "raft.py 1"')
+        raise click.UsageError('--write and --variables require server commands, such as "raft.py 0" "raft.py 1"')
     return open_screen(scenario, seed, speed, glyphs, from_zero, settings=settings, profile=profile)
 
 
 @app.command(hidden=True)
-@click.argument("folder", default="docs")
-@click.option("--write", is_flag=True, help="Update the pages.")
+@click.argument("folder", default="docs", metavar="[DIR]")
+@click.option("--write", is_flag=True, help="Regenerate the outdated tables.")
 def docs(folder: str, write: bool) -> int:
-    """Compare the reference's generated tables with the code.
+    """Check that the generated reference tables match the code.
 
-    Prints the pages under FOLDER that differ. Exit code 1 if there are any, unless --write updates them.
+    Lists the outdated pages in DIR (default: docs). Exits with code 1 if there are any, unless --write is given.
     """
     from playground.cli.handlers.docs.tables import update_pages
 
@@ -473,7 +560,7 @@ def _run(arguments: list[str]) -> int:
     except (KeyboardInterrupt, click.Abort):
         return STOPPED
     except OSError as error:
-        usual = "standard output" if error.errno in OF_A_STREAM else "the system refuses"
+        usual = "standard output" if error.errno in OF_A_STREAM else "operating system error"
         return _complain(f"{error.filename or usual}: {error.strerror or error}")
     except Exception as error:
         return _confess(error, arguments)
@@ -508,5 +595,5 @@ def _confess(error: Exception, arguments: list[str]) -> int:
     if isinstance(error, RunFailed):
         tell(error.again)
     before = f", set the environment variable {DEBUG} to 1:" if sys.platform == "win32" else f": {DEBUG}=1"
-    tell(f"to repeat it with a traceback{before} playground {as_command(arguments)}")
+    tell(f"to reproduce it with a traceback{before} playground {as_command(arguments)}")
     return BUG

@@ -10,18 +10,25 @@ import click
 
 from playground.io.errors import BadInput
 
+NODE_SECTION = {"Your own servers": "--node --with --real-time --lockstep"}
+"""The help section for `node_options`."""
+
 lockstep_option = click.option(
-    "--lockstep", is_flag=True, help="Pause simulated time while a program in real time works, so that runs repeat."
+    "--lockstep",
+    is_flag=True,
+    help="Pause simulated time while a real-time program is busy, to make runs reproducible.",
 )
 with_option = click.option(
     "--with",
     "varied",
     multiple=True,
     metavar="KEY=VALUE,...",
-    help="Change a Maelstrom workload: nodes, rate, time, latency, faults, cas and more.",
+    help="Override Maelstrom workload parameters, such as nodes, rate, time, latency, faults or cas.",
 )
 real_time_option = click.option(
-    "--real-time", is_flag=True, help="Run a program in Python as an ordinary process, and not in virtual time."
+    "--real-time",
+    is_flag=True,
+    help="Run a Python program as a regular process in real time instead of simulated time.",
 )
 
 
@@ -29,7 +36,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add them to a command. It gets no parameters for them: `scenario.load` applies them."""
 
     @click.option(
-        "--node", metavar="COMMAND|FILE.py", help="Run your own servers: a Maelstrom program or a Python class."
+        "--node", metavar="COMMAND|FILE.py", help="Run your own Maelstrom program or Python class as the servers."
     )
     @real_time_option
     @lockstep_option
@@ -43,7 +50,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
         from playground.session.own_code import OPTIONS, NodeOptions
 
         if node == "" or (lockstep and node is None):
-            raise BadInput('name your program with --node, as in --node "python3 my_node.py"')
+            raise BadInput('specify your program with --node, as in --node "python3 my_node.py"')
         before = OPTIONS.set(NodeOptions(node or "", lockstep, ",".join(varied), real_time))
         try:
             return command(*arguments, **others)

@@ -5,40 +5,52 @@ from __future__ import annotations
 import click
 
 from playground.cli.habits import json_option
+from playground.cli.sections import Sectioned
 
 MOST_NODES = 1_000
 MOST_KEYS = 10_000_000
 
 
-@click.command()
+PLACEMENT_SECTIONS = {
+    "Common options": "--nodes --add --remove --strategy --plot",
+    "Hashing": "--keys --virtual-nodes --hash --load-bound",
+    "Output": "--json --force",
+}
+
+
+@click.command(cls=Sectioned, sections=PLACEMENT_SECTIONS)
+@click.option("--nodes", type=click.IntRange(1, MOST_NODES), default=10, help="Initial number of nodes.")
 @click.option(
-    "--nodes", type=click.IntRange(1, MOST_NODES), default=10, show_default=True, help="Nodes before the change."
+    "--add", type=click.IntRange(0, MOST_NODES), help="Number of nodes to add (default: 1, or 0 with --remove)."
 )
-@click.option("--add", type=click.IntRange(0, MOST_NODES), help="Nodes that join; by default 1, or 0 with --remove.")
 @click.option(
-    "--remove", type=click.IntRange(0), default=0, metavar="K", help="The first K nodes leave before others join."
+    "--remove", type=click.IntRange(0), default=0, metavar="K", help="Remove the first K nodes before adding any."
 )
-@click.option("--keys", type=click.IntRange(1, MOST_KEYS), default=100_000, show_default=True, help="Number of keys.")
-@click.option("--strategy", "strategies", multiple=True, metavar="NAME", help="Only this strategy; may be repeated.")
+@click.option("--keys", type=click.IntRange(1, MOST_KEYS), default=100_000, help="Number of keys to place.")
+@click.option(
+    "--strategy",
+    "strategies",
+    multiple=True,
+    metavar="NAME",
+    help="Strategy to include: modulo, ring, bounded-ring, ketama, rendezvous, jump or maglev (default: all).",
+)
 @click.option(
     "--virtual-nodes",
     type=click.IntRange(1, 1_000),
     default=64,
-    show_default=True,
-    help="Tokens of each node on the ring.",
+    help="Number of virtual nodes (tokens) per node on the ring.",
 )
-@click.option("--hash", default="blake2b", show_default=True, help="blake2b, md5, murmur3, fnv1a or crc32.")
+@click.option("--hash", default="blake2b", metavar="NAME", help="Hash function: blake2b, md5, murmur3, fnv1a or crc32.")
 @click.option(
     "--load-bound",
     type=float,
     default=1.25,
-    show_default=True,
     metavar="C",
-    help="The largest load in bounded-ring, C times the mean.",
+    help="Maximum load per node for the bounded-ring strategy, as a multiple of the mean.",
 )
-@click.option("--plot", is_flag=True, help="Draw the keys that moved and the load of each node.")
+@click.option("--plot", is_flag=True, help="Plot key movement and per-node load.")
 @json_option("the table")
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
 def placement(
     nodes: int,
     add: int | None,
@@ -52,13 +64,13 @@ def placement(
     json: str | None,
     force: bool,
 ) -> None:
-    """Compare consistent hashing with other ways to place keys.
+    """Compare consistent hashing with other key placement strategies.
 
-    Compares a hash ring (with virtual nodes, with and without bounded loads), ketama, rendezvous hashing, jump hash and
-    Maglev with hash mod N. Each places the same keys before and after nodes join and leave. The table shows
-    how many keys moved, how even the loads are, and what a lookup costs.
+    Example: playground placement --strategy modulo --strategy ring --plot
 
-    Example: playground placement --nodes 10 --add 1 --strategy modulo --strategy ring --plot
+    Compares hash mod N with a hash ring (using virtual nodes, with and without bounded loads), ketama, rendezvous
+    hashing, jump hash and Maglev. Each strategy places the same keys before and after a membership change. The table
+    shows how many keys moved, how evenly the load is distributed, and the cost of a lookup.
     """
     from playground.cli.handlers.placement import compare
     from playground.search.placement.comparison import Question

@@ -7,27 +7,40 @@ from typing import Any
 import click
 
 from playground.cli.commands import a_seed
+from playground.cli.sections import Sectioned
 
 MOST_CASES = 100
 
 
-@click.command()
+PRACTICE_SECTIONS = {
+    "Common options": "--list --restart --count --key --seed",
+    "Display": "--plain --glyphs",
+}
+
+
+@click.command(cls=Sectioned, sections=PRACTICE_SECTIONS)
 @click.argument("topics", nargs=-1, metavar="[TOPIC]...")
-@click.option("--plain", is_flag=True, help="Ask in plain text, as for a screen reader.")
-@click.option("--list", is_flag=True, help="Print the kinds of question, and your progress.")
-@click.option("--restart", is_flag=True, help="Begin these kinds again, with none finished.")
+@click.option("--plain", is_flag=True, help="Use plain-text mode, suitable for screen readers.")
+@click.option("--list", is_flag=True, help="List the question types and your progress.")
+@click.option("--restart", is_flag=True, help="Reset your progress on the selected topics.")
 @click.option(
-    "--count", type=click.IntRange(1, MOST_CASES), metavar="N", help="Print a sheet with N cases of each kind."
+    "--count", type=click.IntRange(1, MOST_CASES), metavar="N", help="Print a worksheet with N questions of each type."
 )
-@click.option("--key", is_flag=True, help="With --count: print the answers to that sheet instead.")
-@click.option("--seed", type=a_seed, help="The same seed gives the same cases. A sheet has 1 by default.")
-@click.option("--glyphs", metavar="unicode|ascii", help="The characters that the screen uses.")
+@click.option("--key", is_flag=True, help="Print the answer key instead of the worksheet. Requires --count.")
+@click.option(
+    "--seed", type=a_seed, help="Random seed for generating questions (default: 1 with --count, otherwise random)."
+)
+@click.option(
+    "--glyphs",
+    metavar="unicode|ascii",
+    help="Character set for the terminal UI (default: unicode if the terminal supports it).",
+)
 def practice(topics: tuple[str, ...], **options: Any) -> int:
-    """Apply the algorithms' rules to fresh cases, as in an exam.
+    """Answer generated exam-style questions about the algorithms.
 
     Example: playground practice raft
 
-    TOPIC is ring, raft, broker or paxos, or one kind of question from --list. By default, all are asked.
+    TOPIC is ring, raft, broker, paxos or a question type from --list (default: all topics).
     """
     from playground.cli.handlers.practice import practise
 

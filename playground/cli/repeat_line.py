@@ -9,17 +9,25 @@ from typing import Any
 import click
 
 from playground.cli.commands import PROFILE, cluster_options, unfair_option
+from playground.cli.node_options import NODE_SECTION
+from playground.cli.sections import Sectioned
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, command_words
 
-EPILOG = 'You can also paste the "repeat:" line of a report.'
+EPILOG = 'You can also paste the "repeat:" line from a report.'
+SCENARIO_SECTIONS = {
+    "Scenario": "--use --nodes --set --input",
+    "Fault injection": "--profile --unfair --plant",
+    **NODE_SECTION,
+}
+"""The help sections for the options that a `repeat:` line can contain."""
 
 _LABEL = "repeat:"
 _BEGINNINGS = (["playground", "run"], ["playground", "replay"], ["pytest"])
 _QUOTED = re.compile(r"\s*(repeat:\s|playground\s+(run|replay)\s|pytest\s)")
 
 
-class TakesRepeatLine(click.Command):
+class TakesRepeatLine(Sectioned):
     """A command whose argument RUN may be a command line that repeats the run. Its options become this command's."""
 
     def parse_args(self, context: click.Context, arguments: list[str]) -> list[str]:
@@ -44,13 +52,15 @@ def _split(argument: str) -> list[str]:
     try:
         return command_words(argument)
     except ValueError:
-        raise BadInput(f'a quotation mark in "{brief(argument)}" is not closed; copy the whole line') from None
+        raise BadInput(f'unclosed quotation mark in "{brief(argument)}"; copy the whole line') from None
 
 
 def run_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """The options of `playground run` that such a line may have besides a seed, a bug and a user's code."""
     profile = click.option("--profile", metavar="NAME", help=PROFILE)
-    given = click.option("--input", "given", metavar="PATH", help="For scenarios that store a file: use this one.")
+    given = click.option(
+        "--input", "given", metavar="PATH", help="Input file for scenarios that store a file in the cluster."
+    )
     return profile(unfair_option(given(cluster_options(command))))
 
 

@@ -1,25 +1,166 @@
-"""Help that lists a command's options under headings, with the few that most people need first."""
+"""The layout of a command's help: `-h` fits on one screen, and `--help` lists every option under a heading."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import inspect
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 import click
 
+from playground.io.terminal import say
+
+SCREEN_LINES = 22
+"""The height of `-h`. A 24-line terminal must also show the command and the next prompt."""
+FLAG_WIDTH = 20
+"""A longer option gets a line of its own, above its description."""
+HELP_ROWS = (("-h", "Show brief help and exit."), ("--help", "Show full help and exit."))
+
+Rows = list[tuple[str, str]]
+
+
+def option_syntax(option: click.Option) -> str:
+    """Format an option's flags and the placeholder for its value, as in `-o, --output FILE`."""
+    flags = sorted((*option.opts, *option.secondary_opts), key=lambda flag: flag.startswith("--"))
+    names = ", ".join(flags)
+    if option.is_flag:
+        return names
+    if option.metavar:
+        return f"{names} {option.metavar}"
+    if isinstance(option.type, click.Choice):
+        return f"{names} {'|'.join(option.type.choices)}"
+    is_number = isinstance(option.type, click.types.IntParamType | click.types.FloatParamType)
+    return f"{names} {'N' if is_number else 'TEXT'}"
+
+
+def option_description(option: click.Option) -> str:
+    """Return an option's help text, completed with the default, choices and other facts in its declaration."""
+    text = option.help or ""
+    has_default = type(option.default) in (int, float, str) and option.default != ""
+    if has_default and "(default: " not in text:
+        text = f"{text.removesuffix('.')} (default: {option.default})."
+    if isinstance(option.type, click.Choice) and option.metavar:
+        text += f" Valid values: {', '.join(option.type.choices)}."
+    if option.multiple:
+        text += " Can be repeated."
+    if option.required:
+        text += " Required."
+    return text
+
+
+def _show_brief_help(context: click.Context, option: click.Parameter, wanted: bool) -> None:
+    if wanted and not context.resilient_parsing:
+        assert isinstance(context.command, Sectioned), "Only these commands have the option."
+        say(context.command.brief_help(context))
+        context.exit()
+
+
+_BRIEF_HELP = click.Option(["-h"], is_flag=True, expose_value=False, is_eager=True, callback=_show_brief_help)
+
 
 class Sectioned(click.Command):
-    """`sections` has the flags under each heading, separated by spaces. Any other option comes last."""
+    """A command with both brief and full help.
 
-    def __init__(self, *arguments: Any, sections: Mapping[str, str], **options: Any) -> None:
+    `sections` maps each heading to its flags, separated by spaces, and `-h` shows the first section. A command with few
+    options needs no sections. `argument_help` is a shared paragraph that follows the summary and the example.
+    """
+
+    def __init__(
+        self, *arguments: Any, sections: Mapping[str, str] | None = None, argument_help: str = "", **options: Any
+    ) -> None:
         super().__init__(*arguments, **options)
-        self.sections = sections
+        self.sections = sections or {}
+        self.argument_help = argument_help
+
+    def get_params(self, ctx: click.Context) -> list[click.Parameter]:
+        return [*super().get_params(ctx), _BRIEF_HELP]
+
+    def format_help_text(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        _write_paragraphs(formatter, self._paragraphs())
 
     def format_options(self, context: click.Context, formatter: click.HelpFormatter) -> None:
-        options = (parameter for parameter in self.get_params(context) if isinstance(parameter, click.Option))
-        left = {max(option.opts, key=len): row for option in options if (row := option.get_help_record(context))}
+        sections = self._option_sections()
+        last_heading = "Other options" if self.sections else "Options"
+        sections.setdefault(last_heading, []).extend(HELP_ROWS)
+        _write_sections(formatter, self.command_sections(context))
+        _write_sections(formatter, sections)
+
+    def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        if self.epilog:
+            _write_paragraphs(formatter, self.epilog.split("\n\n"), indent="")
+
+    def command_sections(self, context: click.Context) -> dict[str, Rows]:
+        """Return the names and summaries of the subcommands, by heading."""
+        return {}
+
+    def brief_sections(self, context: click.Context) -> dict[str, Rows]:
+        """Return the subcommands and options that `-h` shows, by heading."""
+        common = list(self._option_sections().items())[:1]
+        return self.command_sections(context) | dict(common)
+
+    def brief_help(self, context: click.Context) -> str:
+        """Return the full help if it fits on one screen, or else the common options and the paragraphs that fit."""
+        text = self.get_help(context)
+        paragraphs = self._paragraphs()
+        while paragraphs and len(text.splitlines()) > SCREEN_LINES:
+            formatter = context.make_formatter()
+            self.format_usage(context, formatter)
+            _write_paragraphs(formatter, paragraphs)
+            _write_sections(formatter, self.brief_sections(context))
+            _write_paragraphs(formatter, [f'Run "{context.command_path} --help" for all options and details.'], "")
+            text = formatter.getvalue().rstrip()
+            paragraphs.pop()
+        return text
+
+    def _paragraphs(self) -> list[str]:
+        paragraphs = inspect.cleandoc(self.help or "").split("\n\n")
+        if self.argument_help:
+            has_example = any(paragraph.startswith("Example:") for paragraph in paragraphs)
+            paragraphs.insert(2 if has_example else 1, self.argument_help)
+        return paragraphs
+
+    def _option_sections(self) -> dict[str, Rows]:
+        rows = {}
+        for option in self.params:
+            if isinstance(option, click.Option) and not option.hidden:
+                rows[max(option.opts, key=len)] = (option_syntax(option), option_description(option))
+        sections = {}
         for heading, flags in self.sections.items():
-            with formatter.section(heading):
-                formatter.write_dl([left.pop(flag) for flag in flags.split()], col_max=22)
-        with formatter.section("Other options"):
-            formatter.write_dl(list(left.values()))
+            sections[heading] = [rows.pop(flag) for flag in flags.split()]
+        if rows:
+            sections["Other options" if self.sections else "Options"] = list(rows.values())
+        return sections
+
+
+def _write_paragraphs(formatter: click.HelpFormatter, paragraphs: Iterable[str], indent: str = "  ") -> None:
+    for paragraph in paragraphs:
+        formatter.write_paragraph()
+        if paragraph.startswith("\b"):  # Click's mark for a preformatted paragraph.
+            for line in paragraph.splitlines()[1:]:
+                formatter.write(f"{indent}{line}\n")
+        else:
+            _write_wrapped(formatter, indent, paragraph)
+
+
+def _write_sections(formatter: click.HelpFormatter, sections: Mapping[str, Rows]) -> None:
+    """Write rows under their headings, with the descriptions of all sections in one column."""
+    lengths = [len(name) for rows in sections.values() for name, _ in rows]
+    width = max((length for length in lengths if length <= FLAG_WIDTH), default=FLAG_WIDTH)
+    for heading, rows in sections.items():
+        formatter.write_paragraph()
+        formatter.write_heading(heading)
+        for name, description in rows:
+            if len(name) > width:
+                formatter.write(f"  {name}\n")
+                _write_wrapped(formatter, " " * (width + 4), description)
+            else:
+                _write_wrapped(formatter, f"  {name:<{width}}  ", description)
+
+
+def _write_wrapped(formatter: click.HelpFormatter, prefix: str, text: str) -> None:
+    """Write text with a hanging indent. Click's own wrapping would split names such as `--real-time` at the hyphen."""
+    from textwrap import wrap
+
+    lines = wrap(text, formatter.width - len(prefix), break_on_hyphens=False, break_long_words=False)
+    separator = "\n" + " " * len(prefix)
+    formatter.write(f"{prefix}{separator.join(lines)}\n")

@@ -7,10 +7,11 @@ from typing import Any
 import click
 
 from playground.cli.commands import a_seed
+from playground.cli.sections import Sectioned
 from playground.io.ranges import NODES
 
 
-class WithProgram(click.Command):
+class WithProgram(Sectioned):
     """What follows `--` is the user's program. Click alone would mix its words with the names of systems."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
@@ -20,44 +21,83 @@ class WithProgram(click.Command):
         return rest
 
 
-@click.command(cls=WithProgram)
+SERVE_SECTIONS = {
+    "Common options": "--nodes --chaos --port --headless",
+    "Cluster": "--set --seed --real-timings --time",
+    "Faults and checks": "--chaos-for --allow",
+    "Network": "--host --control-port",
+    "Output": "--verbose --json --save --history --force",
+}
+
+
+@click.command(cls=WithProgram, sections=SERVE_SECTIONS)
 @click.argument("what", nargs=-1, metavar="[SYSTEM...|NAME|FILE] [-- COMMAND...]")
-@click.option("--headless", is_flag=True, help="No screen; commands are read from standard input.")
-@click.option("--nodes", type=click.IntRange(1, int(NODES.most)), help="Number of servers; 3 by default.")
-@click.option("--set", "settings", multiple=True, metavar="KEY=VALUE", help="A setting, as in raft.reads=local.")
-@click.option("--seed", type=a_seed, metavar="NUMBER", help="The seed of all random numbers.")
-@click.option("--chaos", metavar="PROFILE", help="Inject random faults, such as leaders, once a client connects.")
-@click.option("--chaos-for", metavar="TIME", help='End the random faults after this time, such as "20s".')
-@click.option("--real-timings", is_flag=True, help="Use Kafka's and ZooKeeper's own timeouts, not a tenth of them.")
-@click.option("--allow", multiple=True, metavar="CHECK", help="Let this check fail.")
+@click.option("--headless", is_flag=True, help="Run without the dashboard and read commands from standard input.")
+@click.option("--nodes", type=click.IntRange(1, int(NODES.most)), help="Number of servers (default: 3).")
 @click.option(
-    "--control-port", type=click.IntRange(0, 65_535), default=0, help="The control API's port; by default any."
+    "--set",
+    "settings",
+    multiple=True,
+    metavar="KEY=VALUE",
+    help="Override a cluster setting, such as raft.reads=local.",
 )
-@click.option("--host", default="127.0.0.1", show_default=True, metavar="ADDRESS", help="Where to listen.")
+@click.option("--seed", type=a_seed, metavar="N", help="Random seed (default: the scenario's seed, or 1).")
+@click.option(
+    "--chaos",
+    metavar="PROFILE",
+    help="Inject random faults from this profile, such as leaders, after the first client connects.",
+)
+@click.option(
+    "--chaos-for",
+    metavar="TIME",
+    help="Stop injecting faults after TIME, such as 20s (default: no limit). Requires --chaos.",
+)
+@click.option(
+    "--real-timings",
+    is_flag=True,
+    help="Use the real Kafka and ZooKeeper timeouts (default: one tenth of the real values).",
+)
+@click.option("--allow", multiple=True, metavar="CHECK", help="Allow this check to fail without failing the run.")
+@click.option(
+    "--control-port",
+    type=click.IntRange(0, 65_535),
+    default=0,
+    help="Port for the control API (default: any free port).",
+)
+@click.option("--host", default="127.0.0.1", metavar="ADDRESS", help="IP address to listen on.")
 @click.option(
     "--port",
     type=click.IntRange(0, 65_535),
-    help="The first port; 0 for any. By default each protocol's usual one, or any with a COMMAND.",
+    help="First port to listen on, or 0 for any free port (default: the protocol's standard port, or 0 if "
+    "COMMAND is given).",
 )
-@click.option("--time", metavar="TIME", help="End after this time, such as 30s. Implies --headless.")
+@click.option(
+    "--time", metavar="TIME", help="Stop serving after TIME, such as 30s (default: no limit). Implies --headless."
+)
 @click.option("--for", "duration", hidden=True, help="What a release called --time.")
-@click.option("--json", is_flag=True, help="Print the ports and the report as a JSON line each. Implies --headless.")
-@click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
-@click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
-@click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
+@click.option(
+    "--json", is_flag=True, help="Print the ports and the final report as JSON, one line each. Implies --headless."
+)
+@click.option("--save", metavar="FILE", help="Save a recording of the run for `playground replay`.")
+@click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
+@click.option("--verbose", "-v", is_flag=True, help="Include all checks and statistics in the report.")
 def serve(what: tuple[str, ...], time: str | None = None, **options: Any) -> int:
     """Run a cluster for real Kafka, ZooKeeper and Redis clients.
 
     Example: playground serve kafka --nodes 3
 
-    Every simulated server gets a port. SYSTEM is kafka (or broker), zookeeper (or keeper), redis, or a system that
-    speaks the Redis protocol: raft, paxos, ring or primary_backup. With a scenario instead, its steps happen in real
-    time. When you leave the screen or press Ctrl-C, the run is checked. Exit code 0 if all checks pass, 1 if one fails
-    or a script gave a wrong command, 3 if no request has succeeded or --chaos has injected no fault.
+    SYSTEM is kafka (or broker), zookeeper (or keeper), redis, or a system served over the Redis protocol: raft, paxos,
+    ring or primary_backup.
 
-    A COMMAND after -- is run with the addresses in its environment, and the run ends with it. The exit code is
-    then also 1 if it fails, or if no client has connected.
+    Each simulated server listens on its own port. If you specify a scenario, its steps run in real time. The run is
+    checked when you quit the dashboard or press Ctrl-C.
+
+    If COMMAND is given after --, it runs with the server addresses in its environment, and the cluster stops when it
+    exits.
+
+    Exit codes: 0 if all checks pass, 1 if a check fails or a script sends an invalid command, 3 if no requests
+    succeeded or --chaos injected no faults. With COMMAND, the exit code is also 1 if it fails or no client connects.
     """
     from playground.cli.handlers.serve import Options, serve_cluster
 

@@ -11,7 +11,8 @@ from playground.cli.causes import another_seed
 from playground.cli.commands import PLANT, RUN, a_seed, profile_of
 from playground.cli.habits import former_name, time_option
 from playground.cli.node_options import node_options
-from playground.cli.repeat_line import EPILOG, Seconds, TakesRepeatLine, run_options
+from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, Seconds, TakesRepeatLine, run_options
+from playground.cli.sections import Sectioned
 from playground.io.errors import BadInput
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say
@@ -19,14 +20,25 @@ from playground.io.terminal import say
 a_limit = partial(time_option, "limit", former=former_name("--limit", Seconds()), default=120)
 
 
-@click.command(cls=TakesRepeatLine, epilog=f"{RUN} {EPILOG} For FILE.py::TEST, pytest shrinks the faults of that test.")
+SHRINK_SECTIONS = {
+    "Common options": "--seed --check --time --to --force",
+    **SCENARIO_SECTIONS,
+}
+
+
+@click.command(cls=TakesRepeatLine, argument_help=f"{RUN} {EPILOG}", sections=SHRINK_SECTIONS)
 @click.argument("run")
 @another_seed
-@click.option("--check", default="", metavar="NAME", help="The check to keep failing; by default what failed the run.")
+@click.option(
+    "--check",
+    default="",
+    metavar="NAME",
+    help="Check that must still fail after shrinking (default: the check that failed the run).",
+)
 @click.option("--plant", metavar="BUG", help=PLANT)
-@a_limit(help="Stop after this time, such as 90s; by default 2min.")
-@click.option("--to", metavar="FILE", help="Write the scenario instead of printing it.")
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@a_limit(help="Time limit for shrinking, such as 90s (default: 2min).")
+@click.option("--to", metavar="FILE", help="Write the reduced scenario to FILE (default: standard output).")
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
 @click.option("--chaos-schedule", "schedule", hidden=True, help="As in the repeat line of a test.")
 @run_options
 @node_options
@@ -46,11 +58,12 @@ def shrink(
 ) -> int:
     """Reduce a failing run to a small scenario.
 
-    It removes faults, operations, time, nodes, clients and settings for as long as the same check fails. The scenario
-    fixes the random choices that the failure needs, so it usually fails under other seeds too. Ctrl-C keeps the best
-    one so far.
+    Removes faults, operations, nodes, clients and settings, and shortens the run, as long as the same check still
+    fails. The resulting scenario pins the random choices that trigger the failure, so it usually fails with other seeds
+    too. Press Ctrl-C to stop and keep the smallest scenario found so far.
 
-    If your own class fails a safety check under random faults, the search of `playground explore` is tried first.
+    If your own node class fails a safety check under random faults, the `playground explore` search runs first. If RUN
+    is FILE.py::TEST, pytest shrinks that test's fault schedule.
     """
     from playground.cli.handlers.opening import opened
     from playground.cli.handlers.shrink import shrink_class, shrink_run
@@ -59,10 +72,10 @@ def shrink(
 
     if ".py::" in run:
         if check or plant or to or profile or unfair or given or settings:
-            raise BadInput("a test is shrunk to a schedule, not to a scenario; it takes only --seed and --time")
+            raise BadInput("only --seed and --time are supported when shrinking a pytest test")
         return _shrink_test(run, seed, limit, schedule)
     if schedule is not None:
-        raise BadInput("--chaos-schedule is for a test, as in FILE.py::TEST")
+        raise BadInput("--chaos-schedule requires a pytest test, given as FILE.py::TEST")
     output = Output("--to", to, force, (run,)) if to is not None else None
     with with_bug(plant):
         found = opened(run, seed, settings=settings).varied(profile_of(profile, unfair), given, settings)
@@ -78,7 +91,7 @@ def _shrink_test(test: str, seed: int | None, limit: float, schedule: str | None
     from importlib.util import find_spec
 
     if find_spec("pytest") is None:
-        raise BadInput("shrinking a test needs pytest, which is not installed")
+        raise BadInput("shrinking a test requires pytest, which is not installed")
     options = [f"--chaos-shrink={max(1, round(limit))}", *([] if seed is None else [f"--chaos-seed={seed}"])]
     options += [] if schedule is None else [f"--chaos-schedule={schedule}"]
     code = subprocess.call([sys.executable, "-m", "pytest", "-q", *options, test])
@@ -87,17 +100,17 @@ def _shrink_test(test: str, seed: int | None, limit: float, schedule: str | None
     return 0
 
 
-@click.command("shrink")
+@click.command("shrink", cls=Sectioned)
 @click.argument("bugs", nargs=-1, metavar="[BUG...]")
-@click.option("--seeds", type=click.IntRange(1), default=20, show_default=True, help="The most seeds for each bug.")
-@click.option("--from", "first", type=a_seed, default=1, show_default=True, metavar="NUMBER", help="The first seed.")
-@a_limit(help="Processor time for each bug, such as 60s; by default 2min.")
-@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
+@click.option("--seeds", type=click.IntRange(1), default=20, help="Maximum number of seeds to try per bug.")
+@click.option("--from", "first", type=a_seed, default=1, metavar="N", help="First seed to run.")
+@a_limit(help="CPU time limit per bug, such as 60s (default: 2min).")
+@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: float, jobs: int, first: int = 1) -> None:
-    """Measure how small the failures of planted bugs become.
+    """Measure how far the failures of known bugs can be shrunk.
 
-    For each bug, it shrinks the first run with random faults that fails. BUG is a name from the list, or a system; by
-    default all are planted.
+    For each bug, shrinks the first run that fails under random faults. BUG is a name from `playground museum` or a
+    system (default: all bugs).
     """
     from playground.cli.handlers.shrink import museum_lines, shrunk
     from playground.io.processes import spread

@@ -7,6 +7,7 @@ from typing import Any
 import click
 
 from playground.cli.commands import (
+    FAULT_PROFILES,
     KNOWN,
     PROFILE,
     Commands,
@@ -18,22 +19,37 @@ from playground.cli.commands import (
     unfair_option,
 )
 from playground.cli.habits import json_option, scenarios_argument
-from playground.cli.node_options import node_options
+from playground.cli.node_options import NODE_SECTION, node_options
+from playground.cli.sections import Sectioned
 
 a_store = click.option(
     "--store",
     envvar="PLAYGROUND_STORE",
     metavar="FILE",
-    help="The SQLite file of results; by default in your state folder, such as ~/.local/state.",
+    help="SQLite database of sweep results (default: $PLAYGROUND_STORE, or sweeps.sqlite in your state "
+    "directory, such as ~/.local/state/cluster-playground).",
 )
-as_json = click.option("--json", is_flag=True, help="Print JSON.")
+as_json = click.option("--json", is_flag=True, help="Print the output as JSON.")
 a_count = click.IntRange(1, 10**9)
 
 
-@click.command()
+SWEEP_SECTIONS = {
+    "Common options": "--seeds --time --until-failure --profile --set --shrink",
+    "Cluster": "--use --nodes",
+    "Search": "--from --unfair --known --jobs --dask",
+    "Output": "--json --junit --html --force --store --no-store",
+    **NODE_SECTION,
+}
+
+
+@click.command(cls=Sectioned, sections=SWEEP_SECTIONS, epilog=FAULT_PROFILES)
 @scenarios_argument
-@click.option("--seeds", metavar="N|A..B", help="A number of seeds, or a range such as 0..9999.")
-@click.option("--from", "--seed", "first", type=a_seed, metavar="NUMBER", help="The first of N seeds; 1 by default.")
+@click.option(
+    "--seeds",
+    metavar="N|A..B",
+    help="Number of seeds, or a range such as 0..9999 (default: 100, or unlimited with --time or --until-failure).",
+)
+@click.option("--from", "--seed", "first", type=a_seed, metavar="N", help="First seed to run (default: 1).")
 @cluster_options
 @click.option("--profile", metavar="NAME", help=PROFILE)
 @unfair_option
@@ -41,31 +57,34 @@ a_count = click.IntRange(1, 10**9)
 @dask_option
 @click.option("--until-failure", is_flag=True, help="Stop at the first failure.")
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
-@click.option("--time", metavar="TIME", help="Stop after this much real time, such as 10min.")
+@click.option("--time", metavar="TIME", help="Wall-clock time limit, such as 10min (default: none).")
 @json_option("every run's result")
-@click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each seed.")
-@click.option("--html", metavar="FILE", help="Write a page with the failures, the first one in full.")
-@click.option("--shrink", metavar="FILE", help="Write the first failure as a small scenario.")
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@click.option("--junit", metavar="FILE", help="Write a JUnit XML report with one test case per seed.")
+@click.option(
+    "--html", metavar="FILE", help="Write an HTML report that lists the failures and shows the first one in detail."
+)
+@click.option("--shrink", metavar="FILE", help="Shrink the first failure and save it as a scenario.")
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
 @a_store
-@click.option("--no-store", is_flag=True, help="Do not keep the results.")
+@click.option("--no-store", is_flag=True, help="Do not save the results to the sweep database.")
 @node_options
 def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: bool, **options: Any) -> int:
-    """Run scenarios under many seeds to find rare failures.
+    """Run scenarios with many seeds to find rare failures.
 
     Example: playground sweep random-faults --seeds 10
 
-    Without --profile, the seeds of a scenario with random faults are shared among several profiles, and those that
-    reach new behaviour get more of them.
+    Prints each failure immediately, with a command to reproduce it, and groups the failures by cause at the end. Press
+    Ctrl-C to stop and keep the results so far.
 
-    A single Python class is first searched as by `playground explore`, unless --seeds, --from, --set, --profile,
-    --known or --dask is given. If that finds a failure, it is the only run of the sweep.
+    Without --profile, a scenario with random faults runs under several profiles. Profiles that uncover new behaviour
+    are given more seeds.
 
-    Prints each failure at once, with the command that repeats it, and groups the failures by cause in the end. It
-    tries 100 seeds by default, and has no limit with --time or --until-failure. Ctrl-C keeps the results so far.
+    When you sweep a single Python class, the `playground explore` search runs first, unless you pass --seeds, --from,
+    --set, --profile, --known or --dask. If that search finds a failure, the sweep reports only that run.
 
-    Exit code 0 if all seeds pass, 1 if one fails or a `sometimes` never holds, 3 if no seed has ended in time,
-    no fault was injected or no request succeeded, 130 after Ctrl-C.
+    Exit codes: 0 if all seeds pass, 1 if a seed fails or a `sometimes` condition never holds, 3 if the result is
+    undecided, 130 if interrupted. The result is undecided if no runs finished in time, no faults were injected or no
+    requests succeeded.
     """
     from playground.cli.handlers.sweep import sweep_as_typed
 
@@ -74,7 +93,7 @@ def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: 
 
 
 @click.group(cls=Commands, invoke_without_command=True)
-@click.option("--last", type=a_count, metavar="N", default=20, show_default=True, help="How many sweeps to list.")
+@click.option("--last", type=a_count, metavar="N", default=20, help="Number of recent sweeps to list.")
 @a_store
 @as_json
 @click.pass_context
@@ -90,11 +109,11 @@ def history(context: click.Context, last: int, store: str | None, json: bool) ->
 
 @history.command()
 @click.argument("number", type=a_count, required=False, metavar="[SWEEP]")
-@click.option("--failed", is_flag=True, help="Only the runs that did not pass.")
+@click.option("--failed", is_flag=True, help="List only the runs that did not pass.")
 @a_store
 @as_json
 def show(number: int | None, failed: bool, store: str | None, json: bool) -> None:
-    """List the runs of a sweep, by default the last one."""
+    """List the runs in a sweep (default: the most recent sweep)."""
     from playground.cli.handlers.history import list_runs
 
     list_runs(number, failed, store, json)
@@ -104,10 +123,10 @@ def show(number: int | None, failed: bool, store: str | None, json: bool) -> Non
 @a_store
 @as_json
 def flaky(store: str | None, json: bool) -> int:
-    """Find runs that should have been identical, but were not.
+    """Find runs that should have been identical but were not.
 
-    Runs with the same scenario, seed and version of the playground must have the same digest on every machine. Exit
-    code 1 if any digests differ.
+    Runs with the same scenario, seed and playground version must have the same digest on every machine. Exits with code
+    1 if any digests differ.
     """
     from playground.cli.handlers.history import list_flaky
 

@@ -22,19 +22,20 @@ More examples:
   playground test producer.py "consumer.py --group g" --exactly-once \\
       --acknowledged 'sent (\\S+)' --processed 'shipped (\\S+)'
 
-A PATTERN is a regular expression that is searched in each line of output.
-Its first group names the record, the lock or the term.
+PATTERN is a regular expression that is matched against each line of output.
+Its first capture group identifies the record, lock or term.
 """
 SECTIONS = {
     "Common options": "--time --nodes --allow --pdb --verbose",
-    "For a class or a Maelstrom program": "--workload --with --steps --real-time",
-    "For a cluster of plain programs": "--write --client --variables --rules --applied --leader --server",
-    "For clients of Kafka, ZooKeeper or Redis": "--service --topic --input --record --lossy --real-timings",
-    "What plain programs must print": "--acknowledged --processed --exactly-once --in-order --acquired --released "
-    "--never --eventually --sometimes --progress",
-    "Faults and failures of plain programs": "--profile --duration --restart --spare --patience --env --scenario "
+    "Nodes (Python classes and Maelstrom programs)": "--workload --with --steps --real-time",
+    "Clusters of plain programs": "--write --client --variables --rules --applied --leader --server",
+    "Kafka, ZooKeeper and Redis clients": "--service --topic --input --record --lossy --real-timings",
+    "Output checks for plain programs": "--acknowledged --processed --exactly-once --in-order --acquired --released "
+    "--output-file --never --eventually --sometimes --progress",
+    "Fault injection for plain programs": "--profile --duration --restart --spare --patience --env --scenario "
     "--known --keep-going",
-    "The search and its files": "--as --seeds --seed --jobs --json --junit --to --force",
+    "Search": "--as --seeds --seed --jobs",
+    "Output": "--json --junit --to --force",
 }
 
 
@@ -44,121 +45,237 @@ SECTIONS = {
     "--as",
     "kind",
     type=click.Choice(("node", "programs")),
-    help="Take it for a node that speaks Maelstrom's protocol, or for plain programs, whatever it looks like.",
+    help="Treat the code as a node that uses the Maelstrom protocol, or as plain programs (default: auto-detected).",
 )
-@click.option("--workload", metavar="NAME", help="What clients ask for; by default it is found by trying.")
+@click.option(
+    "--workload",
+    metavar="NAME",
+    help="Client workload to run against the node, such as lin-kv (default: auto-detected).",
+)
 @click.option(
     "--steps",
     type=click.IntRange(1, 10**15),
     metavar="N",
-    help="Search this many steps, however long it takes.",
+    help="Run the schedule search for N steps, without the default time limit (default: up to 600000).",
 )
 @with_option
 @real_time_option
-@click.option("--verbose", "-v", is_flag=True, help="Show every step of a failure, and all that a pass has tried.")
+@click.option(
+    "--verbose",
+    "-v",
+    is_flag=True,
+    help="Show every step of a failure, or everything that was tested in a passing run.",
+)
 @click.option(
     "--pdb",
     is_flag=False,
     flag_value="",
     metavar="[STEP]",
-    help="Repeat the failure in Python's debugger, and stop at its last step, at this one, or at this time.",
+    help="Replay the failure in the Python debugger and break at the given step or time (default: the last step).",
 )
 @json_option("the result")
 @click.option("--junit", metavar="FILE", help="Write the result as JUnit XML.")
 @click.option(
-    "--seeds", type=click.IntRange(1, 100_000), metavar="N", help="Try this many seeds, however long it takes."
+    "--seeds",
+    type=click.IntRange(1, 100_000),
+    metavar="N",
+    help="Run N seeds, without the default time limit (default: up to 100).",
 )
 @click.option(
-    "--seed", type=a_seed, metavar="NUMBER", help="Begin with this seed. Alone, it is the only one for plain programs."
+    "--seed",
+    type=a_seed,
+    metavar="N",
+    help="First seed to run (default: 1). Plain programs run only this seed unless --seeds or --time is also given.",
 )
-@click.option("--time", metavar="TIME", help="Search for this much real time, such as 5min, and not for 28s.")
-@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="Processes; by default one for each core.")
-@click.option("--keep-going", is_flag=True, help="Try all seeds, and report the first failure of each cause.")
+@click.option(
+    "--time",
+    metavar="TIME",
+    help="Wall-clock time limit for the search, such as 5min (default: 28s, or up to 4min if runs are slow).",
+)
+@click.option(
+    "--jobs",
+    type=click.IntRange(1, MOST_JOBS),
+    metavar="N",
+    help="Number of worker processes (default: one per CPU core, or 4 for real-time runs).",
+)
+@click.option(
+    "--keep-going", is_flag=True, help="Continue after a failure, and report the first failure for each distinct cause."
+)
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
 @click.option(
     "--profile",
-    type=click.Choice(("deployments", "consumers", "peers", "blackouts", "programs")),
-    help="The faults for plain programs: peers for a cluster of them, consumers for those that read from Kafka, "
-    "and else deployments. "
-    "blackouts sends no SIGTERM, and programs hits one server at most.",
+    type=click.Choice(("deployments", "consumers", "sinks", "leases", "peers", "blackouts", "programs")),
+    metavar="NAME",
+    help="Fault profile for plain programs (default: peers for a cluster, consumers for Kafka consumers, "
+    "sinks for consumers that write to files, leases for programs that compete for a lock, "
+    "otherwise deployments). The blackouts profile never sends SIGTERM, and the programs profile takes down "
+    "at most one server at a time.",
 )
 @click.option(
     "--to",
     metavar="FILE",
-    help="Where the shrunk failure goes; by default PROGRAM-failure.toml, or for a node to your own folder.",
+    help="Save the minimized failure to FILE (default: PROGRAM-failure.toml, or a file in your state directory "
+    "when testing a node).",
 )
-@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@click.option("--force", is_flag=True, help="Overwrite existing output files even if this command did not create them.")
 @click.option(
     "--service",
     "services",
     multiple=True,
     metavar="NAME",
-    help="kafka, zookeeper, redis (only strings, on Raft) or redis-server; by default what the programs use.",
+    help="Service to simulate: kafka, zookeeper, redis (strings only, backed by Raft) or redis-server (default: "
+    "detected from the programs).",
 )
-@click.option("--lossy", is_flag=True, help="Let Redis lose acknowledged writes: appendfsync everysec, and fail-over.")
-@click.option("--real-timings", is_flag=True, help="Use Kafka's and ZooKeeper's own timeouts, not a tenth of them.")
+@click.option(
+    "--lossy",
+    is_flag=True,
+    help="Allow Redis to lose acknowledged writes by enabling `appendfsync everysec` and failover.",
+)
+@click.option(
+    "--real-timings",
+    is_flag=True,
+    help="Use the real Kafka and ZooKeeper timeouts (default: one tenth of the real values).",
+)
 @click.option(
     "--server",
     "servers",
     multiple=True,
     metavar="PROGRAM",
-    help="A program that runs on each server node: n1, n2, ... Given several times, each runs on one.",
+    help="Program to run on every server node (n1, n2, ...). If several are given, each runs on its own node.",
 )
 @click.option(
     "--write",
     "writes",
     multiple=True,
     metavar="TEMPLATE",
-    help="What you type to write, with {key} and {value}: a curl line, a Python command, or a line for a prompt.",
+    help="Template for sending a write, with {key} and {value} placeholders. It can be a curl command, a Python "
+    "command or a line of input for the server's prompt.",
 )
-@click.option("--client", default="", metavar="FILE", help="Defines get(key) and put(key, value) for your servers.")
-@click.option("--nodes", type=click.IntRange(1, int(NODES.most)), metavar="N", help="Server nodes; usually 3.")
 @click.option(
-    "--scenario", default="", metavar="FILE", help="Take the cluster, the steps and the faults from a scenario."
+    "--client",
+    default="",
+    metavar="FILE",
+    help="Python client file that defines get(key) and put(key, value) for your servers.",
 )
-@click.option("--env", multiple=True, metavar="NAME=VALUE", help="An environment variable for the programs.")
+@click.option(
+    "--nodes",
+    type=click.IntRange(1, int(NODES.most)),
+    metavar="N",
+    help="Number of server nodes (default: automatic, usually 3).",
+)
+@click.option("--scenario", default="", metavar="FILE", help="Load the cluster, steps and faults from this scenario.")
+@click.option(
+    "--env", multiple=True, metavar="NAME=VALUE", help="Set an environment variable for the programs under test."
+)
 @click.option("--topic", "topics", multiple=True, metavar="NAME", help="Create this topic before the programs start.")
-@click.option("--input", multiple=True, metavar="TOPIC", help="Produce records to it; by default if no program does.")
-@click.option("--record", metavar="TEXT", help="The value of those records, with {id} for the name of each.")
-@click.option("--duration", metavar="TIME", help="The virtual time in which faults begin.")
-@click.option("--restart/--no-restart", default=None, help="Whether a crash is followed by a restart, or is a failure.")
 @click.option(
-    "--spare", multiple=True, metavar="NODE", help="Never kill this node; a program's is named after its script."
+    "--input",
+    multiple=True,
+    metavar="TOPIC",
+    help="Produce test records to this topic (default: topics that are consumed but have no producer).",
 )
-@click.option("--allow", multiple=True, metavar="CHECK", help="Let this check fail.")
-@click.option("--acknowledged", metavar=PATTERN, help="Says that a record was accepted, and so must be processed.")
-@click.option("--processed", metavar=PATTERN, help="Says that the work for a record is done.")
-@click.option("--exactly-once", is_flag=True, help="No record may be processed twice.")
-@click.option("--in-order", is_flag=True, help="The records of a key must be processed in order.")
-@click.option("--acquired", metavar=PATTERN, help="Says that the program holds a lock, so no other may.")
-@click.option("--released", metavar=PATTERN, help="Says that it no longer does.")
-@click.option("--leader", metavar=PATTERN, help="Says that the program leads a term, so no other may.")
+@click.option(
+    "--record",
+    metavar="TEXT",
+    help='Template for the value of each test record, where {id} is the record ID (default: {"id": "{id}"}).',
+)
+@click.option(
+    "--duration",
+    metavar="TIME",
+    help="Length of the fault injection window in simulated time, such as 10s (default: determined by a dry run).",
+)
+@click.option(
+    "--restart/--no-restart",
+    default=None,
+    help="Restart programs that crash, or treat any crash as a failure (default: determined by a dry run).",
+)
+@click.option(
+    "--spare", multiple=True, metavar="NODE", help="Never kill this node. A program's node is named after its script."
+)
+@click.option("--allow", multiple=True, metavar="CHECK", help="Allow this check to fail without failing the run.")
+@click.option(
+    "--acknowledged",
+    metavar=PATTERN,
+    help="Output pattern that indicates a record was acknowledged and must therefore be processed.",
+)
+@click.option(
+    "--processed",
+    metavar=PATTERN,
+    help="Output pattern that indicates a record has been processed (default: auto-detected).",
+)
+@click.option(
+    "--output-file",
+    "output_files",
+    multiple=True,
+    metavar="GLOB",
+    help="Files that must contain every processed record, even after a crash or power loss "
+    "(default: the files that the dry run wrote records to, excluding logs).",
+)
+@click.option("--exactly-once", is_flag=True, help="Fail if any record is processed more than once.")
+@click.option(
+    "--in-order", is_flag=True, help="Fail if records with the same key and sender are processed out of order."
+)
+@click.option(
+    "--acquired", metavar=PATTERN, help="Output pattern that indicates the program has acquired an exclusive lock."
+)
+@click.option("--released", metavar=PATTERN, help="Output pattern that indicates the program has released the lock.")
+@click.option(
+    "--leader",
+    metavar=PATTERN,
+    help="Output pattern that indicates the program is the leader for a term (default: auto-detected). The test "
+    "fails if a term has two leaders.",
+)
 @click.option(
     "--variables",
     metavar="NAME",
-    help="The class, module or global dict with a server's state, or none. Add unusual names like this: term=NAME.",
+    help='Class, module or global dict that holds a server\'s state, or "none" to disable inspection (default: '
+    "auto-detected). Map nonstandard variable names with entries such as term=NAME.",
 )
-@click.option("--rules", metavar="FILE", help="Python functions marked @always, which must hold for those variables.")
-@click.option("--applied", metavar=PATTERN, help="Has an index and a value, which must be the same on all servers.")
-@click.option("--never", multiple=True, metavar=PATTERN, help="Must not be printed.")
-@click.option("--eventually", multiple=True, metavar=PATTERN, help="Must be printed in every run.")
-@click.option("--sometimes", multiple=True, metavar=PATTERN, help="Must be printed in some run.")
-@click.option("--progress", multiple=True, metavar=PATTERN, help="Must be printed again and again.")
-@click.option("--patience", metavar="TIME", help="How long recovery may take; by default the clients' timeouts decide.")
+@click.option(
+    "--rules",
+    metavar="FILE",
+    help="Python file of invariants to check against the servers' variables, written as functions decorated with "
+    "@always.",
+)
+@click.option(
+    "--applied",
+    metavar=PATTERN,
+    help="Output pattern that captures the index and value of an applied log entry. All servers must apply the "
+    "same value at each index.",
+)
+@click.option("--never", multiple=True, metavar=PATTERN, help="Output pattern that must never appear.")
+@click.option("--eventually", multiple=True, metavar=PATTERN, help="Output pattern that must appear in every run.")
+@click.option(
+    "--sometimes", multiple=True, metavar=PATTERN, help="Output pattern that must appear in at least one run."
+)
+@click.option(
+    "--progress",
+    multiple=True,
+    metavar=PATTERN,
+    help="Output pattern that must keep appearing, to show that the program is making progress.",
+)
+@click.option(
+    "--patience",
+    metavar="TIME",
+    help="Maximum time allowed for recovery after faults (default: derived from the client timeouts).",
+)
 def test(**options: Any) -> int:
-    """Find the bug in your own code, as it is.
+    """Find bugs in your unmodified code by injecting faults.
 
     Example: playground test examples/programs/producer.py
 
-    PROGRAM is a file or a command, in quotes if it has arguments. It may be a node: a Python class, or a Maelstrom
-    program in any language. Or it is a plain Python program, which gets a machine of its own, and reaches the other
-    programs and a simulated Kafka, ZooKeeper or Redis at localhost. Python runs in virtual time. Faults are injected
-    for about half a minute, or up to four if the runs are slow, and the worst failure is shrunk, reported and saved.
+    PROGRAM is a file or command. Enclose it in quotes if it has arguments.
 
-    The next test tries that failure first, and says whether it still occurs. With the failure's file after PROGRAM,
-    only that one is tried.
+    You can test a node (a Python class, or a Maelstrom program in any language) or plain Python programs. Each plain
+    program runs on its own simulated machine and uses localhost to reach the other programs and a simulated Kafka,
+    ZooKeeper or Redis. Python code runs in simulated time.
 
-    Exit code 0 for a pass, 1 for a failure, 3 if too little was seen to work, 130 after Ctrl-C.
+    Faults are injected for about 30 seconds, or up to 4 minutes if runs are slow. The most severe failure is minimized,
+    reported and saved. The next test replays the saved failure first and reports whether it still occurs. To replay
+    only that failure, pass its file after PROGRAM.
+
+    Exit codes: 0 if the test passes, 1 if it fails, 3 if there was too little successful activity to reach a verdict,
+    130 if interrupted.
     """
     from playground.cli.handlers.test import test_code
     from playground.extras.own_code.options import Options

@@ -50,11 +50,13 @@ def serve_screen(scenario: str | None, seed: int | None, port: int) -> None:
     if scenario is not None:
         load(scenario)  # A mistake should show here, and not in the browser.
     if find_spec("textual_serve") is None:
-        raise BadInput('"playground web" needs the extra [web]: pip install textual-serve')
+        raise BadInput('"playground web" requires the [web] extra: pip install textual-serve')
     from playground.debug.export.server import ScreenServer
 
     arguments = ["play", *([] if seed is None else [f"--seed={seed}"]), *(["--", scenario] if scenario else [])]
-    ScreenServer(arguments, port, lambda address: say(f"The screen is at {address} (Ctrl-C ends it).")).serve()
+    ScreenServer(
+        arguments, port, lambda address: say(f"Serving the dashboard at {address} (press Ctrl-C to stop).")
+    ).serve()
 
 
 def write_static(folder: str, course: str | None) -> None:
@@ -62,5 +64,5 @@ def write_static(folder: str, course: str | None) -> None:
     from tui.browser.site.folder import write_site
 
     size = write_site(folder, course)
-    say(f"Wrote {visible(folder)} ({size / 1e6:.0f} MB). Put it on any static host, or try it here:")
+    say(f"Wrote {visible(folder)} ({size / 1e6:.0f} MB). Upload it to any static host, or preview it locally:")
     say(f"python -m http.server --bind 127.0.0.1 --directory {as_argument(folder)}")

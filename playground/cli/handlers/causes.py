@@ -87,10 +87,12 @@ def traced(
     recording = moment_of(run, until)
     if not recording.until:
         cause = "the run ends at 0s" if until is None else f"--until is {until}"
-        raise BadInput(f"there is nothing to draw, because {cause}")
+        raise BadInput(f"nothing to draw because {cause}")
     if not 0 <= first < recording.until:
         raise BadInput(f"--since must be between 0s and {write_duration(recording.until)}, not {since}")
-    no_match = BadInput(f'nothing in this stretch fits "{only}"; --only takes services, nodes, messages and keys')
+    no_match = BadInput(
+        f'nothing in this time range matches "{only}"; --only accepts services, nodes, messages and keys'
+    )
     if form in SEQUENCE_FORMATS:
         services, words = services_in(only, recording.spec)
         is_whole = since is not None or unfolds or words
@@ -145,7 +147,7 @@ def blamed(
                 raise
             running = running if isinstance(run, Scenario) else ended(running)
             if not groups_of(running):
-                raise NothingFails(f"{nothing}; it has no fault to leave out either") from None
+                raise NothingFails(f"{nothing}; it also has no faults to remove") from None
             yield from _blamed_for_harm(running, jobs)
             return
         points = Graph.of(running.recording).points
@@ -167,14 +169,14 @@ def blamed(
     yield f"\nThe same run without each of its {counted(len(recording.interventions), 'command')} in turn:"
     needed = causes(case, play)
     yield from (f"{each.at / 1e6:13.6f}  {each.text}" for each in needed)
-    yield "Each of these is a cause: without it the check holds." if needed else "No single command is a cause."
+    yield "Removing any one of these commands makes the check pass." if needed else "No single command is a cause."
 
 
 def _blamed_for_harm(run: Run, jobs: int) -> Iterator[str]:
     groups = groups_of(run)
     width = width_of_tables()
     without = "each fault" if groups[1:] else "its fault"
-    yield f"Running seed {run.seed} again without {without}, to see which harm goes away."
+    yield f"Rerunning seed {run.seed} without {without} to measure the impact."
     yield from _indented(fault_lines(groups, run.recording_before_settling.until, width))
     actual = Trial.of(run)
     others = _trials(run, groups, jobs)
@@ -205,12 +207,17 @@ def _conclusion(found: list[Odds], points: list[Point]) -> Iterator[str]:
     rise = jump(found)
     if rise is None:
         is_likely = found[0].share >= 0.5
-        yield "It was likely from the start." if is_likely else "No jump stands out: it is too rare for so few futures."
+        yield (
+            "The failure was likely from the start."
+            if is_likely
+            else "No jump stands out; the failure is too rare for this number of futures."
+        )
         return
     before, after = rise
     if not any(each.failed for each in found[:-1]):
-        yield "No future from an earlier moment failed: before its last turns, it is too rare to measure."
-    yield f"It jumps from {before.share:.0%} to {after.share:.0%} within {counted(after.turns - before.turns, 'turn')}:"
+        yield "No future from an earlier moment failed. Before the last turns, the failure is too rare to measure."
+    turns = counted(after.turns - before.turns, "turn")
+    yield f"The failure rate jumps from {before.share:.0%} to {after.share:.0%} within {turns}:"
     within = points[before.turns : after.turns]
     telling = [each for each in within if each.turn is None or each.actions] or within
     telling = sorted(telling, key=lambda each: each.turn is not None)[:MOST_EVENTS]

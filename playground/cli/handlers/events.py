@@ -63,7 +63,7 @@ def chosen_events(
     """Like `hand_out`, for lines that have the violations among them."""
     if options.around is not None:
         if violated_at is None:
-            tell("--around finds nothing: no check has found a violation that has a time")
+            tell("--around matched no events because no check reported a violation with a timestamp")
         lines = around(lines, violated_at, options.time()) if violated_at is not None else []
     services = [each.name for each in spec.services]
     selection = Selection((options.only or "").split(","), services, (*spec.nodes, *spec.clients))
@@ -82,4 +82,4 @@ def chosen_events(
 def list_sentences(systems: Sequence[str], in_full: bool) -> None:
     """Print an example of each event of these systems, or of all. Raises BadInput."""
     lines = [*(() if systems else common_lines(in_full)), *system_lines(systems or BUILT_IN, in_full)]
-    say("\n".join((INTRODUCTION, *lines)) if lines else "These systems list no sentences for their events.")
+    say("\n".join((INTRODUCTION, *lines)) if lines else "These systems define no event descriptions.")

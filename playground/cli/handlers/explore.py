@@ -58,7 +58,7 @@ def explore_class(name: str, options: Options) -> int:
     experiment = prepare_scenario(name)
     if not can_search(experiment.scenario):
         raise BadInput(
-            f"only Python in virtual time can be searched; run: playground test {as_argument(experiment.name)}"
+            f"explore supports only Python in simulated time; run: playground test {as_argument(experiment.name)}"
         )
     limits = Limits(
         jobs=options.jobs or cores(),
@@ -74,7 +74,7 @@ def explore_class(name: str, options: Options) -> int:
     if examination.failures:
         tell(how_to_look(saved(examination.failures[0], output, experiment.name), experiment.name))
     elif output is not None:
-        tell("Nothing was saved: there is no failure.")
+        tell("Nothing was saved because no failure was found.")
     return examination.exit_code
 
 
@@ -122,9 +122,9 @@ def _bounded(model: Model, options: Options) -> Model:
     """The model with the bounds and the time that were asked for. Raises BadInput."""
     tick = model.tick if options.tick is None else read_duration(options.tick)
     if tick and not 1_000 <= tick <= 1_000_000:
-        raise BadInput(f"--tick must be between 1ms and 1s, or 0s for no time at all, not {options.tick}")
+        raise BadInput(f"--tick must be between 1ms and 1s, or 0s to ignore time, not {options.tick}")
     if options.crashes and not model.may_crash:
-        raise BadInput("the machines of this model keep nothing on a disk, so it has no --crashes")
+        raise BadInput("this model does not support --crashes because its nodes have no persistent state")
     crashes = model.crashes if options.crashes is None else options.crashes
     timeouts = model.timeouts if options.timeouts is None else options.timeouts
     return replace(model, tick=tick, crashes=crashes, timeouts=timeouts)
@@ -152,7 +152,7 @@ def _run(search: Search, options: Options) -> str:
 
 def _save(search: Search, output: Output, planting: str) -> None:
     if search.recording is None:
-        tell("Nothing was saved: there is no violation in a cluster.")
+        tell("Nothing was saved because no violation was found in a cluster.")
         return
     if output.path.endswith(".toml"):
         output.write(as_scenario(search.recording, f"A shortest counterexample: {search.violation}").encode())

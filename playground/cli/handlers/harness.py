@@ -48,7 +48,7 @@ class Flags(NamedTuple):
     def changes(self) -> str:
         """The options in the words of `--with`. Raises BadInput."""
         if isnan(self.rate + self.nemesis_interval):
-            raise BadInput("--rate and --nemesis-interval take a number, not nan")
+            raise BadInput("--rate and --nemesis-interval must be numbers, not nan")
         names = self._names()
         servers = self.node_count or len(names)
         clients = self._clients(servers)
@@ -70,16 +70,16 @@ class Flags(NamedTuple):
         names = [*listed, *(self.nodes or "").replace(",", " ").split(), *self.node]
         for name in names:
             if not re.fullmatch(r"[A-Za-z_]\w*", name):
-                raise BadInput(f'"{brief(name)}" cannot be the name of a node; use names like n1, or --node-count')
+                raise BadInput(f'invalid node name "{brief(name)}"; use names like n1, or --node-count')
         return names or list(USUAL_NODES)
 
     def _clients(self, servers: int) -> int:
         found = re.fullmatch(r"([0-9]{1,9})(n?)", self.concurrency)
         if found is None:
-            raise BadInput(f'--concurrency takes a number like 10 or 2n, not "{brief(self.concurrency)}"')
+            raise BadInput(f'--concurrency must be a number such as 10 or 2n, not "{brief(self.concurrency)}"')
         clients = int(found[1]) * (servers if found[2] else 1)
         if not 1 <= clients < CLIENTS.most:
-            raise BadInput(f"--concurrency must come to between 1 and {CLIENTS.most - 1} clients, not {clients}")
+            raise BadInput(f"--concurrency must result in between 1 and {CLIENTS.most - 1} clients, not {clients}")
         return clients
 
     def _network(self) -> Iterator[str]:
@@ -89,15 +89,15 @@ class Flags(NamedTuple):
             yield f"server_latency={shapes[self.latency_dist]}"
         faults = (self.nemesis or "").replace(",", " ").split()
         if wrong := next((each for each in faults if each != "partition"), None):
-            hint = nearest(wrong, ["partition"]) or "; it has only partition, and --with faults=kill has others"
-            raise BadInput(f'--nemesis has no fault "{brief(wrong)}"{hint}')
+            hint = nearest(wrong, ["partition"]) or "; valid faults: partition (for others, use --with faults=kill)"
+            raise BadInput(f'unknown --nemesis fault "{brief(wrong)}"{hint}')
         if faults:
             yield f"faults=partition,nemesis_interval={round(self.nemesis_interval * 1_000)}ms"
 
     def _percentage(self) -> float:
         text = "1" if self.availability == "total" else self.availability or "0"
         if not re.fullmatch(r"0?\.[0-9]+|0|1(\.0*)?", text):
-            raise BadInput(f'--availability takes total or a number from 0 to 1, not "{brief(text)}"')
+            raise BadInput(f'--availability must be "total" or a number from 0 to 1, not "{brief(text)}"')
         return 100 * float(text)
 
     def _of_the_workload(self, servers: int, clients: int) -> Iterator[str]:
@@ -147,7 +147,7 @@ def run_tests(
 ) -> int:
     """Run one seed after another until one does not pass. `given` has the other options. Returns the exit code."""
     if not program:
-        raise BadInput("--bin needs the path of your program")
+        raise BadInput("--bin requires the path to your program")
     flags = Flags(*(given.pop(each) for each in Flags._fields))
     log = Log(*(given.pop(each) for each in ("log_stderr", "log_net_send", "log_net_recv")))
     program = os.path.expanduser(program)

@@ -34,7 +34,7 @@ from playground.teaching.lessons.text import list_text, opening, table_text, tex
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
 """Options that exclude each other."""
 LABS = Phrases(ENGLISH)("labs")
-PRACTICE = "To apply the rules to fresh cases, as in an exam: playground practice"
+PRACTICE = "For exam-style practice questions: playground practice"
 ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",), "name": ("record",)}
 
 
@@ -50,13 +50,13 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     if mode == "check":
         return _check(course, lessons, options["seeds"], options["json"])
     if len(lessons) > 1:
-        raise BadInput("name one lesson; only --check takes several")
+        raise BadInput("expected one lesson; only --check accepts several")
     if mode == "progress":
         _progress(course, lessons, options["json"], options["csv"])
     elif mode == "new":
         _new(options["course"] or "", lessons[0] if lessons else "my-lesson")
     elif not lessons and mode:
-        raise BadInput(f"--{mode} needs the name of a lesson")
+        raise BadInput(f"--{mode} requires a lesson name")
     elif not lessons:
         _list(course)
     elif mode == "record":
@@ -102,11 +102,11 @@ def _lesson_for(word: str) -> str:
 def _mode(options: dict[str, Any]) -> str:
     for group in (MODES, ("json", "csv")):
         if len(given := [each for each in group if options[each]]) > 1:
-            raise BadInput(f"--{given[0]} and --{given[1]} exclude each other; use one of them")
+            raise BadInput(f"--{given[0]} and --{given[1]} are mutually exclusive")
     mode = next((each for each in MODES if options[each]), "")
     for option, modes in ONLY_WITH.items():
         if options.get(option) and mode not in modes:
-            raise BadInput(f"--{option} goes with {' or '.join(f'--{each}' for each in modes)}")
+            raise BadInput(f"--{option} requires {' or '.join(f'--{each}' for each in modes)}")
     return mode
 
 
@@ -117,7 +117,9 @@ def _play(course: Course, name: str, options: dict[str, Any]) -> int:
         converse(sitting, replies(), say)
         return 0
     if not can_show_screen():
-        raise BadInput(f'the screen needs a terminal; "playground learn {as_argument(name)} --plain" works without one')
+        raise BadInput(
+            f'the interactive UI needs a terminal; "playground learn {as_argument(name)} --plain" works without one'
+        )
     announce()
     from tui.app import play
 
@@ -174,17 +176,17 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
     for sentence in advice:
         say(f"advice: {sentence}")
     if len(names) != 1:
-        say("\n".join([*(f"✗ {each}" for each in misplaced), f"{good} of {len(proofs)} lessons are true"]))
+        say("\n".join([*(f"✗ {each}" for each in misplaced), f"{good} of {len(proofs)} lessons passed verification"]))
     return int(not ok)
 
 
 def _new(folder: str, name: str) -> None:
     path = os.path.join(folder, f"{name.removesuffix('.md')}.md")
     if os.path.lexists(path):
-        raise BadInput(f"{visible(path)} exists already; choose another name")
+        raise BadInput(f"{visible(path)} already exists; choose another name")
     Output("--new", path).write((HOME / "en" / "skeleton.md").read_bytes())
     command = f"playground learn {as_argument(path)}"
-    say(f"wrote {visible(path)}\nsee it while you edit: {command} --watch\nverify it: {command} --check")
+    say(f"wrote {visible(path)}\npreview it as you edit: {command} --watch\nverify it: {command} --check")
 
 
 def _text(course: Course, name: str) -> None:
@@ -211,7 +213,7 @@ def _catalogue(course: Course, name: str) -> None:
 def _record(course: Course, name: str, learner: str | None) -> None:
     attempt = ProgressStore().attempt(course.key(name))
     if attempt is None:
-        raise BadInput(f"you have not begun {visible(name)}, so there is no record of it")
+        raise BadInput(f"you have not started {visible(name)}, so there is no record of it")
     attempt.learner = visible(learner) if learner else msgspec.UNSET
     say_json(msgspec.json.encode(attempt).decode())
 

@@ -24,7 +24,7 @@ def hunt_bugs(
 ) -> int:
     """Print a row for each bug as soon as its hunt ends. Returns 1 if a bug is not caught."""
     if first + seeds * repeat - 1 not in WHOLE:
-        raise BadInput(f"{seeds * repeat} seeds from {first} on exceed the largest seed, {WHOLE.most}")
+        raise BadInput(f"{seeds * repeat} seeds starting at {first} would exceed the largest seed, {WHOLE.most}")
     names = chosen(bugs)
     scenario = options["scenario"]
     profiles = options["profiles"] or ("" if scenario and not (options["vary"] or options["ablate"]) else "swarm",)

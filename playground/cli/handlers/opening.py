@@ -49,10 +49,10 @@ class OpenRun(NamedTuple):
         if isinstance(self.run, Recording):
             if profile or given is not None:
                 raise BadInput(
-                    "--profile, --unfair and --input are for scenarios; a recording has its faults and files"
+                    "--profile, --unfair and --input apply only to scenarios; a recording's faults and files are fixed"
                 )
             if settings:
-                raise BadInput('--set is for scenarios; "playground diff FILE --set" tries a setting on a recording')
+                raise BadInput('--set applies only to scenarios; for a recording, use "playground diff FILE --set"')
             return self
         scenario = edited(self.run.with_profile(profile), settings)
         if given is None:
@@ -139,7 +139,7 @@ def to_play(stored: StoredRun) -> Recording:
     asked = planted_now()
     if own and asked and own != asked:
         raise BadInput(
-            f'the run was saved with the planted bug "{brief(own)}", and plants it itself; leave out --plant'
+            f'the run was saved with the planted bug "{brief(own)}", which is applied automatically; omit --plant'
         )
     return replace(stored.recording, plant=asked or (own if is_known(own) else ""))
 

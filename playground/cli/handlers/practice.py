@@ -25,9 +25,9 @@ def practise(topics: tuple[str, ...], options: dict[str, Any]) -> int:
     """Do what the `options` ask for. Returns the exit code."""
     for group in EXCLUSIVE:
         if len(given := [each for each in group if options[each]]) > 1:
-            raise BadInput(f"--{given[0]} and --{given[1]} exclude each other; use one of them")
+            raise BadInput(f"--{given[0]} and --{given[1]} are mutually exclusive")
     if options["key"] and not options["count"]:
-        raise BadInput("--key goes with the --count and the --seed of its sheet")
+        raise BadInput("--key requires the same --count and --seed as the worksheet")
     kinds = kinds_called(topics)
     if options["list"]:
         _list(kinds)
@@ -54,7 +54,7 @@ def _ask(quiz: Quiz, options: dict[str, Any]) -> int:
         converse(quiz, replies(), say)
         return 0
     if not can_show_screen():
-        raise BadInput('the screen needs a terminal; "playground practice --plain" works without one')
+        raise BadInput('the interactive UI needs a terminal; "playground practice --plain" works without one')
     announce()
     from tui.screens.practice_app import show_practice
 

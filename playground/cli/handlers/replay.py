@@ -60,7 +60,7 @@ def replay(argument: str, options: Options) -> ReplayReport:
     paths = {FILE: options.events.file, HISTORY: options.history}
     files = outputs(paths, options.force, (argument,))
     if options.as_typed and not any(each.typed for each in recording.interventions) and not stored.origin.verdict:
-        tell("playground: this file does not hold the commands as they were typed, so they stay as they were resolved")
+        tell("playground: this file does not contain the commands as they were typed; using their recorded values")
     work = _Replay(stored, recording, end, options)
     if unavailable is not None:
         work.divergence = Divergence(0, 0, str(unavailable))
@@ -123,7 +123,7 @@ class _Replay:
 
     def _blame_selectors(self) -> None:
         """The comparison does not know of selectors, and without digests it cannot see what they have changed."""
-        why = "its commands, as they were typed, come out otherwise"
+        why = "its commands, as they were typed, evaluate differently"
         if self._changes and self.divergence is None:
             self.divergence = Divergence(0, self._end, why)
         elif self._changes and self.divergence and self._stored.origin.release == this_release():
@@ -140,7 +140,7 @@ class _Replay:
         spec = self._recording.spec
         running = self._running
         if self._options.events.wanted and self._shows_saved and origin.events is not None:
-            tell("These events are those of the saved run, from its file.")
+            tell("These events were read from the saved run's file.")
             lines = [each for each in saved_events(origin, spec.services) if each.at <= self._end]
             at = min((each.at for each in origin.checks if each.at is not None), default=None)
             chosen_events(self._options.events, lines, at, spec, files.get(FILE))
@@ -150,7 +150,7 @@ class _Replay:
         if HISTORY in files and self._shows_saved and origin.history is not None:
             files[HISTORY].write(origin.history.content("the saved history"))
             if origin.history.omitted:
-                tell(f"The last {origin.history.omitted:,} lines of the history were too many to be saved.")
+                tell(f"The last {origin.history.omitted:,} history lines exceeded the size limit and were not saved.")
         elif HISTORY in files and running is not None:
             self._warn("This history is")
             files[HISTORY].write(f"{line}\n".encode() for line in write_histories(running.histories))
@@ -168,7 +168,7 @@ class _Replay:
             yield from account(self._stored, self.divergence)
             if running is None:
                 yield applicable(self._recording).ending
-                yield "--as-typed leaves out the commands that no longer apply."
+                yield "--as-typed skips the commands that no longer apply."
                 return
             how = "the commands as they were typed" if self._options.as_typed else "commands"
             yield f"Today's run from the same seed and {how}:"

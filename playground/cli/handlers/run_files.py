@@ -48,6 +48,6 @@ def _write(run: Run, files: Mapping[str, Output], more: Mapping[str, Callable[[]
         try:
             writers[option]()
         except Exception as error:  # The first error may have left the run in any state, and must still be told.
-            tell(f"playground: the file of {option} could not be written: {error}")
+            tell(f"playground: could not write the {option} file: {error}")
         else:
-            tell(f"playground: the file of {option} has the run up to {seconds(run.session.world.now)}")
+            tell(f"playground: the {option} file contains the run up to {seconds(run.session.world.now)}")

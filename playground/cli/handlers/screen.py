@@ -21,7 +21,7 @@ SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
 
 def _needs_terminal(instead: str) -> None:
     if not can_show_screen():
-        raise BadInput(f'the screen needs a terminal; "{instead}" works without one')
+        raise BadInput(f'the interactive UI needs a terminal; "{instead}" works without one')
 
 
 def announce() -> None:
@@ -42,7 +42,7 @@ def show_cluster(
 ) -> int:
     """Show the screen until the person leaves it. Returns the exit code."""
     if scenario == "-":
-        raise BadInput('the screen reads its keys from standard input; name a file, as in "playground play my.chaos"')
+        raise BadInput('standard input is needed for the keyboard; pass a file, as in "playground play my.chaos"')
     loaded = load(scenario, settings).with_profile(profile) if scenario else None
     if settings:
         _try(loaded, settings)
@@ -71,7 +71,7 @@ def show_programs(
     from playground.extras.own_code.sources import kind_of
 
     if is_built_in(lines[0]) or lines[0].endswith((".toml", ".chaos")):
-        raise BadInput(f'a scenario is played alone; leave out "{brief(lines[1])}"')
+        raise BadInput(f'unexpected argument "{brief(lines[1])}"; play accepts only one scenario')
     options = Options(programs=lines, writes=writes, variables=variables)
     kind = kind_of(options)
     _needs_terminal("playground test")

@@ -90,7 +90,7 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
     seed = scenario.seed if options.seed is None else options.seed
     scenario = msgspec.structs.replace(scenario, seed=seed, chaos=None if chaos else scenario.chaos)
     if options.program == ():
-        raise BadInput('after "--" comes the program to run, as in: playground serve -- npm test')
+        raise BadInput('expected a command after "--", as in: playground serve -- npm test')
     if options.program:
         find_program(options.program)
     paths = {"--save": options.save, "--history": options.history}
@@ -120,12 +120,12 @@ def _notice(sentence: str) -> None:
 
 def _chaos(scenario: Scenario, options: Options) -> Chaos | None:
     if options.chaos is None and options.chaos_for is not None:
-        raise BadInput("--chaos-for needs --chaos, as in --chaos leaders --chaos-for 20s")
+        raise BadInput("--chaos-for requires --chaos, as in --chaos leaders --chaos-for 20s")
     if options.chaos is None:
         return None
     duration = None if options.chaos_for is None else read_duration(options.chaos_for)
     if duration is not None and duration <= 0:
-        raise BadInput(f"--chaos-for takes a time such as 20s, not {options.chaos_for}")
+        raise BadInput(f"--chaos-for must be a duration such as 20s, not {options.chaos_for}")
     return chaos_for(scenario.spec, options.chaos, duration)
 
 
@@ -133,14 +133,14 @@ def _address(host: str) -> str:
     try:
         return LOOPBACK if host == "localhost" else str(ipaddress.ip_address(host))
     except ValueError:
-        raise BadInput(f'--host takes an IP address, such as {LOOPBACK} or 0.0.0.0, not "{brief(host)}"') from None
+        raise BadInput(f'--host must be an IP address, such as {LOOPBACK} or 0.0.0.0, not "{brief(host)}"') from None
 
 
 @with_lazy_collector()
 def _serve_headless(scenario: Scenario, binding: Binding, options: Options, drivers: Drivers) -> Run:
     duration = read_duration(options.duration) if options.duration is not None else sys.maxsize
     if duration < 0:
-        raise BadInput(f"--time takes a time such as 30s, not {options.duration}")
+        raise BadInput(f"--time must be a duration such as 30s, not {options.duration}")
     signals: list[int] = []
     with handled(signals.append, signal.SIGINT, signal.SIGTERM), Run.guarded(scenario) as run:
         warm_up(run)
@@ -270,7 +270,9 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
         if len(content) <= RECORDING:  # The replay takes a while, and Ctrl-C must not cost the run.
             files["--save"].write(save(run.recording, origin_of(run.recording, own)) + b"\n")
         else:
-            again = f"The recording has {len(content) // MB} MB, and playground replay reads {RECORDING // MB} at most."
+            again = (
+                f"The recording is {len(content) // MB} MB, but playground replay is limited to {RECORDING // MB} MB."
+            )
     elif result.verdict != "pass" and not result.gaps:
         again = how_to_see(run.recording)
     if options.json:

@@ -103,7 +103,7 @@ def shrink_class(
         raise KeyboardInterrupt
     if not found.failures or check not in ("", found.failures[0].check):
         return False
-    tell(f"The search of `playground test` has found this run:\n{search_text(found)}")
+    tell(f"The `playground test` search found this run:\n{search_text(found)}")
     if output is None:
         say_file(found.failures[0].content(".toml").decode().rstrip())
     else:

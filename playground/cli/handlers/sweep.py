@@ -78,14 +78,18 @@ def read_seeds(text: str, first: int | None = None) -> range:
     found = re.fullmatch(r"(-?[0-9]{1,30})(?:\.\.(-?[0-9]{1,30}))?", text.strip())
     start = 1 if first is None else first
     if found and found[2] and first is not None:
-        raise BadInput(f"--seeds {found[0]} has its first seed; leave out --from")
+        raise BadInput(f"--seeds {found[0]} already specifies the first seed; omit --from")
     seeds = found and (range(int(found[1]), int(found[2]) + 1) if found[2] else range(start, start + int(found[1])))
     if not seeds:
-        raise BadInput(f'--seeds takes a number above 0, or a rising range such as 0..9999, not "{brief(text)}"')
+        raise BadInput(
+            f'invalid --seeds "{brief(text)}"; expected a positive number or an ascending range like 0..9999'
+        )
     if seeds[0] not in WHOLE:
-        raise BadInput(f"seeds are between {WHOLE.least} and {WHOLE.most}, and {seeds[0]} is not")
+        raise BadInput(f"seeds must be between {WHOLE.least} and {WHOLE.most}, not {seeds[0]}")
     if seeds[-1] not in WHOLE:
-        raise BadInput(f"{seeds.stop - seeds.start} seeds from {seeds[0]} on exceed the largest seed, {WHOLE.most}")
+        raise BadInput(
+            f"{seeds.stop - seeds.start} seeds starting at {seeds[0]} would exceed the largest seed, {WHOLE.most}"
+        )
     return seeds
 
 
@@ -96,7 +100,7 @@ def sweep_as_typed(
     path = None if no_store else usual_path() if store is None else store
     paths = {f"--{name}": options.pop(name) for name in ("json", "junit", "html", "shrink")}
     if path and path in paths.values():
-        raise BadInput(f"{path} is the store; write the report to another file")
+        raise BadInput(f"{path} is the sweep database; write the report to another file")
     return sweep_all(scenarios, Options(**options), path, Files(paths, force, (*scenarios, path or "")))
 
 
@@ -158,7 +162,7 @@ def _prepared(
     for place, scenario in enumerate(scenarios):
         refuse_unknown_checks(scenario)
         if scenario.source and scenario.source.alternatives:
-            speak(f"a sweep runs one design: {scenario.title}; --set chooses another")
+            speak(f"sweeping only one configuration: {scenario.title} (use --set to choose another)")
             scenarios[place] = edited(scenario, first_design(scenario.source.alternatives))
     return experiments, scenarios
 
@@ -196,11 +200,11 @@ def hired(asked: int | None, dask: str | None, runs: float) -> Workers:
     if dask is None:
         return processes(jobs)
     if not re.fullmatch(r"local|((tcp|tls|wss?)://)?[\w.:\[\]-]+:[0-9]{1,5}", dask):
-        raise BadInput(f'--dask takes "local" or a scheduler such as tcp://host:8786, not "{brief(dask)}"')
+        raise BadInput(f'--dask must be "local" or a scheduler such as tcp://host:8786, not "{brief(dask)}"')
     if asked and dask != "local":
-        raise BadInput("a sweep uses all workers of a scheduler; leave out --jobs")
+        raise BadInput("a sweep uses all of the Dask scheduler's workers; omit --jobs")
     if find_spec("distributed") is None:
-        raise BadInput(f"--dask needs Dask; {how_to_install('dask')}")
+        raise BadInput(f"--dask requires Dask; {how_to_install('dask')}")
     from playground.search.sweeps.dask_workers import DaskWorkers
 
     return DaskWorkers(dask, jobs)
@@ -216,7 +220,7 @@ def follow(sweep: Sweep, workers: Workers, progress: SweepProgress, take: Callab
                 reason = take(results)
                 for loss in workers.losses(is_last=progress.done == progress.total):
                     progress.hide()
-                    tell(f"playground: {loss}; its seeds are run again")
+                    tell(f"playground: {loss}; rerunning its seeds")
                 progress.show()
                 if state := INTERRUPTED if interrupted() else reason:
                     return state

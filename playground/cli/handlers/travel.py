@@ -36,7 +36,7 @@ def share(argument: str, at: str | None, seed: int | None = None, settings: Sequ
     run = found.run
     stored = found.stored
     if found.divergence is not None and at is not None:
-        tell("playground: the saved run cannot be cut at this moment; without --at, all of it is shared")
+        tell("playground: the saved run cannot be truncated at this time; omit --at to share the whole run")
     elif stored and at is None and (found.divergence or stored.origin.verdict):
         say(as_line(*stored))
     elif isinstance(run, Scenario) and at is None:
@@ -59,7 +59,7 @@ def compare(
 ) -> int:
     """Print the differences. Returns 1 if the two histories differ, as `diff` does, and 3 for another run."""
     if second is None and not settings:
-        raise BadInput("diff needs a second run, or a setting to change, like --set raft.pre_vote=false")
+        raise BadInput("diff requires a second run or a setting to change, such as --set raft.pre_vote=false")
     ours = opened(first, label="A: ")
     theirs = ours if second is None else opened(second, label="B: ")
     asked = _Asked(settings=tuple(settings), seeds=seeds, jobs=jobs, verbose=verbose, prints_json=prints_json)
@@ -81,7 +81,7 @@ class _Asked(NamedTuple):
 def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Asked) -> int:
     has_recording = isinstance(one, Recording) or isinstance(other, Recording)
     if asked.seeds and has_recording:
-        raise BadInput("--seeds needs scenarios; the commands of a recording were chosen under its own seed")
+        raise BadInput("--seeds applies only to scenarios, because a recording's commands depend on its seed")
     pairs = asked.seeds or (100 if asked.settings and not has_recording else 1)
     ours, a = recorded_and_measured(one)
     theirs, b = recorded_and_measured(other)

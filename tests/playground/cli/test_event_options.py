@@ -75,8 +75,8 @@ def test_a_replay_has_the_same_events(folder: Path, capsys: pytest.CaptureFixtur
 @pytest.mark.parametrize(
     ("options", "sentence"),
     [
-        (["--only", "n1"], "--only chooses among events; add --events, or --events-to FILE"),
-        (["--events", "--around", "-2s"], "--around takes a time on both sides of the first violation"),
+        (["--only", "n1"], "--only requires --events or --events-to FILE"),
+        (["--events", "--around", "-2s"], "--around must be a non-negative duration"),
         (["--events", "--around", "soon"], "soon"),
         (["--events", "--json", "-"], "--events-to FILE"),
     ],

@@ -11,6 +11,7 @@ from helpers.tiers import cases
 from playground.cli.main import _main
 from playground.runs.scenarios.built_in import EXAMPLES, FOLDER, SCRIPTS, built_in, source_of
 from playground.runs.scenarios.scenario import load
+from playground.session.plugin.catalogue import INTRODUCTIONS
 
 
 @pytest.fixture(autouse=True)
@@ -55,14 +56,15 @@ def test_a_file_wins_over_an_example_of_its_name():
     assert load("acks").seed == 7
 
 
-def test_a_terminal_lists_only_the_examples_unless_all_are_asked_for(capsys, monkeypatch):
+def test_a_terminal_lists_the_examples_and_groups_unless_all_are_asked_for(capsys, monkeypatch):
     def listed(*options):
         assert _main(["list", *options]) == 0
         return [line.split()[0] for line in capsys.readouterr().out.splitlines() if line.startswith("  ")]
 
     piped = listed()
     monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
-    assert listed() == piped[: len(EXAMPLES)] == list(EXAMPLES)
+    assert piped[: len(EXAMPLES)] == list(EXAMPLES)
+    assert listed() == [*EXAMPLES, *INTRODUCTIONS, "multi-system"]
     assert listed("--all") == piped
 
 

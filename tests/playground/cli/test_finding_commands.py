@@ -141,7 +141,7 @@ def test_a_file_wins_over_a_product_of_its_name_and_a_folder_does_not(tmp_path, 
         ("run zookeper", 'did you mean "zookeeper"?'),
         ("list kafak", 'did you mean "kafka"?'),
         ("list kafka figure", '"playground list --all" shows all of them'),
-        ("run raft --seed 9223372036854775808", "not in the range of a seed"),
+        ("run raft --seed 9223372036854775808", "out of range for a 64-bit seed"),
     ],
 )
 def test_a_mistake_leads_to_what_was_meant(typed: str, hint: str, capsys) -> None:

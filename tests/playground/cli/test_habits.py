@@ -29,7 +29,7 @@ def test_a_time_limit_reaches_the_command_in_seconds(limit, seconds, monkeypatch
 @pytest.mark.parametrize("command", ["check h.jsonl", "explore synod", "shrink a", "museum shrink", "sweep a"])
 def test_a_time_limit_needs_its_unit(command, capsys):
     assert _main([*command.split(), "--time", "10"]) == 2
-    assert "--time takes a time above 0 with its unit" in capsys.readouterr().err
+    assert "expected a positive duration such as 90s" in capsys.readouterr().err
 
 
 @pytest.mark.slow

@@ -48,7 +48,7 @@ def test_a_command_says_that_the_screen_needs_a_terminal(arguments):
     Path("a.py").write_text("print('up')\n", encoding="utf-8")
     code, out, err = on_a_terminal(*arguments)
     assert (code, out, err.count("\n")) == (2, "", 1), err
-    assert "the screen needs a terminal" in err
+    assert "the interactive UI needs a terminal" in err
 
 
 def test_serve_does_without_the_screen():

@@ -42,7 +42,7 @@ def test_it_serves_obeys_its_input_and_reports_after_a_signal(tmp_path: Path) ->
         ("synod", "synod does not speak to real clients"),
         ("raft raft-leader-crash", "name it alone"),
         ("raft-leader-crash --nodes 3", "a scenario has its own cluster"),
-        ("raft --host example.org", "--host takes an IP address"),
+        ("raft --host example.org", "--host must be an IP address"),
         ("raft --set raft.raeds=local", 'did you mean "reads"'),
         ("raft --for -1s", "-1s"),
     ],

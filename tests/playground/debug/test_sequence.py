@@ -177,7 +177,7 @@ def test_both_formats_have_the_same_rows_and_markup_stays_text(tmp_path):
     for content in (text, mermaid):
         (tmp_path / "out").write_bytes(content.encode())
         assert is_written_by("--output", str(tmp_path / "out"))
-    with pytest.raises(BadInput, match="nothing in this stretch fits"):
+    with pytest.raises(BadInput, match="nothing in this time range matches"):
         traced(recording, "text", "700ms", None, "zebra")
 
 

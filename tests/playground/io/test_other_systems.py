@@ -83,7 +83,7 @@ def test_a_printed_command_is_read_back_as_the_same_words(platform, words):
 def test_a_pasted_repeat_line_keeps_its_backslashes(windows):
     line = r"repeat: playground run labs\a.toml --node 'my node.py'"
     assert without_command([line]) == [r"labs\a.toml", "--node", "my node.py"]
-    with pytest.raises(BadInput, match="is not closed"):
+    with pytest.raises(BadInput, match="unclosed quotation mark"):
         without_command(['playground run "a b'])
 
 

@@ -153,9 +153,9 @@ def test_what_an_option_has_written_it_writes_again(folder: Path, option: str) -
         ({"--json": "story.toml"}, "--json story.toml would overwrite its own input"),
         ({"--json": "./story.toml"}, "would overwrite its own input"),
         ({"--json": "a", "--save": "./a"}, "would write to the same file"),
-        ({"--json": "none/a"}, "there is no folder none"),
-        ({"--json": "."}, "is a folder"),
-        ({"--json": ""}, "--json needs the path of a file"),
+        ({"--json": "none/a"}, "directory none does not exist"),
+        ({"--json": "."}, "is a directory"),
+        ({"--json": ""}, "--json requires a file path"),
     ],
 )
 def test_what_cannot_be_written_is_reported_before_anything_runs(
@@ -200,7 +200,7 @@ def test_a_terminal_that_claims_no_width_gets_a_report(
 def test_what_the_system_refuses_is_not_blamed_on_standard_output(folder: Path) -> None:
     command = f"mkdir gone; cd gone; rmdir ../gone; {sys.executable} -m playground run raft-leader-crash --json x"
     ran = subprocess.run(["bash", "-c", command], stderr=subprocess.PIPE, text=True, check=False)
-    assert (ran.returncode, ran.stderr) == (2, "playground: the system refuses: No such file or directory\n")
+    assert (ran.returncode, ran.stderr) == (2, "playground: operating system error: No such file or directory\n")
 
 
 @pytest.mark.slow

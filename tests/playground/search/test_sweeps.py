@@ -73,7 +73,7 @@ def test_a_sweep_over_dask_equals_the_local_one_although_a_worker_dies() -> None
     report = json.loads(ran.stdout)
     assert (report["workers"], len(report["runs"])) == ("2 Dask workers", 24)
     assert digests(report) == digests(swept("good.toml --seeds 12 --jobs 1"))
-    assert b"has died or left; its seeds are run again" in ran.stderr
+    assert b"has died or left; rerunning its seeds" in ran.stderr
 
 
 def test_a_worker_with_another_version_is_refused() -> None:
@@ -97,7 +97,7 @@ def test_a_worker_draws_the_same_cluster_for_programs_and_refuses_other_ones(mon
 def test_the_seeds_of_a_dead_process_are_run_again(capsys: Capture) -> None:
     Path("own.py").write_text(DIES_ONCE, encoding="utf-8")
     assert [each["seed"] for each in swept("worker.toml --seeds 6 --jobs 2")["runs"]] == [1, 2, 3, 4, 5, 6]
-    assert "a process of the sweep has died" in capsys.readouterr().err
+    assert "a sweep worker died" in capsys.readouterr().err
 
 
 @pytest.mark.slow

@@ -67,7 +67,7 @@ def test_learn_finds_a_topic_in_a_teachers_course(tmp_path):
         ("pacelc --text", '"one-cut-five-reactions" comes closest'),
         ("mapreduce --text", '"playground learn" lists them'),
         ("the --text", '"playground learn" lists them'),
-        ("first-look zab --text", "name one lesson"),
+        ("first-look zab --text", "expected one lesson"),
         ("scalability --plain --restart", 'did you mean "scaling-out"'),
     ],
 )

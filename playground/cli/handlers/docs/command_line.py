@@ -11,14 +11,15 @@ import click
 
 from playground.cli.commands import RUN
 from playground.cli.contents import MainCommands
+from playground.cli.sections import option_description, option_syntax
 
 Table = Callable[[Iterable[str], Iterable[Iterable[str]]], str]
 Row = tuple[str, str]
 
 SHARED_BY = 2
 """An option that means the same in this many commands is explained only once."""
-PROFILE = ("`--profile NAME`", "Inject the random faults of this [profile](../guide/random-faults.md).")
-"""Its help lists all profiles, which have a table in the guide."""
+PROFILE = ("`--profile NAME`", "Inject random faults from this [profile](../guide/random-faults.md).")
+"""The row for `--profile`, which links to the table of profiles in the guide."""
 
 
 def command_line(table: Table) -> str:
@@ -100,14 +101,7 @@ def _first_paragraph(text: str) -> str:
 
 
 def _option(option: click.Option) -> Row:
-    """Click's own text for an option is not used, because it differs between its versions."""
-    choices = "|".join(option.type.choices) if isinstance(option.type, click.Choice) else ""
-    is_number = isinstance(option.type, click.types.IntParamType | click.types.FloatParamType)
-    value = "" if option.is_flag else option.metavar or choices or ("NUMBER" if is_number else "TEXT")
-    has_default = option.show_default is not False and not option.is_flag and type(option.default) in (int, float, str)
-    default = f" Default: `{option.default}`." if has_default and option.default else ""
-    names = ", ".join((*option.opts, *option.secondary_opts))
-    return f"`{names} {value}".rstrip() + "`", _as_markdown(option.help or "") + default
+    return f"`{option_syntax(option)}`", _as_markdown(option_description(option))
 
 
 def _as_markdown(text: str) -> str:

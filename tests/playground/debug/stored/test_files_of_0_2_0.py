@@ -65,7 +65,7 @@ def test_a_recording_is_the_saved_run(file, monkeypatch):
         ("check history-broker.jsonl", 3, "Unknown: 4 operations"),
         ("history --store sweeps.sqlite", 0, "raft-leader-crash"),
         ("grade first-look lesson-record.json", 0, "7 of 7 points; the record replays"),
-        ("learn --course course --check --seeds 2", 0, "1 of 1 lessons are true"),
+        ("learn --course course --check --seeds 2", 0, "1 of 1 lessons passed verification"),
     ],
 )
 def test_a_file_opens(arguments, code, words):

@@ -351,7 +351,7 @@ def test_a_long_log_keeps_the_lines_around_the_violation(monkeypatch):
 
 def test_an_empty_run_says_why_it_has_no_diagram():
     ran = playground("trace", as_line(Recording(Spec(), 1, (), 0)))
-    assert ran.err == "playground: there is nothing to draw, because the run ends at 0s\n"
+    assert ran.err == "playground: nothing to draw because the run ends at 0s\n"
 
 
 def test_only_a_long_replay_tells_its_progress(capsys):

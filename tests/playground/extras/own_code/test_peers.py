@@ -206,7 +206,7 @@ def test_several_servers_each_run_their_own_program(command):
     Path("fails.py").write_text("raise SystemExit(3)")
     code, report = command("--server", "fails.py", "--server", "ticks.py", seeds=1)
     assert (code, "fails.py has failed" in report, "n2  tick" in report) == (1, True, True), report
-    assert command("ticks.py", "--processed", "a", "--processed", "b")[1].count("is given twice") == 1
+    assert command("ticks.py", "--processed", "a", "--processed", "b")[1].count("only the last pattern") == 1
 
 
 @pytest.mark.slow

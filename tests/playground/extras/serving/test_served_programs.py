@@ -85,10 +85,10 @@ def test_the_random_faults_of_any_profile_alone_fail_no_check(profile: str) -> N
 @pytest.mark.parametrize(
     ("words", "sentence"),
     [
-        ("raft --", "comes the program to run"),
+        ("raft --", "expected a command after"),
         ("raft -- no-such-program", "was not found"),
         ("raft --chaos laeders", 'did you mean "leaders"'),
-        ("raft --chaos-for 1s", "needs --chaos"),
+        ("raft --chaos-for 1s", "requires --chaos"),
     ],
 )
 def test_a_mistake_is_refused_before_anything_starts(words: str, sentence: str) -> None:

@@ -28,13 +28,13 @@ def test_settings_that_repeat_a_changed_one_follow_it():
 @pytest.mark.parametrize(
     ("settings", "sentence"),
     [
-        (["nodes=3", "broker.controllers=5"], "5 nodes cannot vote"),
-        (["nodes=2"], "n = 3 replicas need more than 2 nodes"),
-        (["nodes=many"], '"nodes" must be a whole number'),
+        (["nodes=3", "broker.controllers=5"], "controllers .5. exceeds"),
+        (["nodes=2"], r"the replication factor \(n = 3\) exceeds the node count \(2\)"),
+        (["nodes=many"], '"nodes" must be an integer'),
         (["broker.num_partitions=0"], '"num_partitions" must be at least 1'),
         (["broker.client.acks=2"], '"acks"'),
-        (["redis.members=1"], 'no service "redis"; it has ring, raft, broker'),
-        (["ring.w"], "takes a setting and its value"),
+        (["redis.members=1"], 'no service "redis"; valid services: ring, raft, broker'),
+        (["ring.w"], "expects KEY=VALUE"),
     ],
 )
 def test_what_is_given_and_impossible_is_refused(settings, sentence):
@@ -45,7 +45,9 @@ def test_what_is_given_and_impossible_is_refused(settings, sentence):
 def test_a_step_that_names_a_node_that_is_gone_is_refused_before_the_run(tmp_path):
     path = tmp_path / "mine.toml"
     path.write_text('title = "Mine"\nsteps = "kill n5"\n', encoding="utf-8")
-    with pytest.raises(BadInput, match=r'^--set: the scenario\'s step "kill n5" is impossible then: there is no node'):
+    with pytest.raises(
+        BadInput, match=r'^--set: the scenario\'s step "kill n5" cannot run with these settings: unknown node'
+    ):
         edited(load(str(path)), ["nodes=3"])
 
 
@@ -66,9 +68,9 @@ def test_a_saved_run_and_its_repeat_line_have_the_settings(tmp_path, capsys):
     assert repeat.strip() == "repeat: playground run raft-leader-crash --set nodes=3 --seed 1"
     replayed = playground("replay", saved)
     assert (digest.split()[1] in replayed, "n3" in replayed, "n4" in replayed) == (True, True, False)
-    with pytest.raises(BadInput, match='no node "n4"'):
+    with pytest.raises(BadInput, match='unknown node "n4"'):
         playground("why", repeat, "role(n4)")
-    with pytest.raises(BadInput, match="--set is for scenarios"):
+    with pytest.raises(BadInput, match="--set applies only to scenarios"):
         playground("why", saved, "--set", "nodes=5")
 
 
@@ -82,7 +84,7 @@ def test_the_api_applies_the_settings_with_which_a_scenario_is_loaded(tmp_path):
 
 @pytest.mark.parametrize(
     ("settings", "words"),
-    [(["ring.n=2"], 'no service "ring"'), ("nodes=3", "a list of texts"), ({"nodes": 3}, "a list of texts")],
+    [(["ring.n=2"], 'no service "ring"'), ("nodes=3", "a list of strings"), ({"nodes": 3}, "a list of strings")],
 )
 def test_the_api_refuses_settings_that_could_have_no_effect(settings, words):
     with pytest.raises(BadInput, match=words):

@@ -251,8 +251,8 @@ def test_the_key_of_a_sheet_has_the_answers_that_the_dialogue_of_the_same_seed_a
     [
         (["raft-votes"], 'did you mean "raft-vote"?'),
         (["zookeeper"], "there are some on ring, raft, broker, paxos"),
-        (["--key"], "--key goes with the --count"),
-        (["--plain", "--count", "2"], "exclude each other"),
+        (["--key"], "--key requires the same --count"),
+        (["--plain", "--count", "2"], "mutually exclusive"),
         (["ring"], "--plain"),
     ],
 )

@@ -226,12 +226,12 @@ def test_an_undecided_test_has_a_mark_and_an_exit_code_of_its_own(here, capsys) 
 @pytest.mark.parametrize(
     ("flags", "words"),
     [
-        ("--concurrency 2m", "like 10 or 2n"),
+        ("--concurrency 2m", "such as 10 or 2n"),
         ("--node-count 50 --concurrency 2n", "between 1 and 99"),
         ("--nemesis partitions", 'did you mean "partition"'),
-        ("--nemesis partition --nemesis-interval nan", "take a number"),
+        ("--nemesis partition --nemesis-interval nan", "must be numbers"),
         ("--availability 50", "from 0 to 1"),
-        ("--nodes a=b", "name of a node"),
+        ("--nodes a=b", "invalid node name"),
         ("-w txn-list-append --consistency-models serialisable", 'did you mean "serializable"'),
     ],
 )
