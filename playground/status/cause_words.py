@@ -5,43 +5,63 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from algorithms.machine import counted
-from playground.status.causes import OUT_OF_SYNC, Cause, Missing, Reason
+from playground.status.causes import (
+    CLOSED,
+    DISCONNECTED,
+    OUT_OF_SYNC,
+    RESTARTED,
+    TAKEN_FOR_DEAD,
+    Cause,
+    Missing,
+    Reason,
+)
 from playground.status.faults import together
-from playground.status.words import are_needed, listed
+from playground.status.servers import CUT_OFF, PARTLY_CUT_OFF
+from playground.status.words import listed
 
 CLAUSES = {
     Reason.STATED: "{subject}",
     Reason.NO_SERVER: "no {subject} is running",
-    Reason.NO_ROOM: "{so}too few servers can save a write",
-    Reason.NO_MAJORITY: "{so}only {present} of {total} {subject} can work together, and {are_needed}",
-    Reason.MEMBERS_DIFFER: "{so}no voter reaches enough of the {subject} that its log names",
-    Reason.ELECTION: "no leader is elected yet",
-    Reason.LEADER_LOST: "the leader {missing}, and no other is elected yet",
-    Reason.NO_QUORUM: "{so}a request cannot get {needed} of its key's {replicas}",
-    Reason.TOO_FEW_NODES: "{so}a request lacks the {nodes} that it needs",
-    Reason.NO_COORDINATOR: "{so}no node takes requests",
-    Reason.NO_CONTROLLER: "{so}no controller has the majority ({needed} of {total}) to replace lost brokers",
-    Reason.CONTROLLER_UNHEARD: "{missing}, and the controller {subject} reaches no broker",
-    Reason.NO_REPLICA: "{so}no replica is left to lead (the replication factor is {total})",
-    Reason.NO_REPLICA_IN_SYNC: "{so}no in-sync replica is left to lead",
+    Reason.NO_ROOM: "{so}too few servers can persist writes",
+    Reason.NO_MAJORITY: "{so}quorum is lost ({present} of {total} {subject} available, {needed} required)",
+    Reason.MEMBERS_DIFFER: "{so}no voter can reach a quorum of the {subject} in its configuration",
+    Reason.ELECTION: "no leader has been elected yet",
+    Reason.LEADER_LOST: "the leader {missing} and no new leader has been elected yet",
+    Reason.NO_QUORUM: "{so}requests cannot reach the required {needed} of {replicas}",
+    Reason.TOO_FEW_NODES: "{so}requests cannot reach the required {nodes}",
+    Reason.NO_COORDINATOR: "{so}no node is accepting requests",
+    Reason.NO_CONTROLLER: "{so}the controller quorum is lost ({needed} of {total} required) and failover is blocked",
+    Reason.CONTROLLER_UNHEARD: "{missing}, and the controller {subject} cannot reach any broker",
+    Reason.NO_REPLICA: "{so}no replica is available to become leader (replication factor {total})",
+    Reason.NO_REPLICA_IN_SYNC: "{so}no in-sync replica is available to become leader",
     Reason.TOO_FEW_IN_SYNC: "{so}fewer than {needed} replicas are in sync{error}",
-    Reason.NOT_FENCED: "the controller has yet to give up on {awaited}",
-    Reason.NOT_REPLACED: "{missing}, and no new leader is named yet",
-    Reason.STILL_IN_SYNC: "{missing}, and the in-sync replicas have not shrunk yet",
+    Reason.NOT_FENCED: "the controller has not yet fenced {awaited}",
+    Reason.NOT_REPLACED: "{missing} and no new leader has been assigned yet",
+    Reason.STILL_IN_SYNC: "{missing}, and the ISR has not shrunk yet",
     Reason.OVERLOAD: "{missing}",
-    Reason.RETRY_OVERLOAD: "{missing}, and kept so by retries: requests queue for longer than clients wait",
-    Reason.FULL_QUEUES: "{missing}, so jobs queue for longer than the balancer waits",
+    Reason.RETRY_OVERLOAD: "{missing}, and retries sustain the overload because requests time out while queued",
+    Reason.FULL_QUEUES: "{missing}, so jobs stay queued beyond the balancer's timeout",
     Reason.CLIENT_CUT_OFF: "{missing}",
-    Reason.LEADER_OUT_OF_REACH: "{missing}, where the requests must go",
-    Reason.CLIENT_TIMEOUT: "clients still wait for the old leader {awaited}",
+    Reason.LEADER_OUT_OF_REACH: "{missing}, which must handle the requests",
+    Reason.CLIENT_TIMEOUT: "clients are still waiting for the old leader {awaited}",
     Reason.NOT_RECONNECTED: "{missing}",
-    Reason.TCP_BACKOFF: "the links work again, but TCP has yet to retransmit (it doubles its wait after each loss)",
+    Reason.TCP_BACKOFF: "the network has recovered, but TCP has not yet retransmitted (exponential backoff)",
     Reason.NO_TOPIC: "the topic does not exist yet",
-    Reason.LEADER_UNKNOWN: "clients have yet to learn of the new leader",
-    Reason.BEHIND_STUCK_WRITE: "writes queue behind a stuck one to the same broker",
-    Reason.OWN_SERVER_LOST: "requests still go to {awaited}",
-    Reason.RECONNECTING: "clients pause before each attempt to reconnect",
+    Reason.LEADER_UNKNOWN: "clients have not yet discovered the new leader",
+    Reason.BEHIND_STUCK_WRITE: "writes are queued behind a blocked write to the same broker",
+    Reason.OWN_SERVER_LOST: "requests are still being sent to {awaited}",
+    Reason.RECONNECTING: "clients are backing off between reconnection attempts",
 }
+
+STATE_LABELS = {
+    CUT_OFF: "isolated",
+    PARTLY_CUT_OFF: "partially partitioned",
+    RESTARTED: "recovering from a restart",
+    CLOSED: "not accepting clients",
+    TAKEN_FOR_DEAD: "still marked as down",
+    DISCONNECTED: "not yet reconnected to the clients",
+}
+"""The displayed form of `Missing.state`, where it differs. The values appear in JSON and must not change."""
 
 
 def in_words(cause: Cause | None) -> str:
@@ -52,19 +72,25 @@ def in_words(cause: Cause | None) -> str:
     clause = CLAUSES[cause.reason].format(
         missing=missing,
         so=f"{missing}, so " if missing else "",
-        awaited=", and on ".join(_states(cause.missing, ", which")),
+        awaited=", and ".join(_states(cause.missing, ", which")),
         subject=cause.subject,
         error=f" ({cause.subject})" if cause.subject else "",
         present=cause.present,
         total=cause.total,
         needed=cause.needed,
-        are_needed=are_needed(cause.needed),
         replicas=counted(cause.total, "replica"),
         nodes=counted(cause.needed, "node"),
     )
     if cause.lacks_controller:
         clause += ", and no controller has a majority either"
     return f"{clause} ({cause.timeout})" if cause.timeout else clause
+
+
+def state_label(state: str, *, has_peers: bool) -> str:
+    """Format a node's state for a report. `has_peers` means that the names of unreachable nodes will follow."""
+    if state == CUT_OFF and has_peers:
+        return "partitioned"
+    return STATE_LABELS.get(state, state)
 
 
 def _states(missing: Iterable[Missing], joint: str = "") -> list[str]:
@@ -74,7 +100,8 @@ def _states(missing: Iterable[Missing], joint: str = "") -> list[str]:
         alike.setdefault((each.state, each.peers), []).append(each.node)
     clauses = []
     for (state, peers), nodes in alike.items():
-        clause = f"{listed(nodes)}{joint} {'is' if len(nodes) == 1 else 'are'} {state}"
+        label = state_label(state, has_peers=bool(peers))
+        clause = f"{listed(nodes)}{joint} {'is' if len(nodes) == 1 else 'are'} {label}"
         preposition = "with" if state == OUT_OF_SYNC else "from"
         clauses.append(f"{clause} {preposition} {listed(peers)}" if peers else clause)
     return clauses

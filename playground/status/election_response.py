@@ -5,9 +5,9 @@ from __future__ import annotations
 from playground.status.causes import Reason
 from playground.status.elections import ASKING, ELECTED, ElectionState
 from playground.status.response import Response, done, stuck, working
-from playground.status.words import are_needed, listed, they
+from playground.status.words import listed, they
 
-LED = "it has a leader"
+LED = "leader elected"
 """The last wording of several responses. It fits whatever the servers are called."""
 
 FEW = 3
@@ -38,9 +38,9 @@ def _led(state: ElectionState) -> Response:
         disks = state.servers.full_disks(full)
         return stuck(f"{leads}; {disks}", f"{leads}; disk full", f"{leader} leads; disk full", "a disk is full")
     if len(own.to_win) > 1:
-        return working(f"{leads}; the {state.voters_noun} change", leads, LED)
+        return working(f"{leads}; membership is changing", leads, LED)
     if state.behind:
-        return working(f"{leads}; {they(state.behind, 'catches', 'catch', FEW)} up", leads, LED)
+        return working(f"{leads}; {they(state.behind, 'is', 'are', FEW)} catching up", leads, LED)
     reached = state.reached(leader)
     if missing := [name for name in state.voters if name not in reached]:
         without = f"{leads}, without {listed(missing, FEW)}"
@@ -58,13 +58,13 @@ def _without_quorum(state: ElectionState) -> Response:
     if cause.reason is Reason.NO_SERVER:
         return stuck(f"no leader: no {cause.subject} is running", f"no {cause.subject} is running", no_quorum)
     if cause.reason is not Reason.NO_MAJORITY:
-        return stuck(f"no leader: no server reaches enough of its {cause.subject}", no_quorum)
+        return stuck(f"no leader: no server can reach enough {cause.subject}", no_quorum)
     share = f"{cause.present} of {cause.total}"
     if len(state.quorums) > 1:  # The members are changing, so it matters which of the two groups falls short.
         share += f" {cause.subject}"
     return stuck(
-        f"no leader: {share} can talk, {are_needed(cause.needed)}",
-        f"no leader: only {share} can talk",
+        f"no leader: {share} available, {cause.needed} required",
+        f"no leader: {share} available",
         f"{no_quorum}: {share}",
         no_quorum,
     )
@@ -75,16 +75,16 @@ def _campaign(state: ElectionState, name: str) -> Response:
     own = state.everyone[name]
     term = f"{state.term_noun} {own.aim}"
     if own.role == ASKING:
-        return working(f"electing: {name} asks for pre-votes", f"{name} asks to lead", "electing")
+        return working(f"electing: {name} requests pre-votes", f"{name} starts a pre-vote", "electing")
     if own.role == ELECTED:
-        return working(f"{name} has won {term}, and syncs its followers", f"{name} has won {term}", "electing")
+        return working(f"{name} has won {term} and is syncing its followers", f"{name} has won {term}", "electing")
     if len(own.to_win) > 1:
         both = f"electing: {name} needs a {state.quorum_noun} of the old and the new {state.voters_noun}"
-        return working(both, f"electing: {name} asks for {state.vote_noun}s", "electing")
+        return working(both, f"electing: {name} requests {state.vote_noun}s", "electing")
     voters, needed = own.to_win[0]
     count = f"{own.votes} of {len(voters)} {state.vote_noun}s"
     return working(
-        f"electing: {name} has {count} in {term}, {are_needed(needed)}",
+        f"electing: {name} has {count} in {term} ({needed} required)",
         f"electing: {name} has {count}",
         f"{name} has {count}",
         f"{name}: {count}",

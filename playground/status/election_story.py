@@ -95,7 +95,7 @@ class ElectionNarrator(Narrator):
         if told and len(state.quorums) == 1 and all(sorted(own.voters) != sorted(told) for own in views.values()):
             for name, own in views.items():
                 if name in own.voters:
-                    return f"{name} reaches too few of the {state.voters_noun} it knows ({', '.join(own.voters)})"
+                    return f"{name} cannot reach enough of its known {state.voters_noun} ({', '.join(own.voters)})"
         return state.shortage
 
     def tell_turn(self, turn: Turn) -> None:
@@ -115,9 +115,9 @@ class ElectionNarrator(Narrator):
             if own.term > term and own.leader and own.leader != name:
                 why = f"learns that {own.leader} has won {noun} {own.term} and "
             elif name not in own.voters:
-                why = "no longer has a vote and "
+                why = "is no longer a voter and "
             elif turn is not None and turn.node == name and type(turn.event) is TimerFired:
-                why = f"has heard no {state.quorum_noun} for too long and "
+                why = f"times out waiting for a {state.quorum_noun} and "
             elif own.term > term:
                 why = f"learns of the newer {noun} {own.term} and "
             self.say(f"{name} {why}steps down.", (name,), Health.DEGRADED)
@@ -151,16 +151,16 @@ class ElectionNarrator(Narrator):
             is_tight = spare(own.to_commit, present) <= 0
             enough = "just enough" if is_tight else "enough"
             count = f"{len(present)} of {len(own.voters)} {state.voters_noun} are {enough}"
-            text = f"{leader} goes on leading without {listed(missing)}: {count}."
+            text = f"{leader} remains leader without {listed(missing)}: {count}."
             if self.servers.are_hindered(present):  # A voter in reach may be of no use.
-                text = f"The leader {leader} is left without {listed(missing)}."
+                text = f"The leader {leader} has lost contact with {listed(missing)}."
             self.say(text, (leader, *new), Health.DEGRADED)
         goals = {name: self._away[name] for name in present if name in self._away and name != leader}
         end = max(own.committed, own.stored or 0)  # A leader that has restarted knows of no commit at first.
         back = {name: end if goal is None else goal for name, goal in goals.items()}
         done = [name for name in back if everyone[name].leader == leader and everyone[name].committed >= back[name]]
         if back and all(name in done and name not in state.behind for name in back):
-            text = f"{they(list(back), 'follows', 'follow')} {leader} and {'has' if len(back) == 1 else 'have'}"
+            text = f"{they(list(back), 'is', 'are')} following {leader} and {'has' if len(back) == 1 else 'have'}"
             self.say(f"{text} caught up.", (*back, leader), is_outcome=True)
             back = {}
             self._is_hopeless_told = False
@@ -174,7 +174,7 @@ class ElectionNarrator(Narrator):
         elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
             cause = f"cut off from the {state.quorum_noun}" if trouble == CUT_OFF else trouble
-            self.say(f"The leader {old} is {cause}, and writes need a working one.", (old,), Health.DOWN)
+            self.say(f"The leader {old} is {cause}, so writes are blocked.", (old,), Health.DOWN)
         self._is_led = False
         self._has_quorum = bool(eligible)
 
@@ -198,16 +198,16 @@ class ElectionNarrator(Narrator):
         own = state.everyone[name]
         is_plain = own.to_win == state.quorums[:1]  # Otherwise it counts other voters than the screen does.
         count = f"only {len(reached)} of {len(own.voters)}" if is_plain else "too few"
-        text = f"{name} wants to lead, but is in touch with {count} {state.voters_noun}, counting itself."
+        text = f"{name} cannot win an election: it can reach {count} {state.voters_noun}, including itself."
         self.say(text, (name,), Health.DEGRADED)
         self._is_hopeless_told = True
 
     def _tell_first_round(self, state: ElectionState, turn: Turn) -> None:
         name = turn.node
         own = state.everyone[turn.node]
-        calls = "tries to start an election" if own.role == ASKING else "calls an election"
+        calls = "tries to start an election" if own.role == ASKING else "starts an election"
         if not self._leader_told[0] and own.aim <= 1:
-            self.say(f"{name} calls the first election.", (name,), Health.DEGRADED)
+            self.say(f"{name} starts the first election.", (name,), Health.DEGRADED)
         elif type(turn.event) is TimerFired:
             self.say(f"{name} {self._why_it_times_out(name)} and {calls}.", (name,), Health.DOWN)
         else:
@@ -215,19 +215,19 @@ class ElectionNarrator(Narrator):
 
     def _why_it_times_out(self, name: str) -> str:
         if name not in self.timer_set:
-            return "has heard no leader"
+            return "has not heard from a leader"
         silence = self.world.now - self.timer_set[name]
-        return f"has heard no leader for {lasting(silence)}" if silence >= SHORTEST_SILENCE else "times out"
+        return f"has not heard from a leader for {lasting(silence)}" if silence >= SHORTEST_SILENCE else "times out"
 
     def _tell_next_round(self, state: ElectionState, name: str) -> None:
         last_term = self._rounds[-1]
-        again = f"{name} tries {state.term_noun} {state.everyone[name].aim}"
+        again = f"{name} retries in {state.term_noun} {state.everyone[name].aim}"
         if any(leadership.term == last_term for leadership in self.timeline.elected):
             text = f"{again}."
         elif state.is_split(last_term, name):
-            text = f"The {state.vote_noun}s of {state.term_noun} {last_term} are split, so {again}."
+            text = f"The {state.vote_noun}s in {state.term_noun} {last_term} are split, so {again}."
         else:
-            text = f"Nobody leads yet, so {again}."
+            text = f"There is no leader yet, so {again}."
         self.say(text, (name,), Health.DOWN)
 
     def _tell_members(self, state: ElectionState) -> None:
@@ -238,7 +238,7 @@ class ElectionNarrator(Narrator):
         now = self.world.now
         copying = tuple(name for name in own.learners if name in learners or self.servers.talk(leader, name))
         if new := [name for name in copying if voters and name not in learners]:
-            text = f"{they(new, 'copies', 'copy')} the log from {leader} and cannot vote yet."
+            text = f"{they(new, 'is', 'are')} copying the log from {leader} and cannot vote yet."
             self.say(text, (leader, *new), kind=LineKind.REBALANCING, subjects=new)
         if len(own.to_win) == 1 and sorted(voters) != sorted(own.voters):
             if voters:

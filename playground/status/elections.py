@@ -178,7 +178,7 @@ class ElectionState(ServiceState):
             return f"there is no leader: {self.why_leaderless}" if self.why_leaderless else "there is no leader"
         leader = self.leaders[0].node
         is_changing = len(self._voter_of(leader).to_win) > 1
-        return f"the leader {leader} has not finished a change of members" if is_changing else ""
+        return f"the leader {leader} has not finished a membership change" if is_changing else ""
 
     # ------------------------------------------------------------ health
 
@@ -263,12 +263,14 @@ class ElectionState(ServiceState):
             return self._repairing(astray, "not following", missing)
         if len(own.to_win) > 1:
             health = Health.DEGRADED if missing else Health.OK
-            return Status(health, "changing members", f"{self._leads} and changes the members.", "change of members")
+            return Status(
+                health, "changing members", f"{self._leads} and is changing the membership.", "change of members"
+            )
         if missing:
             return self._led_without(missing, present)
         oldest = self.leaders[-1].node
         if oldest != self.leader and self.servers.runs(oldest):
-            return Status(Health.DEGRADED, "stale leader", f"{self._leads}; {oldest} still thinks that it leads.")
+            return Status(Health.DEGRADED, "stale leader", f"{self._leads}; {oldest} still acts as leader.")
         return Status(Health.OK, "healthy", self._healthy_sentence(present), offer=self.vote_offer())
 
     @property
@@ -294,7 +296,7 @@ class ElectionState(ServiceState):
         is_tight = spare(self.everyone[self.leader].to_work, present) <= 0
         headline = f"just enough {self.voters_noun}" if is_tight else self.electorate.short_absence(missing)
         deposed = [old.node for old in self.leaders if old.node in missing and self.servers.runs(old.node)]
-        trouble = f"{deposed[0]} still thinks that it leads" if deposed else self.electorate.absence(missing)
+        trouble = f"{deposed[0]} still acts as leader" if deposed else self.electorate.absence(missing)
         return Status(Health.DEGRADED, headline, f"{self._leads}; {trouble}.")
 
     @property
@@ -328,9 +330,9 @@ class ElectionState(ServiceState):
         if outsiders:
             return f"{self._leads}; {they(outsiders, self.outsider.format(command='members'), 'have no vote')}."
         if self.servers.are_hindered(present):
-            return f"{self._leads}; a fault disturbs links or servers."
+            return f"{self._leads}; a link or server fault is active."
         if len(present) > 1:
-            return f"{self._leads} and reaches all {len(present)} {self.voters_noun}."
+            return f"{self._leads} and can reach all {len(present)} {self.voters_noun}."
         return f"{self._leads} alone."
 
     def _election(self) -> Status:
@@ -343,14 +345,14 @@ class ElectionState(ServiceState):
         old = self.timeline.seat.last
         thinks_it_leads = old in self.members and self.members[old].leads
         if thinks_it_leads and first and self.servers.hears(first, old):
-            sentence = f"{old} still leads, but cannot work with a {self.quorum_noun}."
+            sentence = f"{old} is still leader but has no working {self.quorum_noun}."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
         still_leads = is_lost and thinks_it_leads  # The picture shows its crown.
         title = "The leader" if still_leads else "The old leader"
-        cause = f"{title} {self.electorate.absence([old])}" if is_lost else "Nobody leads"
+        cause = f"{title} {self.electorate.absence([old])}" if is_lost else "There is no leader"
         left = max(0, due - self.world.now)  # No forecast: a heartbeat that is under way may refill the timer.
-        wait = f"; {first}'s timer has {lasting(left)} left" if first and left <= FAR_OFF else ""
+        wait = f"; {first} times out in {lasting(left)}" if first and left <= FAR_OFF else ""
         headline = f"leader is {self.servers.trouble(old)}" if still_leads else "no leader"
         return Status(Health.DOWN, headline, f"{cause}{wait}.", "election", due=due)
 
@@ -384,11 +386,11 @@ class ElectionState(ServiceState):
         """A sentence on how far this candidate has come."""
         own = self.everyone[name]
         if own.role == ASKING:
-            return f"{name} asks whether the others have lost the leader too."
+            return f"{name} is checking whether it could win an election (pre-vote)."
         if own.role == ELECTED:
-            return f"{name} is elected, and brings its followers up to date."
+            return f"{name} has been elected and is syncing its followers."
         if len(own.to_win) > 1:
-            return f"{name} needs a {self.quorum_noun} of the old {self.voters_noun}, and one of the new."
+            return f"{name} needs a {self.quorum_noun} of both the old and the new {self.voters_noun}."
         lacks = own.to_win[0][1] - own.votes
         if lacks <= 0:
             return f"{name} has enough {self.vote_noun}s to lead."
@@ -398,7 +400,7 @@ class ElectionState(ServiceState):
             for other, voter in self.everyone.items()
             if other != name and (voter.role, voter.aim) == (CANDIDATE, own.aim) and voter.votes
         ]
-        return f"{needs}, and {they(rivals, 'competes', 'compete', 3)} with it." if rivals else f"{needs}."
+        return f"{needs}, and {they(rivals, 'is', 'are', 3)} competing with it." if rivals else f"{needs}."
 
     @property
     def shortage(self) -> str:

@@ -37,6 +37,11 @@ class Held(StrEnum):
     JOBS = "jobs"
 
     @property
+    def noun(self) -> str:
+        """The plural to display in reports. JSON keeps "copies" for the replicas of a ring's keys."""
+        return "replicas" if self is Held.COPIES else self.value
+
+    @property
     def is_data(self) -> bool:
         """Whether a move must copy it."""
         return self in (Held.COPIES, Held.REPLICAS)
@@ -84,8 +89,8 @@ class Shares(Record, frozen=True):
         return bool(self.total) and (self.kind.has_imbalance or self.kind in (Held.LEADERS, Held.PARTITIONS))
 
     def label_in(self, service: str) -> str:
-        """`ring copies`, or `billing partitions` for a group."""
-        return f"{self.group or service} {self.kind}"
+        """`ring replicas`, or `billing partitions` for a group."""
+        return f"{self.group or service} {self.kind.noun}"
 
     @property
     def total(self) -> int:

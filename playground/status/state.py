@@ -434,7 +434,7 @@ class ServiceState:
         missing = servers.missing(names)
 
         if len(missing) == len(names):
-            return Status(Health.DOWN, "no server runs", "No server is running.")
+            return Status(Health.DOWN, "no servers running", "No server is running.")
         if missing:
             return Status(Health.DEGRADED, servers.short_absence(missing), f"{servers.absence(missing)}.")
         if cut := servers.broken_link(names):

@@ -124,7 +124,7 @@ def _side_effects(strikes: Strikes) -> Iterator[str]:
     if strikes.has_ended_partition:
         yield "This ends the earlier partition."
     for crash in strikes.crashes:
-        yield f"{crash.node} crashed at once: {crash.reason}."
+        yield f"{crash.node} crashed immediately: {crash.reason}."
 
 
 def _remark(situation: Situation, shortfall: Shortfall) -> str:
@@ -198,7 +198,7 @@ def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterato
     down = [name for name in names if not world.node(name).up]
     if down and fault == "heal":
         way = offer(situation, f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
-        yield f"Healing mends only links: {they(down, 'is', 'are', ALL)} still down.{way}"
+        yield f"Healing only restores links: {they(down, 'is', 'are', ALL)} still down.{way}"
 
 
 # ---------------------------------------------------------------- requests
@@ -223,7 +223,9 @@ def _several(situation: Situation, command: Command, do: Do, run_to: RunTo) -> A
                 run_to(part)
                 continue
             if waited := session.world.now - given_at:
-                lines.append(f"That was done after {lasting(waited)}; operators change one member at a time.")
+                lines.append(
+                    f"The change was applied after {lasting(waited)} because members are changed one at a time."
+                )
             given_at = session.world.now
             lines.append(_single(situation, write(part), do, leaving).text)
     except BadInput as obstacle:
@@ -290,16 +292,19 @@ def _about_request(situation: Situation, typed: Command, done: Ask, before: dict
     is_diverted = service != situation.service and not (isinstance(typed, Ask) and typed.service)
     is_refused = situation.session.system(situation.service).refuses(done, situation.service)
     if verb == "reconnect":
-        yield f"This is a command of {title}{where}; it mends no link.{offer(situation, 'restore all links', 'heal')}"
+        way = offer(situation, "restore all links", "heal")
+        yield f"This is a command of {title}{where}; it does not restore links.{way}"
     elif nodes and others and verb in ("add node", "remove node", "members", "shut down"):
         yield _only_there(situation, verb, nodes[0], title + where, others, before)
     elif is_diverted and is_refused and (where or verb in OF_STORES):
-        yield sentence(f"{situation.title(situation.service)} takes no such request, so it went to {title}{where}")
+        yield sentence(
+            f"{situation.title(situation.service)} does not support this request, so it was sent to {title}{where}"
+        )
     elif where:
         yield f"The tile of {title} is not on the screen."
     key = getattr(done.request, "key", "")
     if verb == "delete" and key in situation.servers:
-        yield f'"{key}" is taken for a key here.{offer(situation, "stop the node", f"kill {key}")}'
+        yield f'"{key}" is interpreted as a key here.{offer(situation, "stop the node", f"kill {key}")}'
     if before.get(client := done.client or "") in ("down", "paused"):
         yield f"{client} is {before[client]}, so it cannot send the request now."
 
@@ -309,8 +314,8 @@ def _only_there(
 ) -> str:
     """A change of members concerns one service, although the machine runs all of them."""
     if verb == "add node":
-        new = "" if node in before else f"{node} is a new node, and runs every service. "
-        way = offer(situation, "add a node to every system that can give it a share", "add node")
-        return f"{new}This asks only {title}. No data of {listed(others, ALL)} moves to {node} by this request.{way}"
-    way = offer(situation, "ask all of them", f"{verb} {node}") if verb in ("remove node", "shut down") else ""
-    return f"This asks only {title}; {listed(others, ALL)} {'get' if others[1:] else 'gets'} no such request.{way}"
+        new = "" if node in before else f"{node} is a new node that runs every service. "
+        way = offer(situation, "add a node to every system that can move data to it", "add node")
+        return f"{new}This request goes only to {title}. It moves no data to {node} in {listed(others, ALL)}.{way}"
+    way = offer(situation, "send it to all of them", f"{verb} {node}") if verb in ("remove node", "shut down") else ""
+    return f"This request goes only to {title}, not to {listed(others, ALL)}.{way}"

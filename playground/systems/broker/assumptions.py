@@ -58,42 +58,42 @@ def _loses_controllers(run: Circumstances) -> bool:
     return Lack.MAJORITY in run.lacks and run.most_hit < len(run.servers)
 
 
-SHARED_CONTROLLERS = "Assumes that brokers ({voters}) are also Kafka's controllers"
+SHARED_CONTROLLERS = "Assumes that brokers ({voters}) also act as KRaft controllers"
 
 ASSUMPTIONS = (
     Assumption(
         "topic-defaults",
-        "Assumes {replicas} replicas and min. ISR 2, where Kafka's defaults are 1 and 1",
+        "Assumes {replicas} replicas and min.insync.replicas=2 (Kafka defaults to 1 for both)",
         lambda run: _rests_on_replicas(run) and not _has_own_minimum(run),
         unless_stated=("default_replication_factor", "min_insync_replicas"),
-        purpose="try them",
+        purpose="use the defaults",
         settings=("default.replication.factor=1", "min.insync.replicas=1"),
         values=_counts,
     ),
     Assumption(
         "topic-defaults",
-        "Assumes min.insync.replicas=2, where Kafka's default is 1",
+        "Assumes min.insync.replicas=2 (Kafka's default is 1)",
         _falls_below_minimum,
         unless_stated=("min_insync_replicas",),
-        purpose="try that",
+        purpose="use the default",
         settings=("min.insync.replicas=1",),
     ),
     Assumption(
         "topic-defaults",
-        "Assumes {replicas} replicas of each partition, where Kafka's default is 1",
+        "Assumes {replicas} replicas per partition (Kafka's default is 1)",
         _rests_on_replicas,
         unless_stated=("default_replication_factor",),
-        purpose="try that",
+        purpose="use the default",
         settings=("default.replication.factor=1",),
         values=_counts,
     ),
     Assumption(
         "offsets-replicas",
-        "Assumes offsets.topic.replication.factor={brokers}. With Kafka's default of 3, no consumer group works on so "
-        "few brokers",
+        "Assumes offsets.topic.replication.factor={brokers}. With Kafka's default of 3, consumer groups need at least "
+        "3 brokers",
         lambda run: _counts(run)["brokers"] < 3,
         unless_stated=("offsets_topic_replication_factor",),
-        purpose="state yours",
+        purpose="set it explicitly",
         settings=("offsets.topic.replication.factor={brokers}",),
         values=_counts,
     ),
@@ -103,7 +103,7 @@ ASSUMPTIONS = (
         # Further nodes would shift the zones, and separate controllers need a broker for each replica.
         lambda run: _loses_controllers(run) and not run.zones and len(run.servers) >= 3,
         unless_stated=("separate_controllers",),
-        purpose="separate them",
+        purpose="use dedicated controllers",
         settings=("separate_controllers=true", "nodes={nodes}"),
         values=_with_separate_controllers,
     ),
@@ -116,16 +116,16 @@ ASSUMPTIONS = (
     ),
     Assumption(
         REASSIGNMENT,
-        "Assumes that you reassign partitions when a broker is added or removed. Kafka moves none by itself",
+        "Assumes that you reassign partitions when a broker is added or removed. Kafka does not do so automatically",
         lambda run: run.of_kind("add node", "remove node") and run.of_kind("reassign"),
     ),
     data_size(lambda run: run.of_kind("disk wipe", "reassign")),
     Assumption(
         "process-time",
-        "Assumes that consumers take no time for a record, so they are never too slow",
+        "Assumes that consumers process records instantly, so they are never the bottleneck",
         lambda run: run.of_kind("load") or {"client.max_poll_interval", "client.max_poll_records"} & run.stated.keys(),
         unless_stated=("client.process_time",),
-        purpose="slow them",
+        purpose="add processing time",
         settings=("broker.client.process_time=20ms",),
     ),
 )

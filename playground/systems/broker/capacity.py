@@ -147,7 +147,7 @@ class BrokerCapacity(Capacity):
 
     def why_ignored(self, key: str, service: ServiceSpec) -> str:
         if key in ("shed_after", "retry_budget"):
-            return "brokers drop no request, and hold their producers back instead"
+            return "brokers apply backpressure to producers instead of dropping requests"
         return ""
 
 

@@ -67,10 +67,16 @@ def caveats(service: ServiceSpec, members: tuple[str, ...], stopped: Collection[
     settings: Any = service.settings
     client: Any = service.client
     if settings.separate_controllers and settings.controllers < 3:
-        yield "While a controller is away, no leader fails over and no broker restarts. Three controllers prevent that."
+        yield (
+            "While a controller is unavailable, leaders cannot fail over and brokers cannot restart. "
+            "Use three controllers to prevent this."
+        )
     is_on_every_broker = settings.offsets_topic_replication_factor >= len(settings.brokers(members))
     if Work.COMMITS in stopped and not is_on_every_broker:
-        yield "The rows show one group. Others keep their offsets on other brokers, so other faults can stop them."
+        yield (
+            "The results cover one consumer group. Other groups store their offsets on other brokers, "
+            "so different faults can block them."
+        )
     if client.acks != "all":
         yield "A leader does not wait for its followers, so a crash or a shutdown can lose its last records too."
     if settings.min_insync_replicas < USUAL_MINIMUM or settings.unclean_leader_election_enable:

@@ -20,27 +20,27 @@ def _granted(run: Circumstances) -> int:
 ASSUMPTIONS = (
     Assumption(
         "session-timeout",
-        "Sessions get {granted}, although clients ask for {asked}. minSessionTimeout and maxSessionTimeout bound that, "
-        "by default to 2 and 20 ticks",
+        "The negotiated session timeout is {granted}, although clients request {asked}. It is bounded by "
+        "minSessionTimeout and maxSessionTimeout (2 and 20 ticks by default)",
         lambda run: _granted(run) != run.client.session_timeout,
         values=lambda run: {"granted": lasting(_granted(run)), "asked": lasting(run.client.session_timeout)},
     ),
     Assumption(
         "session-timeout",
-        "Assumes a session timeout of 30 s. A client leaves a silent server after two thirds of it",
+        "Assumes a session timeout of 30 s. Clients disconnect from an unresponsive server after two thirds of that",
         _waits_for_session_timeout,
         unless_stated=("client.session_timeout",),
-        purpose="try another",
+        purpose="change the timeout",
         settings=("sessionTimeout=10000",),
     ),
     Assumption(
         "java-client",
-        "Assumes ZooKeeper's Java client, which picks its server at random and repeats no request. Curator would retry",
+        "Assumes ZooKeeper's Java client, which picks a server at random and, unlike Curator, does not retry requests",
         lambda run: run.is_harmed,
     ),
     Assumption(
         "full-disk",
-        "Assumes that ZooKeeper's writes wait for a full disk. A real server exits",
+        "Assumes that writes block while the disk is full. A real ZooKeeper server exits instead",
         lambda run: run.hit_by("disk full"),
     ),
     data_size(lambda run: run.of_kind("add node", "disk wipe")),

@@ -122,7 +122,7 @@ class KeeperState(ElectionState):
             return Cause(Reason.OWN_SERVER_LOST, (Missing(own.server, DOWN),))
         if not servers.talk(client, own.server):
             reading = f"2/3 of the session timeout: {lasting(2 * own.timeout // 3)}"
-            timeout = reading if own.is_up else f"the timeout to connect: {lasting(own.connect_timeout)}"
+            timeout = reading if own.is_up else f"connection timeout: {lasting(own.connect_timeout)}"
             return Cause(Reason.OWN_SERVER_LOST, missing_among(servers, [own.server], [client]), timeout=timeout)
         if not own.is_up:
             return Cause(Reason.RECONNECTING)

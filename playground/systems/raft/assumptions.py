@@ -43,29 +43,34 @@ def _changes_soon_after_a_start(run: Circumstances) -> bool:
 ASSUMPTIONS = (
     Assumption(
         "keep-alive",
-        "Assumes an etcd client without keep-alive, which goes on asking a silent member. Kubernetes' client leaves "
-        "that member after 40 s",
+        "Assumes an etcd client without keep-alive, which keeps sending requests to an unresponsive member. "
+        "The Kubernetes client disconnects after 40 s",
         _outlasts_keep_alive,
     ),
     Assumption(
         "quota",
-        "Assumes that etcd's writes wait for a full disk. Its quota and its alarm NOSPACE are not modelled",
+        "Assumes that writes block while the disk is full. etcd's storage quota and NOSPACE alarm are not modelled",
         lambda run: run.hit_by("disk full"),
     ),
     Assumption(
         "health-interval",
-        "Assumes an operator who repeats a change of members that etcd refuses because a voter has been connected for "
-        "less than 5 s",
+        "Assumes that the operator retries a membership change if etcd rejects it because a voter has been "
+        "connected for less than 5 s",
         _changes_soon_after_a_start,
     ),
     Assumption(
         "endpoints",
-        "Assumes that clients learn of new members at once. etcd's client needs new endpoints, or AutoSyncInterval",
+        "Assumes that clients discover new members immediately. A real etcd client needs updated endpoints "
+        "or AutoSyncInterval",
         _gains_member,
     ),
     data_size(_gains_member),
 )
 
 DIFFERENCES = (
-    Assumption("etcd-cut", "After a long pause or cut, real etcd can fail more requests", _returns_after_long_silence),
+    Assumption(
+        "etcd-cut",
+        "After a long pause or network partition, more requests may fail on real etcd",
+        _returns_after_long_silence,
+    ),
 )

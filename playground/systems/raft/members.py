@@ -49,7 +49,7 @@ class MembersInspection(LogInspection):
     def welcome(self, world: World, service: str, node: str) -> Welcome:
         if not is_strict(world, service):
             return super().welcome(world, service, node)
-        sentence = f"etcd is asked to give {node} a vote, as by `member add`."
+        sentence = f"Requested that etcd add {node} as a voter, as `member add` does."
         return Welcome(sentence, (f"{service}: {ADD_NODE} {node}",), creates_node=True)
 
     def left_outside(

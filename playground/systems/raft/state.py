@@ -107,8 +107,8 @@ class RaftState(ElectionState):
         steps = [self.servers.way_back(missing)] if missing else []
         steps += [self.removal, f"restart {' '.join(wiped)}", f"{self.service}: members {' '.join(self.voters)}"]
         commands = ", then ".join(f'"{step}"' for step in steps)
-        subject = they(wiped, "was wiped, and exits", "were wiped, and exit")
-        return (f"{subject} at each start until removed and added again; a few seconds apart, type {commands}",)
+        subject = they(wiped, "was wiped and exits", "were wiped and exit")
+        return (f"{subject} on startup until removed and re-added; run these a few seconds apart: {commands}",)
 
     def _blocked_change(self) -> tuple[str, ...]:
         """A joint configuration ends only when a majority of the old voters and one of the new have it (Raft 6)."""
@@ -125,7 +125,8 @@ class RaftState(ElectionState):
             return ()
         force = f", or: {self.service}: members {' '.join(present)} --force" if present else ""
         return (
-            f"the change of members waits for {self.servers.awaited(missing)}; {self.servers.way_back(missing)}{force}",
+            f"the membership change is waiting for {self.servers.awaited(missing)}; "
+            f"{self.servers.way_back(missing)}{force}",
         )
 
 

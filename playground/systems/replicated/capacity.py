@@ -76,5 +76,5 @@ class LogCapacity(Capacity):
     def why_ignored(self, key: str, service: ServiceSpec) -> str:
         client: Any = service.client
         if key in ("retries", "retry_budget") and client.round_robin:
-            return 'the client of etcd repeats no request that has timed out; try it without "use production"'
+            return 'the etcd client does not retry timed-out requests; try it without "use production"'
         return ""

@@ -156,7 +156,7 @@ class LogInspection(Inspection):
         outside = [name for name in added if name not in voters]
         if not (voters and outside):
             return "", ""
-        clause = f"{they(outside, 'was added, but has', 'were added, but have')} no vote in {self._title}"
+        clause = f"{they(outside, 'was added but is not a voter', 'were added but are not voters')} in {self._title}"
         members = (name for name in (*voters, *outside) if name not in removed)
         return clause, f"{service}: members {' '.join(members)}"
 
@@ -166,7 +166,9 @@ class LogInspection(Inspection):
             return None
         others = " ".join(name for name in voters if name not in removed)
         gone = [name for name in voters if name in removed]
-        remains = f"{they(gone, 'is removed, but still votes', 'are removed, but still vote')} in {self._title}"
+        remains = (
+            f"{they(gone, 'was removed but is still a voter', 'were removed but are still voters')} in {self._title}"
+        )
         return Farewell((), remains, others and f"{service}: members {others}")
 
 
@@ -179,7 +181,7 @@ def _voters(world: World, service: str) -> tuple[str, ...]:
 def welcome(title: str, world: World, service: str, node: str) -> Welcome:
     """A machine is not made a voter unasked: one more voter can raise the majority without tolerating another fault."""
     members = " ".join((*voters, node)) if (voters := _voters(world, service)) else "NODES"
-    return Welcome(f'To {title}, {node} is an outsider without a vote until you type "{service}: members {members}".')
+    return Welcome(f'In {title}, {node} is not a voter until you type "{service}: members {members}".')
 
 
 class LogChecking(Checking):
@@ -219,7 +221,7 @@ class LogFaultModel(FaultModel):
 def store_on_a_log(title: str, **own: Any) -> System:
     """A system with these parts of its own. The others are those of any store on a replicated log."""
     usual: dict[str, Any] = {
-        "guarantee": "linearizable; only the side with a majority of the servers answers",
+        "guarantee": "linearizable; only the side with a majority of the servers stays available",
         "machines": LogMachines(),
         "requests": LogRequests(),
         "workloads": Workloads(),

@@ -28,10 +28,10 @@ def _rests_on_quorums(run: Circumstances) -> bool:
 def _level(requests: str, setting: str, *paths: str) -> Assumption:
     return Assumption(
         "consistency",
-        f"Assumes {requests} at QUORUM, where the default of Cassandra's driver is LOCAL_ONE",
+        f"Assumes {requests} at QUORUM (the Cassandra driver defaults to LOCAL_ONE)",
         lambda run: _rests_on_quorums(run) and getattr(run.settings, paths[0]) == run.settings.n // 2 + 1,
         unless_stated=paths,
-        purpose="try that",
+        purpose="use the default",
         settings=(f"{setting}=LOCAL_ONE",),
     )
 
@@ -39,8 +39,8 @@ def _level(requests: str, setting: str, *paths: str) -> Assumption:
 ASSUMPTIONS = (
     Assumption(
         "one-datacenter",
-        "Assumes one Cassandra datacenter, whose racks are the zones, so LOCAL_QUORUM counts all replicas. This is no "
-        "answer for several datacenters",
+        "Assumes one Cassandra datacenter with zones as racks, so LOCAL_QUORUM counts all replicas. The results "
+        "do not apply to multi-datacenter clusters",
         _may_mean_datacenters,
     ),
     _level("requests", "consistency", "r", "w"),
@@ -48,16 +48,16 @@ ASSUMPTIONS = (
     _level("writes", "write_consistency", "w"),
     Assumption(
         "keyspace-replicas",
-        "Assumes a keyspace with 3 replicas",
+        "Assumes a keyspace with a replication factor of 3",
         lambda run: Lack.REPLICAS in run.lacks and run.most_hit < len(run.servers) and len(run.servers) >= 5,
         unless_stated=("n",),
-        purpose="try 5",
+        purpose="try 5 replicas",
         settings=("ring.replication_factor=5",),
     ),
     Assumption(
         "commit-log",
-        "Assumes that a replica syncs each write. Cassandra syncs every 10 s, so it waits less for a slow disk, and a "
-        "power loss can lose writes",
+        "Assumes that replicas fsync every write. Cassandra syncs its commit log every 10 s, so it is less "
+        "sensitive to slow disks but can lose writes on power loss",
         lambda run: run.hit_by("power-loss", "disk slow"),
     ),
     data_size(lambda run: run.of_kind("add node", "remove node", "weight")),

@@ -62,7 +62,7 @@ class RingCapacity(Capacity):
 
     def why_ignored(self, key: str, service: ServiceSpec) -> str:
         if key in ("retries", "retry_budget") and _has_driver(service.client):
-            return 'the driver of Cassandra repeats no request that has timed out; try it without "use production"'
+            return 'the Cassandra driver does not retry timed-out requests; try it without "use production"'
         return ""
 
 

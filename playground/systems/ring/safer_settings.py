@@ -26,9 +26,9 @@ def caveats(service: ServiceSpec) -> Iterator[str]:
     """The weaknesses that need no cure to pass."""
     settings: Any = service.settings
     if settings.r + settings.w <= settings.n and not settings.sloppy_quorum:
-        yield "A read can miss a write, because R + W is not above the replication factor. QUORUM for both prevents it."
+        yield "A read can miss a write because R + W does not exceed the replication factor. Use QUORUM for both."
     if not settings.hinted_handoff and not settings.anti_entropy:
-        yield "Without hints, a server that returns lacks the writes that it has missed, until a repair."
+        yield "Without hinted handoff, a recovered server does not receive missed writes until a repair runs."
 
 
 def _quorums(settings: RingSettings, n: int) -> list[tuple[int, int]]:

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 
 MOST_COPIES = 10_000
 """In a larger store, it takes too long to count each key's copies at each look."""
-HELD_UP = "rebalance is held up"
+HELD_UP = "rebalance is blocked"
 
 
 class RingState(ServiceState):
@@ -193,7 +193,7 @@ class RingState(ServiceState):
         able = [{*side} - {*full} for side in self.sides]
         w = settings.w
         if (most := max(map(len, able), default=0)) < w:
-            sentence = f"A write needs {w} nodes, and only {most} {'member runs' if most == 1 else 'members run'}."
+            sentence = f"A write needs {w} nodes, but only {most} {'is' if most == 1 else 'are'} running."
             if full:
                 sentence = f"A write needs {counted(w, 'node')}; {self.servers.full_disks(full)}."
             elif self.is_split:
@@ -202,7 +202,7 @@ class RingState(ServiceState):
         if (settings.sloppy_quorum and settings.hinted_handoff) or not (full or self.missing):
             return None
         if any(all(len(side & group) < w for side in able) for group in self._groups):
-            sentence = f"Part of the key space lacks the {counted(w, 'working replica')} that a write needs."
+            sentence = f"Some key ranges do not have the {counted(w, 'working replica')} a write needs."
             return Status(Health.DEGRADED, "some writes fail", sentence)
         return None
 
@@ -229,14 +229,14 @@ class RingState(ServiceState):
     def status(self) -> Status:
         if not self.present:
             noun = "member" if any(map(self.servers.runs, self.states)) else "node"
-            return Status(Health.DOWN, f"no {noun} runs", f"No {noun} is running.")
+            return Status(Health.DOWN, f"no {noun}s running", f"No {noun} is running.")
         status = self._with_eviction(self._activity())
         voters = self.ring.names
         able = {*voters} - {*self.servers.full(voters)}
         needed = len(voters) // 2 + 1
         is_blocked = self.settings.membership == "agreed" and all(len(able & {*side}) < needed for side in self.sides)
         if is_blocked and any(isinstance(it.command, ChangeCommand) for c in self._clients() for it in c.outstanding):
-            status = replace(status, sentence=f"A change of members waits: {needed} of {len(voters)} must agree.")
+            status = replace(status, sentence=f"A membership change is pending: {needed} of {len(voters)} must agree.")
         if self.shortage is not None and status.episode == DETECTING:
             return replace(status, health=self.shortage.health, headline=self.shortage.headline)
         return self.shortage or status
@@ -266,7 +266,7 @@ class RingState(ServiceState):
         if full := self.servers.full_disks(self.present):
             return Status(Health.DEGRADED, "disk full", f"{full}, and cannot confirm writes.")
         if closed := [name for name in self.present if not self.states[name].serves_clients]:
-            sentence = f"{they(closed, 'accepts', 'accept')} no clients while starting or stopping."
+            sentence = f"{they(closed, 'rejects', 'reject')} clients while starting or stopping."
             return Status(Health.DEGRADED, "closed to clients", sentence)
         if self.owed:
             return self._hand_off()
@@ -275,12 +275,12 @@ class RingState(ServiceState):
     def _whole(self) -> Status:
         """All members run, can talk, and owe each other no hints."""
         if doubted := [name for name in self.present if name in self.suspected or name in self.dead]:
-            sentence = f"{they(doubted, 'runs', 'run')}, but not every node knows that yet."
+            sentence = f"{they(doubted, 'is', 'are')} up, but not all nodes have detected it yet."
             return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
         if any(state.proposal is not None for state in self.states.values()):
-            return Status(Health.OK, "changing members", "The nodes are agreeing on a change of members.", "rebalance")
+            return Status(Health.OK, "changing members", "The nodes are agreeing on a membership change.", "rebalance")
         if back := [name for name in self.evicted if self.servers.talk(name, self.present[0])]:
-            sentence = f"{they(back, 'is', 'are')} back, and about to join again."
+            sentence = f"{they(back, 'is', 'are')} back and about to rejoin."
             return Status(Health.OK, "healthy", sentence, "rebalance")
         if transfer := self._transfer():
             return transfer
@@ -290,7 +290,7 @@ class RingState(ServiceState):
             sentence = f"{counted(short, 'key')} {'has' if short == 1 else 'have'} fewer than {copies} copies."
             return Status(Health.DEGRADED, "copies are missing", sentence)
         if self.evicted:
-            sentence = f"{they(self.evicted, 'was', 'were')} removed as dead, and can join again on return."
+            sentence = f"{they(self.evicted, 'was', 'were')} removed as dead, but can rejoin later."
             return Status(Health.OK, "healthy", sentence, offer=self._way_back())
         return Status(Health.OK, "healthy", f"Each key belongs on {copies} of the {nodes}.", offer=self._way_back())
 
@@ -323,7 +323,7 @@ class RingState(ServiceState):
         for view in self._clients():
             if chunks := [each for each in view.outstanding if getattr(each.command, "key", "").startswith(FILES)]:
                 if any(each.tries > 1 for each in chunks):
-                    sentence = f"{view.name} waits for a chunk of its file."
+                    sentence = f"{view.name} is waiting for a chunk of its file."
                     return Status(Health.DEGRADED, f"{view.name} is stuck", sentence)
                 verb = "reads" if isinstance(chunks[0].command, Read) else "writes"
                 return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
@@ -343,16 +343,16 @@ class RingState(ServiceState):
             episode = DETECTING if due else ""  # Gossip crosses one way, so a verdict may never come.
             return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
         if any({*running} - {*self.states[name].everyone} for name in running):  # Nobody probes a stranger.
-            return Status(Health.DEGRADED, SPLIT, "The nodes go by different lists of members.")
+            return Status(Health.DEGRADED, SPLIT, "The nodes disagree about the ring's membership.")
         if not self.is_estranged:
             other_sides = "other sides" if len(self.sides) > 2 else "other side"
-            sentence = f"Some nodes have yet to declare the {other_sides} dead."
+            sentence = f"Some nodes have not yet declared the {other_sides} dead."
             return Status(Health.DEGRADED, SPLIT, sentence, DETECTING, due=due)
         kept = [sum(count for (holder, _), count in self.hints.items() if holder in side) for side in self.sides]
         shares = ", ".join(f"{count} on {'+'.join(side)}" for count, side in zip(kept, self.sides, strict=True))
         sentence = f"Hints kept on each side: {shares}."
         is_shown = self.hints and len(sentence) <= SENTENCE
-        return Status(Health.DEGRADED, SPLIT, sentence if is_shown else "The sides take each other for dead.")
+        return Status(Health.DEGRADED, SPLIT, sentence if is_shown else "The sides consider each other dead.")
 
     def _detection(self, undecided: list[str]) -> Status:
         """Each node has its own view, and one that restarts begins anew. So the sentence says whose view it is."""
@@ -361,25 +361,25 @@ class RingState(ServiceState):
         if due > self.world.now and (timer := self.world.timer(watcher, self.service, f"suspicion {name}")):
             spent = lasting(self.world.now - timer.set_at)
             limit = lasting(due - timer.set_at)
-            sentence = f"{watcher} has suspected {name} for {spent}; at {limit} a suspect counts as dead."
+            sentence = f"{watcher} has suspected {name} for {spent}; the suspicion timeout is {limit}."
         elif idle != undecided:
             return self._absence()  # Other nodes vouch for it, so it may never count as dead.
         else:
             is_noticed = any(name in self.suspected for name in undecided)
-            sentence = f"{self.servers.absence(undecided)}{'' if is_noticed else ', and not suspected yet'}."
+            sentence = f"{self.servers.absence(undecided)}{'' if is_noticed else ' but not yet suspected'}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, DETECTING, due=due)
 
     def _absence(self) -> Status:
         kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})
         sentence = f"{self.servers.absence(self.missing)}."
         if self.has_offline_keys:
-            sentence = "Part of the key space has no replica that runs."
+            sentence = "Some key ranges have no running replicas."
         elif hints := kept.total():
             what = "a write" if hints == 1 else "writes"
             who = "nodes" if any(holder in self.missing for holder, _ in self.hints) else "others"
-            sentence = f"The {who} keep {counted(hints, 'hint')}: {what} for {listed(self.targets(kept), 3)}."
+            sentence = f"The {who} hold {counted(hints, 'hint')} ({what} saved for {listed(self.targets(kept), 3)})."
             if hints < (total := self.hints.total()):
-                sentence = f"The {who} keep {total:,} hints, {hints:,} of them for {listed(self.targets(kept), 3)}."
+                sentence = f"The {who} hold {total:,} hints, {hints:,} of them for {listed(self.targets(kept), 3)}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence)
 
     def holders(self, hints: Iterable[tuple[str, str]]) -> list[str]:
@@ -402,8 +402,8 @@ class RingState(ServiceState):
         hints = counted(self.owed.total(), "hint")
         targets = listed(self.targets(self.owed))
         rest = f"; {self.servers.absence(self.missing)}" if self.missing else ""
-        sentence = f"{hints} must still go to {targets}{rest}."
-        return Status(Health.DEGRADED, "hints to hand back", sentence, "hand-off", due=due)
+        sentence = f"{hints} must still be replayed to {targets}{rest}."
+        return Status(Health.DEGRADED, "hints to replay", sentence, "hand-off", due=due)
 
     def _rebalance(self) -> Status:
         (arrived, total) = self.copies
@@ -424,7 +424,7 @@ class RingState(ServiceState):
                 return Status(Health.DEGRADED, HELD_UP, sentence)
         elif arrived == total:
             done = f"All {total:,} copies have arrived; the" if total > 1 else "The"
-            sentence = f"{done} change is not in force yet."
+            sentence = f"{done} change has not taken effect yet."
         else:
             sentence = f"{count}."
         progress = arrived / total if arrived < total else None
@@ -465,14 +465,14 @@ def _unrest(world: World, service: str, may_differ: bool, hint_age: int) -> Iter
         yield f"no server of {service} is up"
         return
     yield from (f"{name} is a member and is down" for name in ring.everyone if name not in states)
-    yield from (f"{name} accepts no clients" for name, state in states.items() if not state.serves_clients)
-    yield from (f"{each.name} has yet to join again" for each in ring.evicted if each.name in states)
+    yield from (f"{name} is not accepting clients" for name, state in states.items() if not state.serves_clients)
+    yield from (f"{each.name} has not yet rejoined" for each in ring.evicted if each.name in states)
     if ring.coming:
-        yield f"ranges still move in epoch {ring.epoch}"
+        yield f"ranges are still moving in epoch {ring.epoch}"
     for name, state in states.items():
         is_out = name not in ring.everyone and name not in state.everyone
         if state.ring != ring and not is_out:  # A node that knows that it is not a member may have an old table.
-            yield f"{name} believes in epoch {state.ring.epoch} while there is {ring.epoch}"
+            yield f"{name} is at epoch {state.ring.epoch}, but the latest is {ring.epoch}"
     for name, other in product(ring.names, repeat=2):
         if not states[name].is_alive(other):
             yield f"{name} believes that {other} is {states[name].membership.status(other)}"
@@ -488,7 +488,7 @@ def _leftovers(states: dict[str, State], hint_age: int) -> Iterator[str]:
                 yield f"{name} keeps {count} hint{'' if count == 1 else 's'} for {target}"
     for name, state in states.items():
         for each in state.unheard:
-            yield f"{name} has yet to hear {each.owner}, which owned some of its ranges before"
+            yield f"{name} has not yet heard from {each.owner}, a previous owner of its ranges"
     for name, state in states.items():
         if strays := sum(1 for key in state.storage.keys if name not in state.homes(key)):
             yield f"{name} holds {'1 key that belongs' if strays == 1 else f'{strays} keys that belong'} to others"
@@ -614,4 +614,4 @@ class RingSettling:
             return "no client write has succeeded"
         if not self._read:
             return "no client has read the new write"
-        return self._unrest or "nobody has looked"
+        return self._unrest or "no check has run"

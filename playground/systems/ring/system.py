@@ -205,10 +205,10 @@ class RingInspection(Inspection):
         assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
         if service.settings.conflicts != "last_write_wins":
             return ""
-        return f"has no effect on which write wins in {service.name}: clients stamp the writes"
+        return f"has no effect on which write wins in {service.name}: clients assign the write timestamps"
 
     def welcome(self, world: World, service: str, node: str) -> Welcome:
-        sentence = f"{node} joins the ring and fetches its share of the keys from their present owners."
+        sentence = f"{node} joins the ring and fetches its share of the keys from their current owners."
         command = f"{service}: add node {node}"
         weight = weight_for(world, service, node)
         key_commands = (f"{command} --weight {weight:g}",) if weight != 1 else ()
@@ -297,7 +297,7 @@ class RingFaultModel(FaultModel):
 
 SYSTEM = System(
     name="ring",
-    guarantee="writes succeed while W servers work together; replicas converge later, and reads may return siblings",
+    guarantee="writes succeed while W servers are reachable; replicas converge later, and reads may return siblings",
     glossary=GLOSSARY,
     machines=RingMachines(),
     requests=RingRequests(),

@@ -116,9 +116,9 @@ class SynodState(ServiceState):
             return Status(Health.DEGRADED, "value lost", "A value was chosen, but no server has it any more.")
         if not self.chosen and not self.has_quorum(present):
             needed = max(self.quorums.phase_1, self.quorums.phase_2)
-            shortage = f"Only {len(present)} of {len(self.voters)} acceptors can work together"
-            need = f"phase 1 needs {needed}" if len(present) >= self.quorums.phase_2 else f"{needed} are needed"
-            return Status(Health.DOWN, "no quorum", f"{shortage}, and {need}.")
+            available = f"{len(present)} of {len(self.voters)} acceptors available"
+            need = f"phase 1 needs {needed}" if len(present) >= self.quorums.phase_2 else f"{needed} required"
+            return Status(Health.DOWN, "no quorum", f"Quorum is lost ({available}, {need}).")
         if full:
             can_choose = self.chosen or self.has_quorum([name for name in present if name not in full])
             usual = Status(Health.DEGRADED if can_choose else Health.DOWN, "disk full", self.servers.full_disks(full))

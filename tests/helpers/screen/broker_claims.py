@@ -201,8 +201,8 @@ def is_awaited(f, group, text):
 
 
 BROKER = {
-    "some writes held up": lambda f: not in_sync(f),
-    "<#> of <#> held up": counts_stuck(lambda f, _: not in_sync(f)),
+    "some writes blocked": lambda f: not in_sync(f),
+    "<#> of <#> blocked": counts_stuck(lambda f, _: not in_sync(f)),
     "<#> of <#> leaderless": counts_stuck(lambda f, each: not f.is_led(each)),
     "<#> of <#> below minimum": counts_stuck(is_short),
     "<#> under-replicated": lambda f, count: (
@@ -214,22 +214,22 @@ BROKER = {
     "No controller has a majority of the voters .<ns>.": lambda f, names: (
         no_controller(f) and any({*names} <= {*f.state(it).raft.configuration.voters} for it in f.up)
     ),
-    "The brokers can no longer elect a controller, which replaces leaders": no_controller,
+    "The brokers can no longer elect a controller, so leaders cannot fail over": no_controller,
     "<*> <n> has waited (<#> of|over) <t> for <*>'s heartbeat": has_waited,
-    "The controller has not taken <ns> back yet": lambda f, names: not any(map(f.image.is_active, names)),
+    "The controller has not unfenced <ns> yet": lambda f, names: not any(map(f.image.is_active, names)),
     "The controller <n> {misses} <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
-    "The controller <n> declares <*> dead: no heartbeat for over <t>( by its <*>)?": is_silent,
-    "The controller takes <n> back as a working broker": lambda f, name: not f.image.brokers[name].is_fenced,
-    "The controller elects a replica that is not in sync|Any records that it lacks are lost": lambda f: (
+    "The controller <n> declares <*> dead .fenced.: no heartbeat for over <t>( by its <*>)?": is_silent,
+    "The controller marks <n> as alive again .unfenced.": lambda f, name: not f.image.brokers[name].is_fenced,
+    "The controller elects a replica that is not in sync|Any records missing from it are lost": lambda f: (
         f.works(f.turn.node) and any(type(each) is Note and each.rule == "broker.kip-106" for each in f.turn.effects)
     ),
     "The brokers elect <n> as their controller": lambda f, name: f.works(name),
-    "<ns> {is} <why>( from <ns>)?, but still listed as in sync, which holds up <*>": lambda f, names, why, whence, ps: (
+    "<ns> {is} <why>( from <ns>)?, but still listed as in sync, which blocks <*>": lambda f, names, why, whence, ps: (
         f.is_absent(names, why, whence)
         and stuck(f, ps)
         and each_of(f, ps, lambda it: {*names} & {*it.in_sync_replicas})
     ),
-    "<n> {misses} <ns>, which holds up <*>": lambda f, name, names, ps: (
+    "<n> {misses} <ns>, which blocks <*>": lambda f, name, names, ps: (
         not f.reach(name, names) and each_of(f, ps, lambda it: it.leader == name and {*names} <= {*it.in_sync_replicas})
     ),
     "<n> {misses} <n>, which is not in sync": lambda f, leader, name: (
@@ -242,57 +242,55 @@ BROKER = {
         f.image.brokers[name].is_fenced and each_of(f, ps, lambda it: leads_on(f, name, it))
     ),
     "a leader is fenced": lambda f: any(leads_on(f, name, it) for it in f.partitions() for name in it.replicas),
-    "<ns> {has} restarted, and must register before leading": lambda f, names: all(
+    "<ns> {has} restarted and must register before leading": lambda f, names: all(
         f.state(it).is_fenced for it in names
     ),
-    "A safe write to <*> needs more in-sync replicas": lambda f, ps: each_of(f, ps, lambda it: is_short(f, it)),
-    "Safe writes and the rebalance need more in-sync replicas": lambda f: (
+    "Writes .acks=all. to <*> need more in-sync replicas": lambda f, ps: each_of(f, ps, lambda it: is_short(f, it)),
+    "Writes .acks=all. and the rebalance need more in-sync replicas": lambda f: (
         cannot_rebalance(f) and any(is_short(f, each) for each in f.partitions())
     ),
     "Enough replicas are in sync, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (
         all(f.is_led(it) and not is_short(f, it) for it in f.partitions()) and f.is_absent(*values)
     ),
-    "<ns> {is} out of sync in some partition": lambda f, names: all(
+    "<ns> {is} out of sync for at least one partition": lambda f, names: all(
         f.runs(name) and not f.is_shut_down(name) and any(name in lagging(it) for it in f.partitions())
         for name in names
     ),
-    "<n> had fallen behind in <*>( by the leader's <*>)?, and no longer counts as in sync": has_lagged,
-    "<ns> {is} no longer out of sync": lambda f, names: not any(lagging(it) & {*names} for it in f.partitions()),
+    "<n> has fallen behind on <*>( by the leader's <*>)? and is out of sync .removed from the ISR.": has_lagged,
+    "<ns> {is} back in sync": lambda f, names: not any(lagging(it) & {*names} for it in f.partitions()),
     "metadata differ|<ns> {has} metadata that the controller <n> has lost": lambda f, *_: (
         sum("wipe" in each.text for each in f.session.interventions) > 1
     ),
-    "All replicas count as in sync( again)?": lambda f: in_sync(f) and not moving(f),
-    "All replicas but the new ones count as in sync again": in_sync,
+    "All replicas are listed as in sync( again)?": lambda f: in_sync(f) and not moving(f),
+    "All replicas but the new ones are listed as in sync again": in_sync,
     "<leaders>": new_leaders,
-    "no topic|<n> wants to write, but no topic exists|The brokers are up, and there is no topic": lambda f, _: (
+    "no topic|<n> is trying to write, but no topic exists|The brokers are up, and there is no topic": lambda f, _: (
         not f.partitions()
     ),
-    "The topic <*> is gone": lambda f, topic: topic not in f.image.topics,
-    "The topic <*> is created anew": lambda f, topic: topic in f.image.topics,
-    "<n> is a broker now": lambda f, name: name in f.image.brokers,
-    "It gets existing partitions only on request": lambda f: any(
+    "The topic <*> is deleted": lambda f, topic: topic not in f.image.topics,
+    "The topic <*> is recreated": lambda f, topic: topic in f.image.topics,
+    "<n> is now a broker": lambda f, name: name in f.image.brokers,
+    "Existing partitions move to it only by reassignment": lambda f: any(
         all(name not in it.in_sync_replicas for it in f.partitions()) for name in f.image.brokers
     ),
-    "a producer waits": lambda f: any(len(f.reach(name)) < len(f.running) for name in f.session.spec.clients),
+    "a producer is waiting": lambda f: any(len(f.reach(name)) < len(f.running) for name in f.session.spec.clients),
     # Reassignments.
     "moving <#> partitions?": lambda f, count: count == len(moving(f)),
-    "A reassignment asks the brokers to copy <*> to <ns>": lambda f, ps, names: all(
+    "A reassignment is requested to copy <*> to <ns>": lambda f, ps, names: all(
         any(name in it.replicas for it in named(f, ps)) for name in names
     ),
-    "A reassignment asks the brokers to take replicas away from <*>": lambda f, ps: each_of(
-        f, ps, lambda it: not it.adding
-    ),
-    "<n> copies <*>: <#> of <#> records?": lambda f, name, ps, copied, records: (
+    "A reassignment is requested to remove replicas from <*>": lambda f, ps: each_of(f, ps, lambda it: not it.adding),
+    "<n> is copying <*>: <#> of <#> records?": lambda f, name, ps, copied, records: (
         copied < records <= sum(it.log.end_offset for p in named(f, ps) if (it := f.replica(p.leader, p.partition)))
         and each_of(f, ps, lambda it: name in it.adding and f.talk(name, it.leader))
     ),
-    "<n> does not count as in sync yet": lambda f, n: any(n in {*p.adding} - {*p.in_sync_replicas} for p in moving(f)),
+    "<n> is not listed as in sync yet": lambda f, n: any(n in {*p.adding} - {*p.in_sync_replicas} for p in moving(f)),
     "Moving <*> needs more in-sync replicas": lambda f, ps: each_of(f, ps, lambda it: it in moving(f) and lagging(it)),
     "reassignment is stuck": lambda f: any(
         len(f.reach(name)) < len(f.running) or f.is_shut_down(name) for it in moving(f) for name in it.replicas
     ),
-    "The reassignment waits, as <ns> {is} <why>( from <ns>)?": lambda f, *values: moving(f) and f.is_absent(*values),
-    "The reassignment waits, as <n> {misses} <n>": lambda f, *pair: moving(f) and not f.talk(*pair),
+    "The reassignment is blocked: <ns> {is} <why>( from <ns>)?": lambda f, *values: moving(f) and f.is_absent(*values),
+    "The reassignment is blocked: <n> {misses} <n>": lambda f, *pair: moving(f) and not f.talk(*pair),
     "The reassignment is complete: <*> is now on <ns>": lambda f, ps, names: (
         not moving(f) and each_of(f, ps, lambda it: {*it.replicas} == {*names})
     ),
@@ -304,26 +302,24 @@ BROKER = {
     ),
     # Groups.
     '<n> takes over as the coordinator of "<*>"': lambda f, name, group: name in dict(coordinated(f, group)),
-    'no coordinator|The group "<*>" has no coordinator: its own log has no leader': lambda f, _: (
+    'no coordinator|The group "<*>" has no coordinator: its log has no leader': lambda f, _: (
         not all(map(f.is_led, own_logs(f)))
     ),
     '<ns> {is} <why>, but still in the group "<*>"(, with <*>)?': still_belong,
-    'The coordinator has not heard <ns> for too long( by its clock)?, so the group "<*>" (rebalances|is empty)': (
-        has_left
-    ),
-    'rebalance is stuck|The group "<*>" cannot rebalance: its log lacks in-sync replicas': cannot_rebalance,
+    'The coordinator times out waiting for <ns>( by its clock)?, so the group "<*>" (rebalances|is empty)': (has_left),
+    'rebalance is stuck|The group "<*>" cannot rebalance: too few in-sync replicas': cannot_rebalance,
     '<ns> {has} missed the rebalance timeout( by the .* clock)?, so the group "<*>" (rebalances|is empty)': has_left,
     '<ns> leaves? the group "<*>", which (rebalances|is empty)': lambda f, names, group: (
         has_left(f, names, group)
         and all(any(f.world.now - f.heard[it].get(name, 0) < 500_000 for it, _ in coordinated(f)) for name in names)
     ),
-    '<ns> takes? the place of <ns> in the group "<*>"': lambda f, names, old, group: (
+    '<ns> replaces? <ns> in the group "<*>"': lambda f, names, old, group: (
         has_left(f, old, group) and {*names} <= {each.client for each in members(f, group)}
     ),
     '<ns> joins? the group "<*>", which rebalances': lambda f, names, group: (
         {*names} <= {each.client for each in members(f, group)}
     ),
-    "<ns> {has} given up all partitions .an eager rebalance.(, and needs? <t> to clean up and rejoin)?": (
+    "<ns> {has} released all partitions .an eager rebalance.(, and needs? <t> to clean up and rejoin)?": (
         lambda f, names, pause: (
             not any(f.machine(name).view().consumed for name in names if f.runs(name))
             and (
@@ -336,45 +332,43 @@ BROKER = {
     '(The group "<*>" is stable: )?<n> reads <*>': lambda f, group, name, ps: (
         f.runs(name) and is_assigned(f, group, name, ps)
     ),
-    'The group "<*>" is stable: <#> consumers? (read|get)s? <#> partitions?(, and <#> {is} idle)?(, counting .+)?': (
+    'The group "<*>" is stable: <#> consumers? (read|get)s? <#> partitions?(, and <#> {is} idle)?(, including .+)?': (
         counts_shares
     ),
-    'a member is gone|The group "<*>" still counts on <*>': lambda f, group, text: is_awaited(f, group, text or ""),
-    'The group "<*>" waits for <*> to join again': is_awaited,
-    'The group "<*>" waits a moment for more members': lambda f, name: any(
+    'a member is gone|The group "<*>" still includes <*>': lambda f, group, text: is_awaited(f, group, text or ""),
+    'The group "<*>" is waiting for <*> to rejoin': is_awaited,
+    'The group "<*>" is waiting briefly for more members': lambda f, name: any(
         it.state == PREPARING and time_left(f, broker, it.join_opens) > -100_000 for broker, it in coordinated(f, name)
     ),
-    'The group "<*>" waits until its new assignment is replicated': lambda f, name: any(
-        it.is_writing for it in groups(f, name)
-    ),
-    'no consumer|The group "<*>" has no consumer, and is <#> records? behind': lambda f, name, count: (
+    'The group "<*>" is replicating its new assignment': lambda f, name: any(it.is_writing for it in groups(f, name)),
+    'no consumers|The group "<*>" has no consumers and is <#> records? behind': lambda f, name, count: (
         not all(it.members for it in groups(f, name)) and count in (None, *unread(f, name))
     ),
-    "group rebalances": lambda f: (
+    "group is rebalancing": lambda f: (
         any(it.state in REBALANCING for it in groups(f)) or any(it.state_word == "syncing" for it in consumers(f))
     ),
-    "consumers lag": lambda f: max(unread(f)) > 5,
+    "consumers lagging": lambda f: max(unread(f)) > 5,
     'The group "<*>" is <#> records behind': lambda f, name, count: count in unread(f, name),
     'The group "<*>" has caught up': lambda f, name: 0 in unread(f, name),
     'The group "<*>" has nearly caught up: its lag is <#>': lambda f, name, lag: lag <= 30 and lag in unread(f, name),
-    "a consumer waits": lambda f: (
+    "a consumer is waiting": lambda f: (
         any(it.state_word not in ("", "stable") for it in consumers(f))
         or any(not f.talk(broker, name) for broker, _ in coordinated(f) for name in f.session.spec.clients)
     ),
-    'The members of "<*>" receive their partitions': lambda f, name: (
+    'The members of "<*>" are receiving their partitions': lambda f, name: (
         (name, "syncing") in [(it.group, it.state_word) for it in consumers(f)]
     ),
     "<n> {misses} <n>, the leader of <*>": lambda f, name, leader, ps: (
         f.runs(name) and not f.talk(name, leader) and each_of(f, ps, lambda it: it.leader == leader)
     ),
-    "<n> still takes <n> for the leader of <*>": lambda f, name, old, ps: each_of(
+    "<n> still treats <n> as the leader of <*>": lambda f, name, old, ps: each_of(
         f, ps, lambda it: f.machine(name).session.leader(it.partition) == old != it.leader
     ),
-    '<n> waits to join "<*>"': lambda f, name, _: f.runs(name) and f.machine(name).consumer.state_word != "stable",
+    '<n> is waiting to join "<*>"': lambda f, name, _: f.runs(name) and f.machine(name).consumer.state_word != "stable",
     '<n> {misses} <n>, the coordinator of "<*>"': lambda f, name, it, group: (
         f.runs(name) and not f.talk(name, it) and it in dict(coordinated(f, group))
     ),
-    'The group "<*>" waits for (the <*> )?<n> to assign the partitions': lambda f, group, old, name: (
+    'The group "<*>" is waiting for (the <*> )?<n> to assign partitions': lambda f, group, old, name: (
         f.runs(name)
         and is_awaited(f, group, f"the old {name}" if old else name)
         and any(

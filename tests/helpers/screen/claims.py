@@ -36,7 +36,7 @@ COMMON = {
     "<ns> cannot hear <ns>": lambda f, deaf, unheard: all(
         f.runs(one) and f.runs(other) and not f.hears(one, other) for one in deaf for other in unheard
     ),
-    "No (server|node|broker) is running|no (server|node|broker) runs": lambda f: not f.running,
+    "No (server|node|broker) is running|no (server|node|broker)s running": lambda f: not f.running,
     "outage": lambda f: f.world.now - f.answered_at >= PATIENCE,
     "errors or timeouts": lambda f: any(f.world.now - at < SECOND for at in f.failed_at.values()),
     "(<n> is|<#> clients are) waiting": lambda f, name, count: name in f.stuck if name else count <= len(f.stuck),
@@ -45,10 +45,10 @@ COMMON = {
         and f.world.now - f.answered_at >= 0.94 * time
         and all(each in f.waiting or each in f.failed_at for each in clients)
     ),
-    "The clients' requests have failed for <t>": lambda f, time: (
+    "Client requests have been failing for <t>": lambda f, time: (
         f.failed_at and f.world.now - f.answered_at >= 0.94 * time
     ),
-    "<ns> {is} cut off from every server that runs": lambda f, clients: (
+    "<ns> {is} cut off from every running server": lambda f, clients: (
         not any(f.talk(each, name) for each in clients for name in f.running)
     ),
     "<n> is not served": lambda f, name: name in f.waiting or name in f.failed_at,
@@ -58,21 +58,21 @@ COMMON = {
     "<n> leads, but <ns> cannot hear it": lambda f, name, clients: (
         f.leads(name) and not any(f.hears(each, name) for each in clients)
     ),
-    "<n> leads now, but the clients are still unserved": lambda f, name: f.leads(name),
-    "A request of <n> has waited <t> for its answer": lambda f, name, time: (
+    "<n> leads now, but clients are not being served yet": lambda f, name: f.leads(name),
+    "A request from <n> has been pending for <t>": lambda f, name, time: (
         name in f.stuck and f.world.now - f.waiting[name] >= 0.94 * time
     ),
-    "Requests of <ns> have just failed or timed out": lambda f, names: all(
+    "Requests from <ns> have just failed or timed out": lambda f, names: all(
         f.world.now - f.failed_at[it] < SECOND for it in names
     ),
-    "A request of <n> succeeds": lambda f, name: f.turn.node == name and f.answered_at == f.world.now,
-    "A request of <n> succeeds, after an outage of <t>": lambda f, name, time: (
+    "A request from <n> succeeds": lambda f, name: f.turn.node == name and f.answered_at == f.world.now,
+    "A request from <n> succeeds after an outage of <t>": lambda f, name, time: (
         f.turn.node == name and f.answered_at == f.world.now and f.world.now - f.answered_before >= 0.94 * time
     ),
     "<n> has read stale data: <*>": lambda f, name, _: (
         f.service not in ("raft", "paxos") and (f.turn.node, f.answered_at) == (name, f.world.now)
     ),
-    "That makes <#> stale reads in this run, the last by <n>": lambda f, count, name: count > 1 and f.heard[name],
+    "This run has had <#> stale reads, most recently by <n>": lambda f, count, name: count > 1 and f.heard[name],
 }
 
 
@@ -118,33 +118,33 @@ def lack_room(f, names):
 
 
 ELECTIONS = {
-    "changing members|<n> leads {term} <#> and changes the members": lambda f, *_: any(
+    "changing members|<n> leads {term} <#> and is changing the membership": lambda f, *_: any(
         f.works(name) and f.halves(name)[1:] for name in f.running
     ),
     "The {voters} are now <ns>": lambda f, names: sorted(names) == f.voters,
     "<#> {is} needed": lambda f, count: count == len(f.voters) // 2 + 1,
-    "<ns> cop(y|ies) the log from <n> and cannot vote yet": lambda f, names, leader: (
+    "<ns> {is} copying the log from <n> and cannot vote yet": lambda f, names, leader: (
         f.works(leader) and not {*names} & {*f.voters}
     ),
-    "<n> needs a {majority} of the old {voters}, and one of the new": lambda f, name: f.halves(name)[1:],
-    "<n> no longer has a vote and steps down": lambda f, name: not f.leads(name) and name not in f.voters_of(name),
-    "<n> reaches too few of the {voters} it knows .<ns>.": lambda f, name, names: (
+    "<n> needs a {majority} of both the old and the new {voters}": lambda f, name: f.halves(name)[1:],
+    "<n> is no longer a voter and steps down": lambda f, name: not f.leads(name) and name not in f.voters_of(name),
+    "<n> cannot reach enough of its known {voters} .<ns>.": lambda f, name, names: (
         sorted(names) == f.voters_of(name) and f.runs(name) and not any(map(f.has_majority, f.running))
     ),
     "No (old |new )?(voter|acceptor) is running": lambda f: any(
         not any(map(f.runs, half)) for name in f.up for half in (f.voters, *f.halves(name))
     ),
-    "no {majority}|The {majority} is lost|No voter reaches enough of the {voters} that its log names": lambda f: (
+    "no {majority}|The {majority} is lost|No voter can reach a quorum of the {voters} in its configuration": lambda f: (
         not any(map(f.has_majority, f.running))
     ),
-    "no leader|Nobody leads|leader is (cut off|paused)": lambda f: f.is_leaderless,
+    "no leader|There is no leader|leader is (cut off|paused)": lambda f: f.is_leaderless,
     "election, {term} <#>": lambda f, term: f.is_leaderless and (f.service != "raft" or term in map(f.term, f.running)),
     "election, pre-vote": lambda f: f.is_leaderless and any(is_asking(f, name) for name in f.running),
     "just enough {voters}": lambda f: any(f.works(name) and is_tight(f, name) for name in f.running),
-    "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
+    "<n> leads {term} <#>( and can reach all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))
     ),
-    "a fault disturbs links or servers": lambda f: (
+    "a link or server fault is active": lambda f: (
         any(not it.plain or it.latency != it.usual for it in f.world.network.links())
         or any(it.service_time or it.disk.latency > it.disk.usual_latency for it in f.world.nodes.values())
     ),
@@ -163,29 +163,25 @@ ELECTIONS = {
         )
     ),
     "stale leader": lambda f: sum(map(f.leads, f.running)) > 1,
-    "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
-    "<n> still leads, but cannot work with a {majority}": lambda f, name: f.leads(name) and f.is_leaderless,
-    "The leader <n> is cut off from the {majority}, and writes need a working one": lambda f, name: (
+    "<n> still acts as leader": lambda f, name: f.leads(name) and f.runs(name),
+    "<n> is still leader but has no working {majority}": lambda f, name: f.leads(name) and f.is_leaderless,
+    "The leader <n> is cut off from the {majority}, so writes are blocked": lambda f, name: (
         f.runs(name) and not f.has_majority(name) and f.is_leaderless
     ),
-    "The leader <n> is <why>, and writes need a working one": lambda f, name, why: (
-        f.is_absent([name], why) and f.is_leaderless
-    ),
-    "Only <#> of <#> (old |new )?{voters} can work together, and <#> {is} needed": too_few,
-    "<n>'s timer has <t> left": lambda f, name, time: any(
-        f.timer_in(name, it, time) for it in ("election", "zab silence")
-    ),
-    "<n> asks whether the others have lost the leader too": is_asking,
-    "<n> is elected, and brings its followers up to date": lambda f, name: f.state(name).leading is not None,
+    "The leader <n> is <why>, so writes are blocked": lambda f, name, why: f.is_absent([name], why) and f.is_leaderless,
+    "Quorum is lost .<#> of <#> (old |new )?{voters} available, <#> required.": too_few,
+    "<n> times out in <t>": lambda f, name, time: any(f.timer_in(name, it, time) for it in ("election", "zab silence")),
+    "<n> is checking whether it could win an election .pre-vote.": is_asking,
+    "<n> has been elected and is syncing its followers": lambda f, name: f.state(name).leading is not None,
     "<n> has enough {votes} to lead": lambda f, name: f.service != "raft" and not f.leads(name),
-    "<n> needs <#> more {votes}(, and <ns> competes? with it)?": needs,
+    "<n> needs <#> more {votes}(, and <ns> {is} competing with it)?": needs,
     "<n> wins {term} <#> with <#> of <#> {votes}": wins,
     "<n> reaches a {majority} again": lambda f, name: f.works(name),
-    "<n> goes on leading without <ns>: <#> of <#> {voters} are (just )?enough": lambda f, name, gone, *counts: (
+    "<n> remains leader without <ns>: <#> of <#> {voters} are (just )?enough": lambda f, name, gone, *counts: (
         f.works(name) and not f.reach(name, gone) and counts == reached(f, name)
     ),
-    "The leader <n> is left without <ns>": lambda f, name, gone: f.leads(name) and not f.reach(name, gone),
-    "<ns> follows? <n> and {has} caught up": lambda f, names, leader: all(
+    "The leader <n> has lost contact with <ns>": lambda f, name, gone: f.leads(name) and not f.reach(name, gone),
+    "<ns> {is} following <n> and {has} caught up": lambda f, names, leader: all(
         f.state(name).leader == leader and f.talk(name, leader) for name in names
     ),
     "<n> learns that <n> has won {term} <#> and steps down": lambda f, name, leader, term: (
@@ -194,33 +190,33 @@ ELECTIONS = {
     "<n> learns of the newer {term} <#> and steps down": lambda f, name, term: (
         not f.leads(name) and f.term(name) == term
     ),
-    "<n> has heard no {majority} for too long and steps down": lambda f, name: (
+    "<n> times out waiting for a {majority} and steps down": lambda f, name: (
         not f.leads(name) and f.has_timed_out(name)
     ),
     "<n> steps down": lambda f, name: not f.leads(name),
-    "<n> wants to lead, but is in touch with only <#> of <#> {voters}, counting itself": lambda f, name, *counts: (
+    "<n> cannot win an election: it can reach only <#> of <#> {voters}, including itself": lambda f, name, *counts: (
         counts == reached(f, name) and not f.has_majority(name) and 2 * counts[0] <= counts[1] == len(f.voters)
     ),
-    "<n> wants to lead, but is in touch with too few {voters}, counting itself": lambda f, name: (
+    "<n> cannot win an election: it can reach too few {voters}, including itself": lambda f, name: (
         not f.has_majority(name)
     ),
-    "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: (
+    "<n> (has not heard from a leader( for <t>)?|times out) and starts an election": lambda f, name, _: (
         f.has_timed_out(name) and not is_asking(f, name)
     ),
-    "<n> (has heard no leader( for <t>)?|times out) and tries to start an election": lambda f, name, _: (
+    "<n> (has not heard from a leader( for <t>)?|times out) and tries to start an election": lambda f, name, _: (
         f.has_timed_out(name) and is_asking(f, name)
     ),
     "<n> tries to start an election": is_asking,
-    "<n> calls (an|the first) election|<n> tries {term} <#>": lambda f, one, other, _: f.has_sent(one or other),
-    "Nobody leads yet, so <n> tries {term} <#>": lambda f, name, _: f.is_leaderless and f.has_sent(name),
-    "The {votes} of {term} <#> are split, so <n> tries {term} <#>": lambda f, old, name, new: (
+    "<n> starts (an|the first) election|<n> retries in {term} <#>": lambda f, one, other, _: f.has_sent(one or other),
+    "There is no leader yet, so <n> retries in {term} <#>": lambda f, name, _: f.is_leaderless and f.has_sent(name),
+    "The {votes} in {term} <#> are split, so <n> retries in {term} <#>": lambda f, old, name, new: (
         old not in f.winners and new > old and f.has_sent(name)
     ),
-    "<n> drops its (uncommitted |committed )?entries from index <#> on, and takes the leader's": lambda f, name, _: (
+    "<n> replaces its (uncommitted |committed )?entries from index <#> onward with the leader's": lambda f, name, _: (
         f.turn.node == name
     ),
     "<n> drops the transactions that the new leader has never seen": lambda f, name: f.turn.node == name,
-    "(The|An old) session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: any(
+    "(The|An old) session of <n> expires, releasing its locks and ephemeral znodes": lambda f, _: any(
         each.zxid <= f.state(name).last_committed and getattr(each.txn.body, "expired", False)
         for name in filter(f.works, f.up)
         for each in f.state(name).log.transactions

@@ -105,7 +105,7 @@ class Hunt:
 
     def _check_standstill(self, sentence):
         """No write that was sent since a tile began to say so may succeed while it does."""
-        is_said = "nothing new" in sentence or "cannot work with" in sentence
+        is_said = "nothing new" in sentence or "is still leader but has no working" in sentence
         if not is_said or self._standstill is None:
             self._standstill = self._writes if is_said else None
         elif self._writes > self._standstill:

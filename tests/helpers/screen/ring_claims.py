@@ -95,10 +95,10 @@ def is_held_back(f, names, why):
     side = max(f.ring_sides, key=len)
     away = {*f.ring.names} - {*side}
     reasons = {
-        "that needs a majority": 2 * len(away) >= len(f.ring.names),
-        "another change is under way": f.ring.coming,
+        "a majority is required": 2 * len(away) >= len(f.ring.names),
+        "another change is running": f.ring.coming,
         f"each key needs {f.settings.n} nodes": len(f.ring.goal) <= f.settings.n,
-        "that could lose writes": len(away) >= f.settings.w,
+        "writes could be lost": len(away) >= f.settings.w,
         "all others must be up": len(away) > 1,
     }
     return reasons[why] and all(f.believes(name, "dead") for name in names or ())
@@ -110,113 +110,115 @@ def are_evicted(f, names):
 
 RING = {
     "Unless <n> returns, it will be removed": counts_down,
-    "<n> is removed once all other nodes answer and most agree": lambda f, name: any(
+    "<n> will be removed once all other nodes respond and most agree": lambda f, name: any(
         (plan := f.state(each).transition.plan) and plan.change.node == name for each in f.running
     ),
     "(<ns> {is} not|No node is) removed: <*>": is_held_back,
     "Some keys are offline": some_keys_are_offline,
-    "<ns> (was|were) removed as dead, and can join again on return": are_evicted,
-    "<ns> {is} back, and about to join again": lambda f, names: are_evicted(f, names) and all(map(f.runs, names)),
+    "<ns> (was|were) removed as dead, but can rejoin later": are_evicted,
+    "<ns> {is} back and about to rejoin": lambda f, names: are_evicted(f, names) and all(map(f.runs, names)),
     "copies are missing|<#> keys? {has} fewer than <#> copies": are_short,
     "Each key belongs on <#> of the <#> nodes": lambda f, copies, count: (
         (copies, count) == (min(count, f.settings.n), len(f.ring.names))
         and not any(are_full(f, [name]) for name in f.ring.names)
         and all(len(f.reach(name, f.ring.names)) == count for name in f.ring.names)
     ),
-    "no member runs|No member is running": lambda f: not f.ring_sides,
+    "no members running|No member is running": lambda f: not f.ring_sides,
     "no write quorum|A write needs <#> nodes?": lacks_quorum,
-    "A write needs <#> nodes, and only <#> members? runs?": lambda f, needed, count: (
+    "A write needs <#> nodes, but only <#> {is} running": lambda f, needed, count: (
         lacks_quorum(f, needed) and [count] == [len(each) for each in f.ring_sides]
     ),
-    "some writes fail|Part of the key space lacks the <#> working replicas? that a write needs": some_keys_lack_quorum,
+    "some writes fail|Some key ranges do not have the <#> working replicas? a write needs": some_keys_lack_quorum,
     "disk full": lambda f: any(are_full(f, [name]) for name in f.running),
     "<ns> (has a full disk|have full disks)(, and cannot confirm writes)?": are_full,
     "No side has the <#> nodes that a write needs": lambda f, count: all(len(each) < count for each in f.ring_sides),
-    "Some nodes have yet to declare the other side dead": lambda f: len(f.ring_sides) == 2 and not are_estranged(f),
-    "Some nodes have yet to declare the other sides dead": lambda f: len(f.ring_sides) > 2 and not are_estranged(f),
-    "The nodes go by different lists of members": lambda f: len({f.state(it).ring.everyone for it in f.running}) > 1,
-    "(No answer crosses the split, so t|T)he sides take each other for dead": are_estranged,
+    "Some nodes have not yet declared the other side dead": lambda f: len(f.ring_sides) == 2 and not are_estranged(f),
+    "Some nodes have not yet declared the other sides dead": lambda f: len(f.ring_sides) > 2 and not are_estranged(f),
+    "The nodes disagree about the ring's membership": lambda f: (
+        len({f.state(it).ring.everyone for it in f.running}) > 1
+    ),
+    "(The network is split .partitioned., so t|T)he sides consider each other dead": are_estranged,
     "Hints kept on each side: <*>": side_hints,
-    "<n> {misses} <ns>, and keeps unconfirmed writes as hints": lambda f, name, targets: (
+    "<n> {misses} <ns>, so it saves unconfirmed writes for later .hinted handoff.": lambda f, name, targets: (
         not f.reach(name, targets) and all(f.hints([name], [each]) for each in targets)
     ),
-    "(The sides|<ns>) have found each other again": lambda f, names: all_know(f, names or f.ring.everyone),
-    "The sides have found each other again, and have handed over their hints": lambda f: (
+    "The partition has healed|<ns> have reconnected": lambda f, names: all_know(f, names or f.ring.everyone),
+    "The partition has healed, and the nodes have replayed their hints": lambda f: (
         all_know(f, f.ring.everyone) and not f.hints(targets=f.ring.everyone)
     ),
-    "<ns> {is} <why>, and not suspected yet": lambda f, names, why: (
+    "<ns> {is} <why> but not yet suspected": lambda f, names, why: (
         f.is_absent(names, why) and all(f.believes(name, "alive", [it]) for name in names for it in f.ring_sides[0])
     ),
     "<n> has suspected <n> for <t>": lambda f, watcher, name, time: (
         f.believes(name, "suspected", [watcher])
         and is_about(time, f.world.now - f.world.timer(watcher, f.service, f"suspicion {name}").set_at)
     ),
-    "at <t> a suspect counts as dead": lambda f, time: any(
+    "the suspicion timeout is <t>": lambda f, time: any(
         timer.startswith("suspicion") and is_about(time, each.due - each.set_at)
         for name in f.running
         for (_, timer), each in f.world.node(name).timers.items()
     ),
-    "<n> gets no answer from <n>, and suspects it": lambda f, watcher, name: (
+    "<n> gets no response from <n> and suspects that it has failed": lambda f, watcher, name: (
         f.believes(name, "suspected", [watcher]) and f.has_timed_out(watcher)
     ),
-    "<n> still runs, but is declared dead by <n>": lambda f, name, watcher: (
+    "<n> is still running but is declared dead by <n>": lambda f, name, watcher: (
         len(f.ring_sides) == 1 and f.runs(name) and f.believes(name, "dead", [watcher])
     ),
-    "<ns> {has} stayed silent, and {is} declared dead": lambda f, names: (
+    "<ns> {has} not responded and {is} declared dead": lambda f, names: (
         len(f.ring_sides) == 1 and all(f.believes(name, "dead") and not f.runs(name) for name in names)
     ),
-    "<ns> accepts? no clients while starting or stopping": lambda f, names: all(
+    "<ns> rejects? clients while starting or stopping": lambda f, names: all(
         f.runs(it) and f.state(it).phase != "serving" for it in names
     ),
-    "<ns> answers? again, and every running node knows it": all_know,
-    "<ns> runs?, but not every node knows that yet": lambda f, names: all(
+    "<ns> {is} responding again and marked as up by all running nodes": all_know,
+    "<ns> {is} up, but not all nodes have detected it yet": lambda f, names: all(
         f.runs(it) and not all_know(f, [it]) for it in names
     ),
-    "The (others|nodes) keep <#> hints?: (a write|writes) for <ns>": lambda f, count, names: (
+    "The (others|nodes) hold <#> hints? .(a write|writes) saved for <ns>.": lambda f, count, names: (
         len(f.ring_sides) == 1
         and count == f.hints().total()
         and (count == f.hints(targets=names).total() or len(names) == 2 < len(f.servers) - len(f.running))
     ),
-    "The (others|nodes) keep <#> hints, <#> of them for <ns>": lambda f, total, count, names: (
+    "The (others|nodes) hold <#> hints, <#> of them for <ns>": lambda f, total, count, names: (
         len(f.ring_sides) == 1 and (total, count) == (f.hints().total(), f.hints(targets=names).total())
     ),
-    "<n> drops hints that are too old by its clock": lambda f, name: (
+    "<n> drops hints that have expired according to its clock": lambda f, name: (
         f.world.node(name).clock.read(f.world.now) > f.settings.hint_lifetime
     ),
     "A deleted value of <*> is back": lambda f, key: any(
         not each.deleted for name in f.up for each in f.state(name).storage.get(key).siblings
     ),
     "<n> had dropped its tombstone": lambda f, name: name in f.up,
-    "hints to hand back": deliverable,
-    "<#> hints? must still go to <ns>": lambda f, count, _: count == deliverable(f),
-    "The running nodes have handed over their hints for <ns>": lambda f, names: (
+    "hints to replay": deliverable,
+    "<#> hints? must still be replayed to <ns>": lambda f, count, _: count == deliverable(f),
+    "The running nodes have replayed their hints to <ns>": lambda f, names: (
         all(map(f.runs, names)) and not f.hints(targets=names)
     ),
-    "rebalancing|The change is not in force yet": lambda f: f.ring.coming,
-    "changing members|The nodes are agreeing on a change of members": lambda f: any(
+    "rebalancing|The change has not taken effect yet": lambda f: f.ring.coming,
+    "changing members|The nodes are agreeing on a membership change": lambda f: any(
         f.state(it).proposal for it in f.up
     ),
-    "A change of members waits: <#> of <#> must agree": lambda f, needed, count: (
+    "A membership change is pending: <#> of <#> must agree": lambda f, needed, count: (
         (needed, count) == (count // 2 + 1, len(f.ring.names))
         and all(len(side & {*f.ring.names}) < needed for side in writers(f))
     ),
-    "Part of the key space has no replica that runs": some_keys_are_offline,
-    "rebalance is held up": cannot_end,
+    "Some key ranges have no running replicas": some_keys_are_offline,
+    "rebalance is blocked": cannot_end,
     "(The move|Change of weights|(Removal|Join|Replacement) of <*>) waits for <ns>": waits_for,
     "((restart|resume) <*>, or: )?remove node <n> --force": can_be_forced,
     "(restart|resume) <*>": lambda f, text: not any(map(f.runs, names_in(text))),
     "<ns> {is} removed by force, and no keys are copied first": lambda f, names: {*names}.isdisjoint(f.ring.everyone),
-    "<*>, so <#>( of <#>)? cop(y|ies) of keys must move": joins,
+    "<*>, so <#>( of <#>)? cop(y|ies) must move": joins,
     "<#> of <#> cop(y|ies) {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
     "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
-    "the change is not in force yet": lambda f: f.ring.coming,
-    "The new weights are in force": lambda f: not f.ring.coming,
-    "The store has <#> nodes? now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
+    "the change has not taken effect yet": lambda f: f.ring.coming,
+    "The new weights are in effect": lambda f: not f.ring.coming,
+    "The store now has <#> nodes?": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
     "<#> cop(y was|ies were) made( .<#> if placed by hash mod <#> instead of a ring.)?": lambda f, made, rival, count: (
         made == f.arrived() and (count is None or (count == len(f.ring.names) and rival > len(f.moves())))
     ),
-    "A node deletes a key that has moved away once all of the key's replicas have it": lambda f: f.arrived() > 0,
-    "The change of members is taken back, and the keys stay where they were": lambda f: not f.ring.coming,
+    "The previous owner deletes a moved key once all of its replicas have stored it": lambda f: f.arrived() > 0,
+    "The membership change is rolled back, and the keys stay where they were": lambda f: not f.ring.coming,
 }
 
 

@@ -130,7 +130,7 @@ def accepted(f, value):
 
 SYNOD = {
     **DISKS,
-    "no quorum|Only <#> of 5 acceptors can work together, and 3 are needed": lambda f, count: (
+    "no quorum|Quorum is lost .<#> of 5 acceptors available, 3 required.": lambda f, count: (
         count in (None, most := max(len(f.reach(name)) for name in f.servers)) and most < 3
     ),
     "The value <*> is chosen(: <ns> {has} accepted it in ballot <*>)?": lambda f, value, names, _: (

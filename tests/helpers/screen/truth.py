@@ -194,11 +194,11 @@ class Truth:
             self.claim("leader", not working, said)
         if health_of(text) == "✓":
             self.claim("health", working, said)
-        if "reaches all" in text:
+        if "can reach all" in text:
             self.claim("health", working and len(self.reach(working[0], voters, "raft")) == len(voters), said)
         for count in re.findall(r", with (\d+) of \d+", said):
             self.claim("count", working and int(count) == len(self.reach(working[0], voters, "raft")), said)
-        for count, whole in re.findall(r"(\d+) of (\d+) can talk", said):
+        for count, whole in re.findall(r"(\d+) of (\d+) available", said):
             most = max(len(self.reach(name, voters, "raft")) for name in voters)
             self.claim("count", (int(count), int(whole)) == (most, len(voters)), f"only {count} of {whole}")
 
@@ -263,7 +263,7 @@ class Truth:
             if row and len(reached) < len(each.in_sync_replicas):
                 self.claim("stuck", re.search("wait|needs|leader|no controller|in sync|disk", row[0]), row[0])
         stuck = sum(map(self.takes_no_writes, partitions))
-        counts = re.findall(r"(?:(\d+) of|all) (\d+) (?:partitions )?(?:wait|is stuck|are stuck|ha[sv])", said)
+        counts = re.findall(r"(?:(\d+) of|all) (\d+) (?:partitions )?(?:wait|(?:is|are) (?:stuck|below)|ha[sv])", said)
         for count, whole in counts:
             self.claim("count", (int(count or whole), int(whole)) == (stuck, len(partitions)), said)
         if health_of(text) == "✓":

@@ -116,7 +116,7 @@ def test_a_fault_outlasts_a_raised_timeout(timeout):
         ("wait 1s\nkill n1", "", 'leave out "kill n1"'),
         ("shut down n1", "", "without other faults"),
         ("rolling restart", "", "without other faults"),
-        ("wait 1s", "--profile leaders", "leave out its random faults"),
+        ("wait 1s", "--profile leaders", "remove the random faults"),
         ("compare nodes=3,5", "", "choose it with --set nodes=3"),
         ("set nodes=3", "--save t.json", "are for one run"),
         ("set nodes=3", "--set fault=none", "leave one out"),
@@ -134,10 +134,10 @@ def test_what_cannot_be_tried_is_refused_in_one_sentence(run, script, options, c
     cases(
         slow=[(CASSANDRA + header("nodes=2 replication_factor=2 consistency=ONE"), 0, "A read can miss a write")],
         long=[
-            (KAFKA + header("nodes=4 controllers=1 separate_controllers=true"), 0, "any fault of n1 no outage"),
-            (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), 0, "no leader fails over"),
+            (KAFKA + header("nodes=4 controllers=1 separate_controllers=true"), 0, "any fault on n1 no outage"),
+            (KAFKA + header("nodes=5 controllers=2 separate_controllers=true"), 0, "leaders cannot fail over"),
             # The offsets have three replicas, so either zone has two of them for some groups.
-            (KAFKA + header("nodes=4 zones=2 default.replication.factor=4"), 1, "other faults can stop them"),
+            (KAFKA + header("nodes=4 zones=2 default.replication.factor=4"), 1, "different faults can block them"),
         ],
     ),
 )

@@ -30,7 +30,7 @@ def test_a_failed_expectation_gives_its_line_its_value_and_the_cause():
     assert line == "  ✗ line 3: expect served-within(raft, 1s) >= 99%"
     assert "served-within(raft, 1s) is " in value
     assert cause.startswith("    raft: ")
-    assert "n1 and n2 are down, so only 1 of 3 voters can work together" in flowing(result)
+    assert "n1 and n2 are down, so quorum is lost (1 of 3 voters available" in flowing(result)
 
 
 def test_a_request_meets_the_deadline_only_if_it_is_served_in_time_and_a_young_one_is_left_out():
@@ -43,7 +43,7 @@ def test_a_request_meets_the_deadline_only_if_it_is_served_in_time_and_a_young_o
 
 @pytest.mark.parametrize("deadline", ["soon", "99%", "1"])
 def test_a_deadline_must_be_a_time(deadline):
-    with pytest.raises(BadInput, match="is no time; write one such as 500ms"):
+    with pytest.raises(BadInput, match="expected a duration such as 500ms"):
         scenario_of(f"expect served-within(raft, {deadline}) > 99%")
 
 

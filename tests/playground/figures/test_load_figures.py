@@ -200,8 +200,8 @@ def test_an_overload_is_told_as_one_and_not_as_outages_of_shards():
     window = window_of(result, result.figures["ring"].overloads[0].since / SECOND, 3)
     text = told(result)
     assert headline(result).startswith("The ring was overloaded from")
-    assert "All 3 servers are full" in text
-    assert f"{window.asked:.0f} requests a second are asked, and {window.served:.0f} served" in text
+    assert "All 3 servers are saturated" in text
+    assert f"{window.asked:.0f} req/s offered, {window.served:.0f} served" in text
     assert "███" in text
     assert "down" not in text
     assert "No system had an outage" not in text
@@ -212,7 +212,7 @@ def test_an_overload_is_told_as_one_and_not_as_outages_of_shards():
 def test_an_outage_during_an_overload_is_still_told():
     result = result_of("raft", "wait 1s\nkill leader\nwait 2s", "traffic=120")
     assert result.figures["raft"].longest_outage > 0
-    assert "no other is elected yet" in told(result)
+    assert "no new leader has been elected yet" in told(result)
 
 
 @pytest.mark.slow
@@ -227,7 +227,7 @@ def test_a_server_that_drops_nothing_ends_up_serving_nobody():
 def test_the_balancer_needs_no_capacity_for_the_same_words():
     _, result = script("wait 2s", 'services=["balancer"]', "traffic=300")
     assert headline(result).startswith("The balancer was overloaded from")
-    assert "All 4 servers are full" in told(result)
+    assert "All 4 servers are saturated" in told(result)
 
 
 @pytest.mark.parametrize("seed", cases(slow=range(len(SYSTEMS)), long=range(len(SYSTEMS), 42)))
@@ -235,7 +235,7 @@ def test_overload_and_faults_raise_no_false_alarm_and_their_run_replays(seed):
     run = played(scenario_of(drawn_overload(seed)))
     result = run.with_overview(run.result())
     assert result.outcome == "pass"
-    assert "busiest server" in report(result)
+    assert "highest utilization" in report(result)
     assert played(load(save(run.recording), "run.json")).digest == run.digest
 
 

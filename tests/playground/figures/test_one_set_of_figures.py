@@ -111,7 +111,7 @@ def test_offset_commits_are_no_requests_of_the_workload():
 def test_an_outage_is_not_blamed_on_a_fault_that_came_later():
     outage = figures_after(scenario_of("wait 1s\nkill n1\nwait 300ms\nkill n2 n3\nwait 3s\n", BROKER))["broker"].outage
     assert outage.since < 1.3 * SECOND
-    assert outage.first_cause.startswith("the controller has yet to give up on n1, which is down")
+    assert outage.first_cause.startswith("the controller has not yet fenced n1, which is down")
 
 
 @pytest.mark.slow
@@ -143,7 +143,7 @@ def test_harm_by_design_is_named_and_counted():
     (finding,) = result.by_design
     reordered = next(check.total for check in result.checks if check.name == "nonmonotonic-send")
     assert finding.harm == {"reordered record": reordered}
-    assert f"by design (broker): {reordered} reordered record" in flowing(result)
+    assert f"expected (broker): {reordered} reordered record" in flowing(result)
 
 
 @pytest.mark.slow
@@ -151,7 +151,7 @@ def test_an_automatic_removal_is_among_the_faults_until_the_node_returns():
     result = script("wait 1s\nkill n2\nwait 5s\nrestart n2\nwait 3s", RING)[1]
     (removal,) = (span for span in result.overview.faults if span.setting)
     assert 4 * SECOND < removal.since < 6 * SECOND < removal.until < result.overview.until
-    assert "ring removes n2 (ring.remove_dead_after); it is back at " in flowing(result)
+    assert "ring removes n2 (ring.remove_dead_after); it returns at " in flowing(result)
 
 
 @pytest.mark.slow
@@ -178,7 +178,7 @@ def test_a_topic_holds_its_records_during_a_hand_over_too():
         ("expect availability(raft) > 0.99", "write 99%"),
         ("expect not 0.999 <= availability()", "write 99.9%"),
         ("wait until availability(ring) >= 1 within 1s", "write 100%"),
-        ("expect outage(raft) < 1%", "is a time"),
+        ("expect outage(raft) < 1%", "is a duration"),
         ("expect served(ring) > 99%", "write availability(ring)"),
         ("show served(raft)", "write availability(raft)"),
     ],

@@ -58,8 +58,9 @@ def test_records_that_retention_deletes_before_they_are_read_are_counted():
     assert RATE * (4 - 2.8) < len(deleted) < RATE * 4
     assert result.figures["broker"].never_read == len(deleted) == answer(run, "never-read(billing)")
     assert result.figures["broker"].lost_writes == 0
-    assert f"never gets {len(deleted)} records: they were deleted before they were read (retention.ms: 1 s)" in flowing(
-        result
+    assert (
+        f"never receives {len(deleted)} records: they were deleted before they were read (retention.ms: 1 s)"
+        in flowing(result)
     )
 
 
@@ -79,7 +80,7 @@ def test_with_latest_such_a_group_skips_what_was_written_meanwhile():
     away = [record for record in unpolled(run, polled) if 1_000_000 < record.at < 4_500_000]
     assert len(away) > RATE * 2.5
     assert (result.figures["broker"].never_read, result.figures["broker"].read_twice) == (len(away), 0)
-    assert "began at the newest record (auto.offset.reset: latest)" in flowing(result)
+    assert "started from the newest record (auto.offset.reset: latest)" in flowing(result)
 
 
 @pytest.mark.slow
@@ -103,7 +104,7 @@ def test_a_comparison_never_leaves_out_records_that_are_not_read():
     ]
     table = ComparisonTable(columns)
     assert "never read" in [row.label for row in table.rows]
-    assert any(note.startswith("A, broker: ") and "never gets" in note for note in table.notes())
+    assert any(note.startswith("A, broker: ") and "never receives" in note for note in table.notes())
 
 
 @pytest.mark.slow

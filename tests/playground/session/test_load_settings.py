@@ -20,20 +20,20 @@ def read(lines):
 @pytest.mark.parametrize(
     ("lines", "words"),
     [
-        ('set services=["keeper"] / set capacity=100', "cannot apply to keeper"),
-        ("set capacity=100000", "2,000 a second at most"),
-        ("set traffic=100000", "5,000 a second at most"),
-        ("set traffic=1000 / load 10", "line 2: the traffic can be 5,000"),
+        ('set services=["keeper"] / set capacity=100', "does not apply to keeper"),
+        ("set capacity=100000", "at most 2,000 per second"),
+        ("set traffic=100000", "at most 5,000 per second"),
+        ("set traffic=1000 / load 10", "line 2: .*the limit is 5,000"),
         ("wait 1s / set traffic=200", "load 3"),
         ("set ring.capacity=100", "did you mean: capacity=100"),
         ("set capacity=-1", "at least 0"),
-        ("set shed_after=1s", "needs a capacity"),
+        ("set shed_after=1s", "requires a server capacity"),
         ("capacity n2 15", "line 1: .*set capacity=100"),
         ("set capacity=100 / capacity n2 0", "from 1 to"),
         ("expect ceiling(raft) > 10", "set capacity=100"),
         ("expect throughput(raft) > 90%", "is a rate"),
-        ('use production / set services=["etcd"] / set capacity=100 / set retries=3', "repeats no request"),
-        ('set services=["kafka"] / set capacity=100 / set shed_after=1s', "hold their producers back"),
+        ('use production / set services=["etcd"] / set capacity=100 / set retries=3', "does not retry"),
+        ('set services=["kafka"] / set capacity=100 / set shed_after=1s', "apply backpressure"),
     ],
 )
 def test_what_cannot_work_is_refused_before_the_run(lines, words):
@@ -42,7 +42,7 @@ def test_what_cannot_work_is_refused_before_the_run(lines, words):
 
 
 def test_real_clients_get_no_capacity():
-    with pytest.raises(BadInput, match="only for simulated clients"):
+    with pytest.raises(BadInput, match="only to simulated clients"):
         with_gateways(read("set capacity=100").spec)
 
 
@@ -54,7 +54,7 @@ def test_real_clients_get_no_capacity():
         ("set workload.raft.rate=200", "set capacity=100"),
         ('set capacity=100 / set shed_after=1s / set services=["ring"]', "time out after 250ms"),
         ("set capacity=10", "below 30"),
-        ("use dashboard / set capacity=100", "does nothing for keeper"),
+        ("use dashboard / set capacity=100", "has no effect on keeper"),
         ("set capacity=100 / set traffic=50 / set workload.rate=5", "overrules"),
         ("set capacity 100", "writes a key"),
     ],

@@ -48,10 +48,10 @@ CLAIMS = {
     r"(n\d+)(?: has|:) (\d+) of (\d+)": lambda facts, name, votes, voters: (
         int(voters) == len(facts.voters) and (facts.service == "keeper" or int(votes) in votes_of(facts, name))
     ),
-    r"(\d+) of (\d+) can talk": lambda facts, some, voters: (
+    r"(\d+) of (\d+) available": lambda facts, some, voters: (
         (int(some), int(voters)) == (most_in_reach(facts), len(facts.voters))
     ),
-    r"(\d+) (?:is|are) needed": lambda facts, needed: int(needed) == len(facts.voters) // 2 + 1,
+    r"(\d+) required": lambda facts, needed: int(needed) == len(facts.voters) // 2 + 1,
     r"(n\d+) leads .*, with (\d+) of": lambda facts, name, some: int(some) == len(facts.reach(name, facts.voters)),
     r"(n\d+) leads .*, without (n\d+)": lambda facts, name, other: not facts.talk(name, other),
 }
@@ -114,7 +114,7 @@ def test_an_election_goes_from_the_lost_leader_over_the_votes_to_the_new_term():
         session.run_until(session.world.next_at())
     new = session.leader("raft")
     assert said[0] == f"no leader: {old} is down"
-    assert f"electing: {new} has 2 of 5 votes in term 2, 3 are needed" in said
+    assert f"electing: {new} has 2 of 5 votes in term 2 (3 required)" in said
     assert (line.stage, line.wordings[0]) == (Stage.DONE, f"{new} leads term 2, without {old}")
     session.do(f"restart {old}")
     session.run_until(session.world.now + 500 * MS)
@@ -126,7 +126,7 @@ def test_without_a_majority_the_line_counts_who_can_talk(kind):
     session = started(kind)
     session.do("kill n1 n2 n3")
     line = line_of(session)
-    assert (line.stage, line.wordings[0]) == (Stage.STUCK, "no leader: 2 of 5 can talk, 3 are needed")
+    assert (line.stage, line.wordings[0]) == (Stage.STUCK, "no leader: 2 of 5 available, 3 required")
 
 
 def test_a_server_without_a_vote_is_named():

@@ -143,7 +143,7 @@ def test_the_monitor_and_the_report_measure_the_same_outage(kind):
     figures = watched.monitor.services[kind].meter.figures(watched.session.world.now)
     reported = Run.of(watched.session.recording()).play().figures()[kind]
     assert reported.longest_outage == figures.longest_outage >= figures.longest_full_outage >= last.stalled
-    assert sum("succeeds, after an outage of" in line.text for line in watched.monitor.story) == 1
+    assert sum("succeeds after an outage of" in line.text for line in watched.monitor.story) == 1
 
 
 def test_one_client_that_is_cut_off_is_no_outage():
@@ -162,7 +162,7 @@ def test_a_bare_majority_has_nothing_to_spare(kind):
     assert watched.status.headline.startswith("just enough")
     watched.session.do(f"kill {followers[2]}")
     assert watched.status.health is Health.DOWN
-    assert watched.status.sentence.startswith("Only 2 of 5")
+    assert watched.status.sentence.startswith("Quorum is lost (2 of 5")
 
 
 def test_two_primaries_are_not_healthy_although_they_serve_everybody():
@@ -176,7 +176,7 @@ def test_the_report_counts_the_time_in_which_a_lost_broker_is_still_named_the_le
     watched = Watched("broker")
     watched.strike(FAULTS[fault].format(key="n5", others="n1 n2 n3 n4"))
     watched.session.run_until(watched.session.world.now + 500 * MS)
-    assert watched.status.headline == "3 of 5 held up"  # It leads one partition, and follows in two.
+    assert watched.status.headline == "3 of 5 blocked"  # It leads one partition, and follows in two.
     world = watched.session.world
     assert sum(each.time_vacant(world.now) for each in watched.session.timelines["broker"].shards.values()) == 500 * MS
 
@@ -209,7 +209,7 @@ def test_an_outage_names_its_clients_and_says_if_they_reach_no_server():
     watched = Watched("ring")
     watched.strike(FAULTS["clients alone"])
     *_, last = watched.watch(SECOND)
-    assert (last.headline, last.sentence) == ("outage", "c1 and c2 are cut off from every server that runs.")
+    assert (last.headline, last.sentence) == ("outage", "c1 and c2 are cut off from every running server.")
 
 
 def test_an_outage_does_not_end_because_some_partitions_get_a_cause_for_it():
@@ -217,7 +217,7 @@ def test_an_outage_does_not_end_because_some_partitions_get_a_cause_for_it():
     watched.strike(FAULTS["clients alone"])
     list(watched.watch(600 * MS))
     watched.session.do("kill n5")
-    assert (watched.status.health, watched.status.headline) == (Health.DOWN, "3 of 5 held up")
+    assert (watched.status.health, watched.status.headline) == (Health.DOWN, "3 of 5 blocked")
 
 
 @pytest.mark.parametrize("kind", ["ring", "broker"])

@@ -40,14 +40,14 @@ def followed(hunt, command=None):
 def test_full_disks_stay_the_cause_after_the_leader_has_stepped_down():
     hunt = after("disk n1 full", "kill n2 n4", then=800)
     assert hunt.monitor.status("raft").sentence == "n1 has a full disk, and too few others can commit."
-    assert "n3 has heard no majority for too long and steps down." in story(hunt)
+    assert "n3 times out waiting for a majority and steps down." in story(hunt)
     assert "enough" not in story(hunt)
 
 
 def test_the_time_in_which_a_server_led_is_no_silence():
     hunt = after("deafen n3", then=700)
     hunt.do("kill n1 n2", "restart n4 n5", "heal", "fire election on n3", then=5 * MS)
-    assert "n3 has heard no leader and tries to start an election." in story(hunt)
+    assert "n3 has not heard from a leader and tries to start an election." in story(hunt)
 
 
 def test_votes_that_no_disk_has_saved_are_not_split():
@@ -55,7 +55,7 @@ def test_votes_that_no_disk_has_saved_are_not_split():
 
 
 @pytest.mark.parametrize(
-    ("command", "why"), [("members n1 n2 n4", "no longer has a vote"), ("transfer n1", "learns of the newer term 2")]
+    ("command", "why"), [("members n1 n2 n4", "is no longer a voter"), ("transfer n1", "learns of the newer term 2")]
 )
 def test_a_leader_that_worked_until_it_stepped_down_says_why(command, why):
     assert f"n3 {why} and steps down." in story(after(command, then=100))
@@ -64,7 +64,7 @@ def test_a_leader_that_worked_until_it_stepped_down_says_why(command, why):
 def test_a_leader_whose_messages_are_lost_does_not_reach_all():
     assert (
         after("cut n3 -> * of AppendEntries").monitor.status("raft").sentence
-        == "n3 leads term 1; a fault disturbs links or servers."
+        == "n3 leads term 1; a link or server fault is active."
     )
 
 
@@ -84,11 +84,11 @@ def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new
 
     run.session.world.add_observer(Watch(note, "paxos", after_faults=note))
     run.play_to(400 * MS)
-    assert any(" reaches too few of the acceptors it knows (n1, n2, n3)." in sentence for sentence in sentences)
+    assert any(" cannot reach enough of its known acceptors (n1, n2, n3)." in sentence for sentence in sentences)
 
 
 def test_two_votes_against_two_are_split():
-    assert "The votes of term 1 are split, so " in story_of_scenario("raft-split-vote")
+    assert "The votes in term 1 are split, so " in story_of_scenario("raft-split-vote")
 
 
 def test_a_learner_that_is_down_copies_nothing():
@@ -141,7 +141,7 @@ def test_a_leader_sends_no_new_entry_to_a_server_that_is_far_behind():
 def test_a_leader_that_wins_with_two_and_needs_four_to_commit_is_not_cut_off():
     hunt = Hunt("paxos", phase_1_quorum=2, phase_2_quorum=4)
     hunt.do("kill n1 n2")
-    assert hunt.monitor.status("paxos").sentence == "Only 3 of 5 acceptors can work together, and 4 are needed."
+    assert hunt.monitor.status("paxos").sentence == "Quorum is lost (3 of 5 acceptors available, 4 required)."
 
 
 def test_voters_that_are_all_down_are_not_counted():
@@ -228,7 +228,7 @@ def test_the_time_in_which_no_client_asks_is_no_part_of_an_outage():
     hunt = after("isolate app1 app2", then=600)
     hunt.do("kill app1 app2", "heal", then=1_500 * MS)
     hunt.do("restart app1", then=500 * MS)
-    assert story(hunt).endswith("A request of app1 succeeds.")
+    assert story(hunt).endswith("A request from app1 succeeds.")
 
 
 def test_a_leader_of_an_idle_cluster_is_said_to_step_down_at_the_instant_at_which_it_does():
@@ -243,7 +243,7 @@ def test_a_removed_server_gets_no_count_of_votes_among_the_voters_that_it_rememb
     hunt = after("members n1 n2 n3", then=1_000)
     hunt.do("partition n1 n3", then=1_000 * MS)
     assert not hunt.wrong
-    assert "wants to lead" in story(hunt)
+    assert "cannot win an election" in story(hunt)
 
 
 def test_the_repair_that_ends_an_outage_is_not_followed_by_news_of_that_outage():

@@ -70,7 +70,9 @@ CLAIMS = {
         r"(n\d+) leads term (\d+)": lambda span, name, term: span.winners[int(term)] == name,
     },
     "ring": {
-        r"the move waits": lambda span: bool(span.watched.state().ring.coming),
+        r"rebalancing is waiting|move blocked|rebalance is blocked": lambda span: bool(
+            span.watched.state().ring.coming
+        ),
         r"copies moved": lambda span: bool(span.watched.state().ring.coming),
         r"^all \d+ keys": lambda span: not span.watched.state().missing,
     },
@@ -100,7 +102,7 @@ def test_a_move_that_is_held_up_names_the_nodes_that_it_waits_for():
     span.play("kill n1 n2", then=0)
     span.play(*add_machine(span.session).commands, then=3_000)
     assert span.response().stage is Stage.STUCK
-    assert all("waits for n1 and n2" in wording for wording in span.response().wordings[:-1])
+    assert all(re.search("(waiting for|blocked by) n1 and n2", wording) for wording in span.response().wordings[:-1])
 
 
 @pytest.mark.slow

@@ -126,7 +126,7 @@ def test_no_side_speaks_for_the_ring():
     status = hunt.monitor.status("ring")
     assert (hunt.wrong, status.headline) == ([], "network is split")
     assert status.sentence.startswith("Hints kept on each side: ")
-    assert "the sides take each other for dead" in story_of(hunt)
+    assert "the sides consider each other dead" in story_of(hunt)
     assert "declared dead" not in story_of(hunt)
 
 
@@ -135,16 +135,17 @@ def test_sides_that_a_single_link_joins_have_not_handed_over_their_hints():
     hunt = Hunt("ring")
     hunt.do("cut n1 n2 n4 -- n3 n5", then=2_500 * MS)
     hunt.do("heal n1 -- n3", then=2_500 * MS)
-    assert "found each other" not in story_of(hunt)
+    assert "has healed" not in story_of(hunt)
+    assert "have reconnected" not in story_of(hunt)
     hunt.do("heal", then=2_000 * MS)
-    assert (hunt.wrong, "found each other again, and have handed over" in story_of(hunt)) == ([], True)
+    assert (hunt.wrong, "has healed, and the nodes have replayed" in story_of(hunt)) == ([], True)
 
 
 @pytest.mark.slow
 def test_brokers_without_a_majority_say_why_nothing_commits():
     hunt = split("broker")
     status = hunt.monitor.status("broker")
-    assert (hunt.wrong, status.headline) == ([], "6 of 6 held up")
+    assert (hunt.wrong, status.headline) == ([], "6 of 6 blocked")
     assert status.sentence == "No controller has a majority of the voters (n1, n2, n3, n4 and n5)."
 
 
@@ -261,7 +262,7 @@ def test_a_fault_names_only_the_nodes_that_it_changes():
     hunt.do("pause n1", "resume all", "kill n2", then=MS)
     hunt.do("kill n2 n4")
     assert "Resumed n1." in story_of(hunt)
-    assert "Killed n4. n3 goes on leading without n2 and n4: " in story_of(hunt)
+    assert "Killed n4. n3 remains leader without n2 and n4: " in story_of(hunt)
 
 
 def test_a_single_voter_is_told_in_whole_sentences():
@@ -277,8 +278,8 @@ def test_nobody_stands_in_for_a_node_that_has_left_the_ring():
     hunt = Hunt("ring")
     hunt.do("kill n4", then=1_500 * MS)
     hunt.do("remove node n4", then=4_000 * MS)
-    assert "as hints" not in story_of(hunt).partition("The store has 4 nodes now")[2]
-    assert "The store has 4 nodes now" in story_of(hunt)
+    assert "hinted handoff" not in story_of(hunt).partition("The store now has 4 nodes")[2]
+    assert "The store now has 4 nodes" in story_of(hunt)
 
 
 @pytest.mark.slow
@@ -297,7 +298,7 @@ def test_a_service_with_two_leaders_is_not_healthy_although_every_link_works():
     hunt.do(f"slow {old} -- {' '.join(name for name in hunt.facts.servers if name != old)} 1s")
     while not hunt.monitor.story[-1].is_outcome:
         hunt.session.run_until(hunt.world.next_at())
-    assert hunt.session.state("raft").status.sentence.endswith(f"{old} still thinks that it leads.")
+    assert hunt.session.state("raft").status.sentence.endswith(f"{old} still acts as leader.")
 
 
 @pytest.mark.parametrize(("fault", "headline"), [("isolate", "leader is cut off"), ("pause", "leader is paused")])
@@ -313,7 +314,7 @@ def test_a_ring_does_not_guess_the_figure_of_a_store_with_hash_mod_n_beside_it()
     session.run_until(1_000 * MS)
     session.do("ring: add node n9")
     session.run_until(3_000 * MS)
-    assert next(each.text for each in monitor.story if "nodes now" in each.text).endswith(" made.")
+    assert next(each.text for each in monitor.story if "store now has" in each.text).endswith(" made.")
 
 
 def test_each_of_three_sides_is_named():
@@ -334,12 +335,12 @@ PLANTED = {
     ),
     "hash mod n joins a ring": (
         what_happened, "_describe_change", lambda *_, **__: "n6 joins the ring", lambda: joined(placement="modulo"),
-        "copies of keys",
+        "copies must move",
     ),
     "one side declares the others dead": (Servers, "sides", _one_side, lambda: split("ring"), "declared dead"),
-    "one side keeps the hints": (Servers, "sides", _one_side, lambda: split("ring"), "The others keep"),
+    "one side keeps the hints": (Servers, "sides", _one_side, lambda: split("ring"), "The others hold"),
     "only some partitions are stuck": (
-        BrokerState, "blocked", lambda state: state.partitions[2:5], lambda: split("broker"), "held up",
+        BrokerState, "blocked", lambda state: state.partitions[2:5], lambda: split("broker"), "blocked",
     ),
     "a dead leader waits": (
         broker.Copies, "_how_confirmed", lambda *_: " Followers confirm by fetching again.",

@@ -57,23 +57,23 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     told = after(session, monitor, f"kill {old}")
     assert_told(
         told["raft"],
-        f"The leader {old} is down, and writes need a working one.",
-        r"n\d has heard no leader for (1[5-9]|2\d)\d ms and tries to start an election.",
+        f"The leader {old} is down, so writes are blocked.",
+        r"n\d has not heard from a leader for (1[5-9]|2\d)\d ms and tries to start an election.",
         f"{session.leader('raft')} wins term 2 with 3 of 5 votes.",
     )
     assert_told(
         sorted(told["ring"], key=lambda line: "hints" not in line),
-        rf".* cannot reach {old}, and keeps unconfirmed writes as hints.",
-        rf"n\d gets no answer from {old}, and suspects it.",
-        f"{old} has stayed silent, and is declared dead.",
+        rf".* cannot reach {old}, so it saves unconfirmed writes for later \(hinted handoff\).",
+        rf"n\d gets no response from {old} and suspects that it has failed.",
+        f"{old} has not responded and is declared dead.",
         f"Unless {old} returns, it will be removed.",
     )
-    assert told["broker"][0].startswith(f"{old} is down, but still listed as in sync, which holds up ")
+    assert told["broker"][0].startswith(f"{old} is down, but still listed as in sync, which blocks ")
     assert told["broker"][-1].startswith("The controller picks ")
     told = after(session, monitor, f"restart {old}")
-    assert_told(told["raft"], f"{old} follows {session.leader('raft')} and has caught up.")
-    assert_told(told["ring"], rf"The running nodes have handed over their hints for {old}.")
-    assert "All replicas count as in sync again." in told["broker"]
+    assert_told(told["raft"], f"{old} is following {session.leader('raft')} and has caught up.")
+    assert_told(told["ring"], rf"The running nodes have replayed their hints to {old}.")
+    assert "All replicas are listed as in sync again." in told["broker"]
 
 
 def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit():
@@ -83,22 +83,22 @@ def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit(
     session.do(f"partition {old} c1 | {' '.join(name for name in session.spec.nodes if name != old)}")
     told = after(session, monitor, "put x 2", SECOND)["raft"]
     assert not any("still" in line for line in told), "A line stays on the screen when that is no longer so."
-    assert f"{old} has heard no majority for too long and steps down." in told
-    assert told.count(f"{old} wants to lead, but is in touch with only 1 of 5 voters, counting itself.") == 1
+    assert f"{old} times out waiting for a majority and steps down." in told
+    assert told.count(f"{old} cannot win an election: it can reach only 1 of 5 voters, including itself.") == 1
     told = after(session, monitor, "heal", SECOND)["raft"]
-    assert f"{old} drops its uncommitted entries from index 3 on, and takes the leader's." in told
+    assert f"{old} replaces its uncommitted entries from index 3 onward with the leader's." in told
 
 
 @pytest.mark.slow
 def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others():
     told = after(*watched(showcase()), "ring: add node n6")
-    assert told[""] == ["Added the node n6."]
+    assert told[""] == ["Added node n6."]
     assert told["ring"] == [
-        "n6 joins the ring, so 122 of 720 copies of keys must move.",
-        "The store has 6 nodes now; 122 copies were made (370 if placed by hash mod 6 instead of a ring).",
-        "A node deletes a key that has moved away once all of the key's replicas have it.",
+        "n6 joins the ring, so 122 of 720 copies must move.",
+        "The store now has 6 nodes; 122 copies were made (370 if placed by hash mod 6 instead of a ring).",
+        "The previous owner deletes a moved key once all of its replicas have stored it.",
     ]
-    assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]
+    assert told["broker"] == ["n6 is now a broker. Existing partitions move to it only by reassignment."]
     assert told["raft"] == ['n6 has no vote until the command "raft: members n1 n2 n3 n4 n5 n6" adds it.']
 
 
@@ -107,12 +107,12 @@ def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     session, monitor = watched(BROKERS)
     assert after(session, monitor, "consume orders --group billing on c3", 1_250 * MS)["broker"] == [
         'c3 joins the group "billing", which rebalances.',
-        "c1 and c2 have given up all partitions (an eager rebalance), and need 750 ms to clean up and rejoin.",
+        "c1 and c2 have released all partitions (an eager rebalance), and need 750 ms to clean up and rejoin.",
         'The group "billing" is stable: c1 reads p0 and p1; c2 reads p2 and p3; c3 reads p4 and p5.',
     ]
     assert after(session, monitor, "kill c2", 3 * SECOND)["broker"][:2] == [
         'c2 is down, but still in the group "billing", with p2 and p3.',
-        'The coordinator has not heard c2 for too long, so the group "billing" rebalances.',
+        'The coordinator times out waiting for c2, so the group "billing" rebalances.',
     ]
     told = after(session, monitor, "consume stop on c3", 500 * MS)["broker"]
     assert told[0] == 'c3 leaves the group "billing", which rebalances.'
@@ -123,7 +123,7 @@ def test_a_reassignment_has_a_beginning_and_an_end():
     session, monitor = watched(showcase())
     after(session, monitor, "ring: add node n6", 500 * MS)
     told = after(session, monitor, "reassign orders/0 n1 n2 n6")["broker"]
-    assert re.fullmatch("A reassignment asks the brokers to copy p0 to .*n6.", told[0])
+    assert re.fullmatch("A reassignment is requested to copy p0 to .*n6.", told[0])
     assert re.fullmatch("The reassignment is complete: p0 is now on n1, n2 and n6.", told[-1])
 
 
@@ -131,10 +131,11 @@ def test_a_reassignment_has_a_beginning_and_an_end():
 def test_a_replica_that_is_dropped_is_told_with_its_partitions_and_nobody_else_catches_up():
     session, monitor = watched(BROKERS)
     told = after(session, monitor, "cut n2 -- n3", 3 * SECOND)["broker"]
-    assert "n3 had fallen behind in p1, and no longer counts as in sync." in told
+    assert "n3 has fallen behind on p1 and is out of sync (removed from the ISR)." in told
     after(session, monitor, "heal")
     assert (
-        after(session, monitor, "restart all", 3 * SECOND)["broker"].count("All replicas count as in sync again.") == 1
+        after(session, monitor, "restart all", 3 * SECOND)["broker"].count("All replicas are listed as in sync again.")
+        == 1
     )
 
 
@@ -159,7 +160,7 @@ def test_a_consumer_that_is_cut_off_does_not_keep_its_group_rebalancing():
     ("fault", "cause"),
     [
         ("cut c1 -- n1", "c1 cannot reach n1, the leader of p0."),
-        ("isolate n5", "c2 still takes n5 for the leader of p4."),
+        ("isolate n5", "c2 still treats n5 as the leader of p4."),
     ],
 )
 def test_a_group_that_falls_behind_is_told_with_the_cause(fault, cause):
@@ -175,9 +176,9 @@ def test_a_rebalance_that_cannot_end_is_told_with_its_cause():
     after(session, monitor, "kill n1 n2", 3 * SECOND)
     after(session, monitor, "kill n4")
     told = after(session, monitor, "restart n1", 7 * SECOND)["broker"]
-    cause = 'The group "billing" cannot rebalance: its log lacks in-sync replicas.'
+    cause = 'The group "billing" cannot rebalance: too few in-sync replicas.'
     assert told.count(cause) == 1
-    assert monitor.status("broker").sentence == "Safe writes and the rebalance need more in-sync replicas."
+    assert monitor.status("broker").sentence == "Writes (acks=all) and the rebalance need more in-sync replicas."
 
 
 def test_why_explains_the_very_turn_that_a_line_tells_of():
@@ -194,12 +195,12 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("kill n1 n2", "Killed n1 and n2."),
         ("partition n3 n5 | n1 n2 n4", "Cut n3 and n5 off from the other servers."),
         ("partition n3 n5 | n1 n2 n4 c1", "Cut n3 and n5 off from the other servers and c1."),
-        ("partition n1 | n1 n2", "Cut no link: one group has all the nodes that are named."),
+        ("partition n1 | n1 n2", "No links were cut because all the named nodes are in one group."),
         ("partition n1 n2 n4 | n3 n5 c1", "Cut n3, n5 and c1 off from the other servers."),
         ("partition n1 | n2 n3", "Cut n1 off from n2 and n3."),
         ("partition n1 n2 n3 | n3 n4 n5", "Cut n1 and n2 off from n4 and n5, with n3 as a bridge between them."),
         ("partition n1 | n2 n3 | n4 n5", "Cut the links between 3 groups: n1; n2 and n3; n4 and n5."),
-        ("partition n1 | n2 n3 | n4", "Cut the links between 3 groups: n1; n2 and n3; n4. Not cut off by this: n5."),
+        ("partition n1 | n2 n3 | n4", "Cut the links between 3 groups: n1; n2 and n3; n4. Not affected: n5."),
         ("cut n1 -- n4", "Cut the link between n1 and n4."),
         ("cut n1 -- n2 n3", "Cut n1 off from n2 and n3."),
         ("cut n1 -> n2 n3", "Cut the links from n1 to n2 and n3."),
@@ -209,7 +210,7 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("drift n1 5ppm; drift n1 0ppm", "Made n1's clock run at the right speed."),
         ("disk n1 slow 50ms", "Made n1's disk take 50 ms for each sync."),
         ("slow-node n1 20ms", "Made n1 take 20 ms for each message or timer."),
-        ("load 3", "Raised the load to 3 times the usual."),
+        ("load 3", "Raised the load to 3 times the usual level."),
     ],
 )
 def test_a_command_is_one_sentence(command, sentence):
@@ -270,7 +271,7 @@ def test_the_next_step_is_the_next_command_with_its_time():
 def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     session, monitor = watched(BROKERS)
     assert "records behind." in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
-    assert monitor.status("broker").headline == "consumers lag"
+    assert monitor.status("broker").headline == "consumers lagging"
     (told,) = after(session, monitor, "load 1", 4 * SECOND)["broker"]
     assert told.startswith('The group "billing" has nearly caught up: its lag is ')
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]
@@ -284,7 +285,7 @@ def test_a_group_without_consumers_is_degraded_while_records_pile_up():
     after(session, monitor, "load 1", 2 * SECOND)
     after(session, monitor, f"kill {' '.join(consumers)}", 8 * SECOND)
     status = monitor.status("broker")
-    assert (status.health, status.headline) == (Health.DEGRADED, "no consumer")
+    assert (status.health, status.headline) == (Health.DEGRADED, "no consumers")
 
 
 def test_one_request_from_the_small_side_does_not_make_the_service_down():
@@ -307,7 +308,8 @@ def test_a_dead_broker_that_is_to_get_replicas_does_not_count_as_in_sync():
     after(session, monitor, "kill n6")
     after(session, monitor, "isolate n1", 3 * SECOND)
     assert (
-        "All replicas but the new ones count as in sync again." in after(session, monitor, "heal", 4 * SECOND)["broker"]
+        "All replicas but the new ones are listed as in sync again."
+        in after(session, monitor, "heal", 4 * SECOND)["broker"]
     )
 
 
@@ -323,6 +325,6 @@ def test_a_partition_that_opens_links_tells_that_the_earlier_one_has_ended(secon
 
 def test_a_machine_that_is_added_during_a_partition_is_said_to_be_outside_it():
     session, monitor = watched(Spec(services=(service_of("ring"),)), 10 * MS)
-    assert after(session, monitor, "add node n6", 0)[""] == ["Added the node n6."]
+    assert after(session, monitor, "add node n6", 0)[""] == ["Added node n6."]
     session.do("partition n1 n2 | n3 n4 n5 n6")
-    assert after(session, monitor, "add node n7", 0)[""] == ["Added the node n7, with links to all."]
+    assert after(session, monitor, "add node n7", 0)[""] == ["Added node n7, connected to all nodes."]

@@ -33,4 +33,4 @@ async def test_the_experiment_goes_as_the_guide_says():
         assert not app.main.run.verdict.violation
         await press(pilot, "<", "<", "l", "1", "enter")
         assert texts(app) == ["cut n3 -- n1"]
-        assert await unseen("n3 goes on leading", 1) == []
+        assert await unseen("n3 remains leader", 1) == []

@@ -146,7 +146,7 @@ async def test_a_typed_walk_gets_the_keys_and_ends_on_the_words_of_the_tile_with
         assert newest(app).text.startswith(f"{outcome.wordings[0]}. ")
         cell = "; ".join(fact.wordings[0] for fact in app.main.view.still().costs()[-1].cells["raft"])
         assert cell.startswith("was down ")
-        assert f"The cost: {cell}." in " ".join(shown(app).replace("│", " ").split())
+        assert f"Impact: {cell}." in " ".join(shown(app).replace("│", " ").split())
         assert "next" not in shown(app).lower()
         assert "is still down" in " ".join(shown(app).replace("│", " ").split())
 
@@ -292,7 +292,7 @@ async def test_a_replay_that_has_stopped_beyond_the_present_goes_on_as_a_walk():
         await walk(app, pilot, "stays a member until")
         await press(pilot, "space")
         app.main.playback.go_or_stand()
-        await walk(app, pilot, "copies of keys must move")
+        await walk(app, pilot, "copies must move")
         assert app.main.run.following.present is None
 
 

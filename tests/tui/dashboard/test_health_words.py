@@ -44,5 +44,5 @@ def test_a_machine_with_a_service_that_runs_is_not_called_stopped():
 def test_beside_a_slow_link_neither_useful_voters_nor_held_partitions_are_counted():
     with closing(Watched()) as board:
         board.do("slow n3 -- n1 n2 5s", "kill n4", then=20_000)
-        assert "The leader n3 is left without n4." in [each.text for each in board.run.monitor.story]
-        assert board.run.monitor.status("broker").headline == "some writes held up"
+        assert "The leader n3 has lost contact with n4." in [each.text for each in board.run.monitor.story]
+        assert board.run.monitor.status("broker").headline == "some writes blocked"

@@ -131,7 +131,7 @@ def test_a_page_without_keys_names_none(board):
 
 def test_a_client_that_is_cut_off_is_named_and_gets_help(board):
     board.do("isolate app1", then=3_500 * MS)
-    assert re.search(r"! n\d leads term 1, but app1 is not served", said(board))
+    assert re.search(r"! n\d leads term 1, but app1 is not being served", said(board))
     assert "H: heal" in header(board)
 
 

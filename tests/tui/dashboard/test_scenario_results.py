@@ -289,7 +289,7 @@ def test_a_write_that_a_later_leader_brings_back_is_not_counted_as_lost():
     with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         play(board.run)
         told = [line.text for line in board.run.monitor.story]
-        assert "1 lost write came back from a server that had kept it." in told
+        assert "1 lost write reappeared from a server that had retained it." in told
         assert conclude(board.run.finale.ending).harm == {"broker": "1 acknowledged write lost"}
 
 
@@ -303,7 +303,7 @@ def test_past_its_end_a_scenario_says_where_its_result_is():
 
 def test_the_steps_say_when_the_load_ends_and_give_no_rate_for_a_closed_loop():
     assert _background(load("raft-leader-crash")) == [
-        "The plan: c1 sends 20 requests a second, until 4 s at the latest."
+        "Workload: c1 sends 20 requests per second, until 4 s at the latest."
     ]
     assert _background(load("ring-hot-key")) == ["The plan: each client sends requests, until 6 s at the latest."]
 

@@ -225,7 +225,7 @@ def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
         assert health_of(board.text("ring")) == "✓"
         assert "Writing: " in board.text("ring")
         board.do("partition c1 | A B C", then=1_500 * MS)
-        assert "! c1 waits for a chunk" in board.text("ring")
+        assert "! c1 is waiting for a chunk" in board.text("ring")
 
 
 @pytest.mark.slow
@@ -249,13 +249,13 @@ def test_in_a_scenario_the_users_command_is_told_apart_from_a_step():
 def test_requests_in_the_instant_of_a_fault_are_told_in_the_order_of_the_commands(board):
     board.do("raft: put x 1", "kill n1", "add consumer")
     text = board.text("story", (120, 14))
-    assert text.index("writes x = 1") < text.index("Killed n1.") < text.index("Added the consumer c3.")
+    assert text.index("writes x = 1") < text.index("Killed n1.") < text.index("Added consumer c3.")
 
 
 def test_a_new_machine_hides_only_the_requests_that_make_room_for_it(board):
     board.do(*add_machine(board.run.session).commands, "add consumer")
     text = board.text("story", (120, 14))
-    assert text.index("Added the node n6.") < text.index("Added the consumer c3.")
+    assert text.index("Added node n6.") < text.index("Added consumer c3.")
     assert " moves orders/" not in text
 
 
@@ -385,7 +385,7 @@ def test_a_replaced_leader_stays_old_when_its_successor_dies(board):
 @only("raft")
 def test_no_count_explains_a_shortage_among_servers_that_disagree_on_the_members(board):
     board.do("partition n1 n2", "raft: members n1 n2 --force", then=1_500 * MS)
-    assert "no leader: no server reaches enough of its voters" in board.text("raft", (120, 30))
+    assert "no leader: no server can reach enough voters" in board.text("raft", (120, 30))
 
 
 @only("raft")

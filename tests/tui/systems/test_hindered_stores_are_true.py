@@ -33,12 +33,12 @@ def replicas_of(hunt, key="zq1z"):
     [
         ("ring", {}, "disk n2 full", "disk full: n2 has a full disk, and cannot confirm writes."),
         ("ring", {}, "disk n1 n2 n3 n4 full", "no write quorum: A write needs 2 nodes; n1, n2, n3 and n4 have full"),
-        ("ring", {"r": 1}, "kill n2 n3 n4 n5", "no write quorum: A write needs 2 nodes, and only 1"),
+        ("ring", {"r": 1}, "kill n2 n3 n4 n5", "no write quorum: A write needs 2 nodes, but only 1"),
         (
             "ring",
             {"sloppy_quorum": False},
             "kill n1 n2",
-            "some writes fail: Part of the key space lacks the 2 working replicas",
+            "some writes fail: Some key ranges do not have the 2 working replicas",
         ),
         ("ring", {"sloppy_quorum": False}, "kill n1", "n1 down: "),
         ("primary_backup", {}, "disk n2 full", "disk full: n1 is the primary; n2 has a full disk."),
@@ -67,7 +67,7 @@ def test_a_rebalance_that_cannot_end_says_why(change, fault, why):
     hunt = Hunt("ring")
     hunt.do(change, then=20 * MS)
     hunt.do(fault, then=1_800 * MS)
-    assert status_of(hunt).startswith("rebalance is held up: ")
+    assert status_of(hunt).startswith("rebalance is blocked: ")
     assert status_of(hunt).endswith(why)
 
 
@@ -75,13 +75,13 @@ def test_a_node_that_has_left_the_ring_still_runs():
     hunt = Hunt("ring", transfer_rate=0)
     hunt.do("remove node n2", then=500 * MS)
     hunt.do("kill n1 n3 n4 n5")
-    assert status_of(hunt) == "no member runs: No member is running."
+    assert status_of(hunt) == "no members running: No member is running."
 
 
 def test_a_node_behind_slow_links_does_not_declare_for_the_ring():
     hunt = Hunt("ring")
     hunt.do("slow n2 -- * 3s", then=2_000 * MS)
-    assert "still runs, but is declared dead by" in story_of(hunt)
+    assert "is still running but is declared dead by" in story_of(hunt)
 
 
 def test_a_probe_from_before_a_restart_is_no_news():
@@ -99,7 +99,7 @@ def test_a_full_disk_does_not_take_a_followed_write(kind):
     hunt.follow()
     hunt.run(300 * MS)
     assert not hunt.wrong
-    assert f"{name} gets the write, but its disk does not take it." in steps_of(hunt)
+    assert f"{name} receives the write, but cannot store it on disk." in steps_of(hunt)
 
 
 def test_a_write_waits_for_no_replica_that_has_left_the_ring():

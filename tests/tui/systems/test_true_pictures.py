@@ -65,7 +65,7 @@ def test_a_service_is_not_down_for_requests_that_were_given_up_before_its_new_le
     board.do(then=20 * MS)
     board.view.zoom = "tile"
     assert board.run.monitor.status("paxos").headline == "recovering"
-    assert re.search("leads ballot 2.* but c1 and c2 are not served", board.text("paxos", (120, 20)))
+    assert re.search("leads ballot 2.* but c1 and c2 are not being served", board.text("paxos", (120, 20)))
     board.do(then=800 * MS)
     assert board.run.monitor.status("paxos").headline == "just enough acceptors"
     board.do("calm", then=200 * MS)
@@ -132,7 +132,7 @@ def test_the_key_for_everything_adds_the_other_services_messages_to_a_zoom():
 def test_a_synod_chooses_with_a_quorum_of_disks_in_one_ballot(cluster):
     board = cluster('services = ["synod"]', "nodes = 5")
     board.do("kill n3 n4 n5", "propose red at n1", then=50 * MS)
-    assert board.run.monitor.status("synod").sentence == "Only 2 of 5 acceptors can work together, and 3 are needed."
+    assert board.run.monitor.status("synod").sentence == "Quorum is lost (2 of 5 acceptors available, 3 required)."
     board.do("restart n3")
     step_until(board, lambda: board.run.session.state("synod").votes)
     assert not board.run.session.state("synod").chosen
@@ -276,7 +276,7 @@ def test_a_partition_without_a_leader_shows_no_outdated_watermark():
 
 def test_what_a_dead_leader_has_committed_stays_committed_even_if_a_rule_is_switched_off():
     with played("raft-figure-8-counting-any-term") as board:
-        step_until(board, lambda: any("drops its committed" in line.text for line in board.run.monitor.story))
+        step_until(board, lambda: any("replaces its committed" in line.text for line in board.run.monitor.story))
         assert re.search(r"n1 +1 no-op +≠? 2 no-op", text_of(board, "raft", ZOOM))
 
 
@@ -293,7 +293,7 @@ def test_a_consumer_that_takes_the_name_of_another_causes_no_rebalance():
     with played("broker-shared-instance-id") as board:
         board.do(then=2_000 * MS)
         story = " ".join(line.text for line in board.run.monitor.story)
-        assert ('c3 takes the place of c2 in the group "g".' in story, "rebalances" in story) == (True, False)
+        assert ('c3 replaces c2 in the group "g".' in story, "rebalances" in story) == (True, False)
 
 
 @pytest.mark.slow

@@ -78,12 +78,12 @@ def _sentence(fault: Fault, **subject: str) -> str:
 def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
     names = [name for each in groups for name in each]
     if any({*each} == {*names} for each in groups):
-        return "Cut no link: one group has all the nodes that are named."
+        return "No links were cut because all the named nodes are in one group."
     if len(groups) != 2:
-        parts = "groups" if len(names) == len(set(names)) else "groups that overlap"
+        parts = "groups" if len(names) == len(set(names)) else "overlapping groups"
         unnamed = [name for name in servers if name not in names]
         sides = "; ".join(_side(each, servers) for each in groups)
-        sides += f". Not cut off by this: {_side(unnamed, servers)}" if unnamed else ""
+        sides += f". Not affected: {_side(unnamed, servers)}" if unnamed else ""
         return f"Cut the links between {len(groups)} {parts}: {sides}."
     few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))
     if bridges := [name for name in few if name in many]:

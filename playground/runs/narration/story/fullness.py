@@ -16,18 +16,18 @@ def fullness_words(load: PresentLoad | None, leader: str) -> tuple[str, ...]:
     if load is None:
         return ()
     if load.full:
-        wordings = _wordings(load.full, leader, "is full", "are full")
+        wordings = _wordings(load.full, leader, "is saturated", "are saturated")
     elif load.filling:
-        wordings = _wordings(load.filling, leader, "is getting full", "are getting full")
-        wordings += _wordings(load.filling, leader, "fills up", "fill up")
+        wordings = _wordings(load.filling, leader, "is nearing saturation", "are nearing saturation")
+        wordings += _wordings(load.filling, leader, "is busy", "are busy")
     elif load.draining:
-        wordings = _wordings(load.draining, leader, "works off its queue", "work off their queues")
+        wordings = _wordings(load.draining, leader, "is draining its queue", "are draining their queues")
         wordings += _wordings(load.draining, leader, "has a queue", "have queues")
     else:
         return ()
 
     if load.window.retried > MANY_RETRIES * load.window.asked:
-        return *(f"{wording}; clients retry" for wording in wordings[:2]), *wordings
+        return *(f"{wording}; clients are retrying" for wording in wordings[:2]), *wordings
     return wordings
 
 

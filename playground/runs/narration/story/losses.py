@@ -58,7 +58,7 @@ class Losses:
             self._lost_at = now
         if count := harm.regained - self._regained:
             them = "it" if count == 1 else "them"
-            say(f"{counted(count, 'lost write')} came back from a server that had kept {them}.")
+            say(f"{counted(count, 'lost write')} reappeared from a server that had retained {them}.")
             self._regained = harm.regained
         if harm.stale > self._stale:
             self._tell_stale_reads(now)
@@ -71,7 +71,7 @@ class Losses:
             return
         text = f"{harm.reader} has read stale data: it missed a write that was already acknowledged."
         if self._stale:
-            text = f"That makes {counted(harm.stale, 'stale read')} in this run, the last by {harm.reader}."
+            text = f"This run has had {counted(harm.stale, 'stale read')}, most recently by {harm.reader}."
         health = Health.DOWN if is_alarm else Health.DEGRADED
         self._narrator.say(text, (harm.reader,), health, is_outcome=is_alarm and not self._forbidden)
         self._stale = harm.stale

@@ -170,8 +170,8 @@ class Monitor:
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
             self.episode.note_action(seen.at)
             is_cut = any(link.blocked for link in self._world.network.links())
-            links = ", with links to all" if is_cut else ""
-            text = f"Added the node {seen.node}{links}."
+            links = ", connected to all nodes" if is_cut else ""
+            text = f"Added node {seen.node}{links}."
             self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
 
     def _why_halted(self, fault: StopService) -> str:
@@ -191,7 +191,7 @@ class Monitor:
         self._load = load_of(self._world, self._spec)
         if self._load != before:
             self.episode.note_action(self._world.now)
-            level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
+            level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual level"
             verb, way = ("Raised", "up") if self._load > before else ("Lowered", "down")
             brief = f"load {way} to {self._load:g}x"
             self.tell(Line(self._world.now, "", f"{verb} the load to {level}.", brief=brief))

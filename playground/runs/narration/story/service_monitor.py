@@ -216,9 +216,9 @@ class ServiceMonitor:
             self._outage = requests.succeeded
             self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
         elif self._outage is not None and requests.succeeded > self._outage:
-            after = f", after an outage of {lasting(requests.last_outage)}" if requests.last_outage else ""
+            after = f" after an outage of {lasting(requests.last_outage)}" if requests.last_outage else ""
             # A first request may have waited for the service to be set up, which is no fault's outcome.
-            self.narrator.say(f"A request of {requests.last_client} succeeds{after}.", is_outcome=self._outage > 0)
+            self.narrator.say(f"A request from {requests.last_client} succeeds{after}.", is_outcome=self._outage > 0)
             self._outage = None
 
     def status(self, state: ServiceState | None = None) -> Status:
@@ -294,8 +294,8 @@ class ServiceMonitor:
         # A client that is served promptly often has a request open too.
         clients = sorted({*self.requests.waiting(now), *self.requests.failing(now)}) or self.requests.unserved(now)
         if not clients:
-            return ("requests fail",)
-        return f"{they(clients, 'is', 'are', 2)} not served", "requests wait or fail"
+            return ("requests are failing",)
+        return f"{they(clients, 'is', 'are', 2)} not being served", "requests stall or fail"
 
     def totals(self) -> Totals | None:
         """The failed requests, stale reads and lost writes of the whole run; None if no client has ever asked."""
@@ -327,7 +327,7 @@ class ServiceMonitor:
         """What the clients get, for when the servers show no reason. A fault in force need not be the reason."""
         now = self._world.now
         tally = self.requests.tally(now, max(now - TALLIED, self._monitor.episode.since or 0))
-        return Response(stage, (tally.removesuffix("."), "requests wait or fail"))
+        return Response(stage, (tally.removesuffix("."), "requests stall or fail"))
 
     def _note_unserved(self, status: Status) -> None:
         now = self._world.now
@@ -439,11 +439,11 @@ class ServiceMonitor:
             return status
         if waiting := requests.waiting(now):
             oldest = max(waiting, key=waiting.__getitem__)  # Its later requests may well get answers.
-            sentence = f"A request of {oldest} has waited {lasting(waiting[oldest])} for its answer."
+            sentence = f"A request from {oldest} has been pending for {lasting(waiting[oldest])}."
             who = f"{oldest} is" if len(waiting) == 1 else f"{len(waiting)} clients are"
             return replace(status, health=Health.DEGRADED, headline=f"{who} waiting", sentence=sentence, offer=None)
         if failing := requests.failing(now):
-            sentence = f"Requests of {listed(failing)} have just failed or timed out."
+            sentence = f"Requests from {listed(failing)} have just failed or timed out."
             return replace(status, health=Health.DEGRADED, headline="errors or timeouts", sentence=sentence, offer=None)
         return status
 
@@ -459,7 +459,7 @@ class ServiceMonitor:
         leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
         is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.meter.patience)
         if is_new and (state.leader or status.health is Health.OK):
-            sentence = f"{leads} now, but the clients are still unserved." if leads else status.sentence
+            sentence = f"{leads} now, but clients are not being served yet." if leads else status.sentence
             return replace(status, headline=RECOVERING, sentence=sentence, offer=None)
         # Requests wait neither for a follower's repair nor for hints, so those are not the cause.
         is_aside = status.episode == "hand-off" or (leads and status.episode == "repair")
@@ -467,7 +467,7 @@ class ServiceMonitor:
             return status
         unserved = self.requests.unserved(self._world.now)
         if not unserved:
-            sentence = f"The clients' requests have failed for {lasting(stalled)}."
+            sentence = f"Client requests have been failing for {lasting(stalled)}."
         elif _are_cut_off(state, unserved):
             sentence = _cut_off(state, unserved)
         else:
@@ -503,6 +503,6 @@ def _are_cut_off(state: ServiceState, clients: Sequence[str]) -> bool:
 def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:
     """If only the answers are lost, the requests are carried out, and the sentence must not deny that."""
     if state.has_shards or not state.leader:
-        return f"{they(clients, 'is', 'are')} cut off from every server that runs."
+        return f"{they(clients, 'is', 'are')} cut off from every running server."
     verb = "hear" if all(state.servers.hears(state.leader, each) for each in clients) else "reach"
     return f"{state.leader} leads, but {listed(clients)} cannot {verb} it."

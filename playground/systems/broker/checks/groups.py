@@ -97,7 +97,7 @@ NAMES = (ONE_OWNER, NO_ORPHANS, COMMITTED_OFFSETS, COMMITTED_READS)
 GUARANTEES = {
     ONE_OWNER: "no partition had two owners in one generation of a group",
     NO_ORPHANS: "no stable group left a partition of its topics without an owner",
-    COMMITTED_OFFSETS: "no committed offset of a group went back, and no consumer committed one without being asked",
+    COMMITTED_OFFSETS: "no committed offset moved backwards, and no consumer made an unrequested commit",
     COMMITTED_READS: "no consumer read a record above the high watermark",
 }
 

@@ -30,7 +30,7 @@ NAMES = (ONE_LEADER, ONE_CONTROLLER, HIGH_WATERMARK, OFFSETS, EQUAL_REPLICAS, *r
 GUARANTEES = {
     ONE_LEADER: "no partition had two leaders in the same leader epoch",
     ONE_CONTROLLER: "no controller epoch had two active controllers",
-    HIGH_WATERMARK: "no high watermark went back under one leader or passed the end of the log",
+    HIGH_WATERMARK: "no high watermark moved backwards under one leader or passed the end of the log",
     OFFSETS: "the offsets in every log have no gaps",
     EQUAL_REPLICAS: "all replicas hold the same batches below their high watermarks",
     **retained.GUARANTEES,

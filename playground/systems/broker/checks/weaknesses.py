@@ -37,19 +37,19 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
     ]
     for source in (workload, *requests, client, *deviating):
         if (acks := getattr(source, "acks", "")) in ("0", "1"):
-            explanation = f"with acks={acks}, records can be lost, repeated or reordered"
+            explanation = f"with acks={acks}, records can be lost, duplicated or reordered"
             yield Weakness((*LOSS, *RETRIES), explanation, "client.acks=all" if source is client else "")
     if not client.enable_idempotence:
-        yield Weakness(RETRIES, "without idempotence, a retry is a new record", "client.enable_idempotence=true")
+        yield Weakness(RETRIES, "without idempotence, a retry can duplicate a record", "client.enable_idempotence=true")
     if settings.unclean_leader_election_enable or any(getattr(request, "unclean", False) for request in requests):
         prevention = "unclean_leader_election_enable=false" if settings.unclean_leader_election_enable else ""
-        yield Weakness(COMMITTED_LOSS, "an unclean election picks a leader that lacks records", prevention)
+        yield Weakness(COMMITTED_LOSS, "an unclean election picks a leader that is missing records", prevention)
     if settings.truncation != "leader_epoch":
         yield Weakness(COMMITTED_LOSS, "older Kafka truncates logs at the wrong offset", "truncation=leader_epoch")
     if not settings.fence_old_generations:
         checks = ("committed-offsets", "nonmonotonic-poll", INVARIANTS)
         yield Weakness(checks, "a replaced consumer can commit old offsets", "fence_old_generations=true")
     if erases_disks(commands):
-        yield Weakness((*NAMES, INVARIANTS), "records and metadata go with their replicas' disks")
-    explanation = "a power loss can take records that are not yet synced"
+        yield Weakness((*NAMES, INVARIANTS), "records and metadata are lost if their replicas' disks are lost")
+    explanation = "records that are not yet synced can be lost on power failure"
     yield Weakness((*NAMES, INVARIANTS), explanation, "flush_messages=1", name=UNSYNCED, needs_evidence=True)

@@ -2,39 +2,40 @@
 
 from __future__ import annotations
 
-from playground.status.cause_words import in_words
+from playground.status.cause_words import in_words, state_label
 from playground.status.causes import Cause
 from playground.status.faults import so, together
+from playground.status.servers import Absence, LinkGap
 from playground.status.stoppage import Stoppage
 from playground.status.words import listed, they
 from playground.systems.broker.state.lag_causes import LagCause, LagReason
 
 CLAUSES = {
-    LagReason.NO_MEMBER: "the group has no member",
+    LagReason.NO_MEMBER: "the group has no members",
     LagReason.MEMBERS_STOPPED: "{faults}",
     LagReason.NO_COORDINATOR: "{so}the group has no coordinator",
-    LagReason.MEMBER_ABSENT: "{so}the group waits for {awaited}",
-    LagReason.MEMBER_RESTARTED: "{awaited_have} restarted, and the group waits for {former}",
-    LagReason.CANNOT_REBALANCE: "{so}the group's own log lacks the in-sync replicas for a rebalance",
-    LagReason.ASSIGNMENT_UNREPLICATED: "{so}the group waits until its new assignment is replicated",
-    LagReason.INITIAL_DELAY: "the empty group waits for more members",
+    LagReason.MEMBER_ABSENT: "{so}the group is waiting for {awaited}",
+    LagReason.MEMBER_RESTARTED: "{awaited_have} restarted, and the group is waiting for {former}",
+    LagReason.CANNOT_REBALANCE: "{so}the group's offsets partition has too few in-sync replicas for a rebalance",
+    LagReason.ASSIGNMENT_UNREPLICATED: "{so}the group is waiting for its new assignment to be replicated",
+    LagReason.INITIAL_DELAY: "the group is delaying its initial rebalance so that more members can join",
     LagReason.REBALANCE: "the group is rebalancing",
-    LagReason.UNKNOWN_PARTITION: "the consumers learn of a new partition only when they refresh their metadata",
-    LagReason.UNOWNED: "no member reads the partition",
+    LagReason.UNKNOWN_PARTITION: "consumers discover a new partition only when they refresh their metadata",
+    LagReason.UNOWNED: "the partition is not assigned to any consumer",
     LagReason.LEADER_OUT_OF_REACH: "{faults}, the leader",
-    LagReason.OLD_LEADER: "{faults_and}{client} still takes {awaited} for the leader",
-    LagReason.OLD_LEADER_GONE: "{faults_and}{client} still takes it for the leader",
+    LagReason.OLD_LEADER: "{faults_and}{client} still treats {awaited} as the leader",
+    LagReason.OLD_LEADER_GONE: "{faults_and}{client} still treats it as the leader",
     LagReason.OLD_LEADER_ANSWERS: (
-        "{faults_and}{client} still takes it for the leader until it happens to ask another broker for metadata"
+        "{faults_and}{client} still treats it as the leader until it fetches metadata from another broker"
     ),
-    LagReason.FETCH_TIMEOUT: "{client} gives up a fetch{request_timeout} before an idle broker answers it",
-    LagReason.FETCH_MIN_BYTES: "{client}'s fetch waits for fetch.min.bytes",
-    LagReason.FETCH: "{client} waits for its fetch",
-    LagReason.POLL_TOO_LONG: "a full poll takes longer than max_poll_interval, which ends the membership",
-    LagReason.BUSY: "{client} is busy with earlier records",
-    LagReason.BUSY_WITH_REPEATS: "{client} is busy with records that were read before",
-    LagReason.HIGH_WATERMARK: "the high watermark waits for the in-sync replicas",
-    LagReason.OPEN_TRANSACTION: "{so}read_committed stops at {whose} open transaction",
+    LagReason.FETCH_TIMEOUT: "{client}'s fetch times out{request_timeout} before an idle broker responds",
+    LagReason.FETCH_MIN_BYTES: "{client}'s fetch is waiting for fetch.min.bytes",
+    LagReason.FETCH: "{client} is waiting for a fetch response",
+    LagReason.POLL_TOO_LONG: "processing a full batch exceeds max_poll_interval, so the consumer leaves the group",
+    LagReason.BUSY: "{client} is still processing earlier records",
+    LagReason.BUSY_WITH_REPEATS: "{client} is processing redelivered records",
+    LagReason.HIGH_WATERMARK: "the high watermark cannot advance until the in-sync replicas catch up",
+    LagReason.OPEN_TRANSACTION: "{so}read_committed consumers are blocked by {whose} open transaction",
 }
 
 
@@ -44,7 +45,7 @@ def lag_in_words(cause: Cause | Stoppage | LagCause) -> str:
         return in_words(cause)
     if isinstance(cause, Stoppage):
         return cause.cause
-    clauses = [each.clause for each in cause.faults]
+    clauses = [_fault_clause(fault) for fault in cause.faults]
     faults = together(clauses)
     clause = CLAUSES[cause.reason].format(
         faults=faults,
@@ -58,6 +59,14 @@ def lag_in_words(cause: Cause | Stoppage | LagCause) -> str:
         request_timeout=_in_brackets(cause.request_timeout),
     )
     return clause + _in_brackets(cause.timeout)
+
+
+def _fault_clause(fault: Absence | LinkGap) -> str:
+    """Format a fault in the same terms as the cause of an outage."""
+    if isinstance(fault, LinkGap):
+        return fault.clause
+    label = state_label(fault.trouble, has_peers=bool(fault.cut_off_from))
+    return fault._replace(trouble=label).clause
 
 
 def _in_brackets(timeout: str) -> str:

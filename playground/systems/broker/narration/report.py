@@ -422,7 +422,7 @@ def _topic(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
 def _lines(facts: BrokerFacts, now: int) -> tuple[str, ...]:
     who = f"controller {facts.controller} of epoch {facts.controller_epoch}" if facts.controller else "no controller"
     return (
-        f"after the healing: {facts.brokers} brokers, {facts.fenced} of them fenced, {who}; "
+        f"after healing: {facts.brokers} brokers, {facts.fenced} of them fenced, {who}; "
         f"{facts.consumed:,} records consumed",
         *(_of_topic(each, now) for each in facts.topics[:MOST]),
         *(_of_group(each) for each in facts.groups[:MOST]),
@@ -431,7 +431,7 @@ def _lines(facts: BrokerFacts, now: int) -> tuple[str, ...]:
 
 def _topic_in_brief(topic: TopicFacts) -> str:
     offline = f", {topic.offline:,} offline" if topic.offline else ""
-    changes = counted(topic.leader_changes, "leader change") if topic.leader_changes else "no leader change"
+    changes = counted(topic.leader_changes, "leader change") if topic.leader_changes else "no leader changes"
     return (
         f"{counted(topic.acknowledged, 'record')} {'was' if topic.acknowledged == 1 else 'were'} acknowledged, and "
         f'the topic "{topic.topic}" holds {counted(topic.records, "record")} at the end '
@@ -445,9 +445,9 @@ def _of_topic(topic: TopicFacts, now: int) -> str:
         f"{topic.topic}: {counted(topic.partitions, 'partition')} of {counted(topic.replicas, 'replica')}; "
         f"{counted(topic.leader_changes, 'leader change')}, "
         f"leader epochs up to {topic.highest_leader_epoch}, "
-        f"its partitions spent {write_duration(topic.offline_time // 1000 * 1000)} without a leader in all; "
+        f"partitions were leaderless for {write_duration(topic.offline_time // 1000 * 1000)} in total; "
         f"{counted(topic.records, 'record')}, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
-        f"{rate:,.1f} a second"
+        f"{rate:,.1f} per second"
     )
 
 
@@ -465,5 +465,5 @@ def _of_group(group: GroupFacts) -> str:
         )
     partition, longest = max(group.unread_times, key=lambda each: each[1], default=("", 0))
     if longest >= MS:
-        clauses.append(f"{partition} went unread the longest, for {write_duration(longest // MS * MS)}")
+        clauses.append(f"{partition} had the longest gap in consumption, at {write_duration(longest // MS * MS)}")
     return "; ".join(clauses)

@@ -65,7 +65,7 @@ def _writes_stopped(state: BrokerState, status: Status) -> Response:
     if all(record in leaderless and not record.leader for record in stopped):
         return respond(*_share(state, count, "has no leader", "have no leader"), *are_stuck)
     if all(record in state.too_few() for record in stopped):
-        return respond(*_share(state, count, "has too few in sync", "have too few in sync"), *are_stuck)
+        return respond(*_share(state, count, "is below min. ISR", "are below min. ISR"), *are_stuck)
     if all(record.leader and record in state.blocked() for record in stopped):
         return respond(*_waiting(state, stopped))
     return respond(*are_stuck)
@@ -74,8 +74,9 @@ def _writes_stopped(state: BrokerState, status: Status) -> Response:
 def _waiting(state: BrokerState, records: Sequence[PartitionRecord]) -> tuple[str, ...]:
     """`4 of 6 partitions wait for n3`, from long to short."""
     names = listed(_in_order(state, (name for record in records for name in _awaited(state, record))), 3)
-    with_names = _share(state, len(records), f"waits for {names}", f"wait for {names}")
-    return (*with_names, *_share(state, len(records), "waits", "wait"))
+    waiting = "is waiting" if len(state.partitions) == 1 else "waiting"
+    with_names = _share(state, len(records), f"{waiting} for {names}", f"{waiting} for {names}")
+    return (*with_names, *_share(state, len(records), waiting, waiting))
 
 
 def _awaited(state: BrokerState, record: PartitionRecord) -> list[str]:
@@ -93,22 +94,22 @@ def _gets_leader_back(state: BrokerState, record: PartitionRecord) -> bool:
 def _without_controller(state: BrokerState) -> Response | None:
     if state.can_fail_over:
         return None
-    return stuck("writes go on, but no controller can replace a broker", "no controller works")
+    return stuck("writes continue, but failover needs a controller", "no working controller")
 
 
 def _consumers_stopped(state: BrokerState, status: Status) -> Response | None:
     """Writes succeed, but some partitions are not read."""
     for group in state.groups.values():
         if group.cannot_rebalance and _can_fill_up(state, group):
-            return working("the group waits to rebalance", "the group waits")
+            return working("the group is waiting to rebalance", "the group is waiting")
         if group.cannot_rebalance:
             return stuck("the group cannot rebalance", "the group is stuck")
         if group.absent:
-            return working(f"the group waits for {listed(group.absent, 3)}", "a consumer is missing")
+            return working(f"the group is waiting for {listed(group.absent, 3)}", "a consumer is missing")
         if not group.members and group.lag:
-            return stuck("the group has no consumer", "no consumer reads")
+            return stuck("the group has no consumers", "no consumers")
     if status.episode == "rebalance":
-        return working("the group is rebalancing", "the group rebalances")
+        return working("the group is rebalancing", "group is rebalancing")
     return None
 
 
@@ -139,7 +140,7 @@ def _consumers_hindered(state: BrokerState) -> Response | None:
     cuts = (link for link in state.world.network.links() if link.blocked)
     is_cut = any(link.source in state.servers or link.target in state.servers for link in cuts)
     respond = stuck if is_cut else working
-    return respond("a consumer cannot fetch from a leader", "a consumer cannot fetch", "consumers lag")
+    return respond("a consumer cannot fetch from a leader", "a consumer cannot fetch", "consumers lagging")
 
 
 def _replicas_missing(state: BrokerState, status: Status) -> Response | None:
@@ -151,14 +152,14 @@ def _replicas_missing(state: BrokerState, status: Status) -> Response | None:
         return None
     is_catching_up = status.episode and any(name not in state.gone for name in state.out_of_sync(thin))
     respond = working if is_catching_up else done
-    wordings = _share(state, len(thin), "lacks a replica", "lack a replica")
+    wordings = _share(state, len(thin), "is under-replicated", "are under-replicated")
     return respond(*wordings, f"{len(thin)} under-replicated")
 
 
 def _working(state: BrokerState, status: Status) -> Response:
     if state.behind:
         lag = counted(state.groups[state.behind[0]].lag, "record")
-        return done(f"the group is {lag} behind", "consumers lag")
+        return done(f"the group is {lag} behind", "consumers lagging")
     is_harmless = status.episode or state.gone or state.absent_controllers
     if status.health is not Health.OK and not is_harmless:
         return _headline(status)

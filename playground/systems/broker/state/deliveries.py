@@ -30,8 +30,8 @@ if TYPE_CHECKING:
     from playground.session.session import Session
 
 NOTED = frozenset((rules.EXPIRED_OFFSETS.id, rules.RETENTION.id, rules.DELETE_RECORDS.id))
-WRITTEN_TWICE = "a producer's retry wrote them twice"
-CUT_BACK = "the log was cut back below the group's offset"
+WRITTEN_TWICE = "a producer retry wrote them twice"
+CUT_BACK = "the log was truncated below the group's offset"
 
 
 class Gap(NamedTuple):
@@ -85,7 +85,7 @@ class Progress:
 def _why_again(progress: Progress, reader: str) -> str:
     if progress.owner in ("", reader):
         return progress.why_back
-    return f"{reader} read on before it learned that it had lost its partitions"
+    return f"{reader} kept consuming until it detected that it had lost its partitions"
 
 
 class GroupDeliveries:
@@ -142,7 +142,7 @@ class GroupDeliveries:
                 if type(effect.command) is CommitOffsets:
                     self._commits[seen.node] = effect.request_id
             elif type(effect) is Note and effect.rule == rules.POLL_LIMIT.id:
-                cause = f"{seen.node} took too long between two polls"
+                cause = f"{seen.node} exceeded the maximum poll interval"
                 cause = self._timeline.decided_by(cause, "client.max_poll_interval", seen.node)
                 self._why_uncommitted[seen.node] = cause
             elif type(effect) is Answer and effect.request_id == self._commits.get(seen.node):
@@ -208,7 +208,7 @@ class GroupDeliveries:
         progress.got_before_seek.update(each for each in progress.got.items() if each[0] >= view.position)
         progress.got = {offset: value for offset, value in progress.got.items() if offset < view.position}
         progress.next = min(progress.next, view.position)
-        self._jump(client, view, f"{name} was told to seek past them")
+        self._jump(client, view, f"{name} skipped them with an explicit seek")
 
     def _jump(self, client: BrokerClient, view: ConsumedPartition, cause: str) -> None:
         self._prefetched.pop((client.session.name, view.partition), None)
@@ -257,7 +257,9 @@ class GroupDeliveries:
         """Why a member begins where it does."""
         group = client.consumer.group
         policy = client.session.settings.auto_offset_reset
-        reset = f"began at the {'oldest' if policy == 'earliest' else 'newest'} record (auto.offset.reset: {policy})"
+        reset = (
+            f"started from the {'oldest' if policy == 'earliest' else 'newest'} record (auto.offset.reset: {policy})"
+        )
         if view.committed == UNKNOWN and group in self._expired:
             return f"{self._timeline.decided_by('its offsets expired', 'offsets_retention')}, so it {reset}"
         progress = self._progress.get((group, view.partition, self._topic_id(view.partition)))
@@ -266,20 +268,20 @@ class GroupDeliveries:
             return f"its offset was no longer in the log, so it {reset}"
         fault = self._what_became_of(progress.reader if progress else None)
         if view.committed == UNKNOWN:
-            return f"{fault}; the group had no commit yet, and {reset}"
-        return f"{fault}, and the group went back to its last commit"
+            return f"{fault}; the group had no committed offset, so it {reset}"
+        return f"{fault}, and the group resumed from its last committed offset"
 
     def _what_became_of(self, reader: Reader | None) -> str:
         if reader is None:
-            return "a partition got a new reader"
+            return "a partition was assigned to a new consumer"
         node = self._world.node(reader.name)
         if not node.up or node.life != reader.life:
             return f"{reader.name} went down"
         if node.paused:
             return f"{reader.name} was paused"
         if not self._servers.reached(reader.name, self._servers.names):
-            return f"{reader.name} was cut off"
-        return self._why_uncommitted.get(reader.name, "a rebalance took the partitions from their readers")
+            return f"{reader.name} was isolated"
+        return self._why_uncommitted.get(reader.name, "a rebalance revoked the partitions")
 
     def _why_deleted(self, record: AcknowledgedRecord) -> str:
         cause = "they were deleted before they were read"

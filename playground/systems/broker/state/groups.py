@@ -23,7 +23,7 @@ CAUGHT_UP = 500_000
 """It stays behind until it has read what was written this long ago (us). With one limit, the health would flicker."""
 FEW = 5
 """So many unread records are no backlog. An open transaction alone holds back a few."""
-CANNOT_REBALANCE = 'The group "{}" cannot rebalance: its log lacks in-sync replicas.'
+CANNOT_REBALANCE = 'The group "{}" cannot rebalance: too few in-sync replicas.'
 
 
 class GroupState:
@@ -142,9 +142,9 @@ class GroupState:
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, episode, due=due)
         if self.group.state in REBALANCING:
             sentence = _phase(self.group, self.called)
-            return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance", due=self._next_step())
+            return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance", due=self._next_step())
         if self.former:
-            sentence = f'The group "{self.name}" still counts on {listed(self.former, 2)}.'
+            sentence = f'The group "{self.name}" still includes {listed(self.former, 2)}.'
             return Status(Health.DEGRADED, "a member is gone", sentence, "rebalance")
         return None
 
@@ -177,7 +177,7 @@ class GroupState:
                 asked = client.session.leader(key)
                 redirects = self._coordinator.image.is_active(asked) and servers.talk(asked, leader)
                 if leader and asked not in ("", leader) and not redirects:
-                    return f"{name} still takes {asked} for the leader of {names([key])}."
+                    return f"{name} still treats {asked} as the leader of {names([key])}."
                 if leader and not servers.talk(name, leader):
                     return f"{servers.gap(name, leader)}, the leader of {names([key])}."
         return ""
@@ -186,9 +186,9 @@ class GroupState:
         """None unless the group is behind, or has records to read while it has no members."""
         behind = f"is {counted(self.lag, 'record')} behind."
         if not self.members and self.lag:
-            return Status(Health.DEGRADED, "no consumer", f'The group "{self.name}" has no consumer, and {behind}')
+            return Status(Health.DEGRADED, "no consumers", f'The group "{self.name}" has no consumers and {behind}')
         if self.is_behind:
-            return Status(Health.DEGRADED, "consumers lag", f'The group "{self.name}" {behind}')
+            return Status(Health.DEGRADED, "consumers lagging", f'The group "{self.name}" {behind}')
         return None
 
 
@@ -199,15 +199,15 @@ def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> st
         members = group.consumer.members
         epoch = group.consumer.assignment_epoch
         if revoking := sorted({called(each): None for each in members if each.revoking}):
-            return f'The group "{group.name}" waits for {listed(revoking, 3)} to give up partitions.'
+            return f'The group "{group.name}" needs {listed(revoking, 3)} to revoke partitions.'
         behind = sorted({called(each): None for each in members if not each.has_reached(epoch)})
-        return f'The group "{group.name}" waits for a heartbeat of {listed(behind, 3)}.'
+        return f'The group "{group.name}" needs a heartbeat from {listed(behind, 3)}.'
     if group.state == COMPLETING and group.is_writing:
-        return f'The group "{group.name}" waits until its new assignment is replicated.'
+        return f'The group "{group.name}" is replicating its new assignment.'
     if group.state == COMPLETING:
         leader = called(group.members[group.leader]) if group.leader in group.members else "a member"
-        return f'The group "{group.name}" waits for {leader} to assign the partitions.'
+        return f'The group "{group.name}" is waiting for {leader} to assign partitions.'
     late = sorted({called(each): None for each in group.members.values() if each.joining is None})
     if late:
-        return f'The group "{group.name}" waits for {listed(late, 3)} to join again.'
-    return f'The group "{group.name}" waits a moment for more members.'
+        return f'The group "{group.name}" is waiting for {listed(late, 3)} to rejoin.'
+    return f'The group "{group.name}" is waiting briefly for more members.'

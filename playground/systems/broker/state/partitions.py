@@ -155,7 +155,7 @@ class PartitionState(ServiceState):
             if awaited := tuple(name for name in lagging if name in self.gone):
                 waiting.setdefault(awaited, []).append(write_partition(record.partition))
         return tuple(
-            f"the reassignment of {listed(partitions)} waits for {self.servers.awaited(awaited)}; "
+            f"the reassignment of {listed(partitions)} is waiting for {self.servers.awaited(awaited)}; "
             f"{self.servers.way_back(awaited)}, or: reassign {partitions[0]} cancel"
             for awaited, partitions in waiting.items()
         )

@@ -85,10 +85,12 @@ class BrokerState(PartitionState):
         if not any(map(self.servers.runs, self.states)):
             if full := list(filter(self.servers.is_out_of_space, self.states)):
                 return Status(Health.DOWN, "no broker can write", f"{self.servers.absence(full)}.")
-            return Status(Health.DOWN, "no broker runs", "No broker is running.")
+            return Status(Health.DOWN, "no brokers running", "No broker is running.")
         if not self.image.active_brokers() and not self.partitions and any(map(self.reaches_majority, self.states)):
-            verb = "wait for" if self.settings.separate_controllers else "elect"
-            return Status(Health.DOWN, "starting", f"The brokers {verb} a controller and register with it.", "start")
+            verb = "waiting for" if self.settings.separate_controllers else "electing"
+            return Status(
+                Health.DOWN, "starting", f"The brokers are {verb} a controller and will register with it.", "start"
+            )
         if self.diverged:
             sentence = f"{they(self.diverged, 'has', 'have', 3)} metadata that the controller {self.leader} has lost."
             return Status(Health.DEGRADED, "metadata differ", sentence)
@@ -108,12 +110,12 @@ class BrokerState(PartitionState):
     @property
     def _stuck_headline(self) -> str:
         """It counts all partitions that are stuck, and names their trouble if they share it."""
-        why = "held up" if self.blocked() else "below minimum"
+        why = "blocked" if self.blocked() else "below minimum"
         if self.leader and not self.unfenced and len(self.leaderless()) == len(self.stuck):
             why = "leaderless"
         running = list(filter(self.servers.runs, self.servers.names))
         if self.blocked() and len(self.stuck) < len(self.partitions) and self.servers.are_hindered(running):
-            return "some writes held up"  # A slow link or disk may hold up more than those that can be counted.
+            return "some writes blocked"  # A slow link or disk may hold up more than those that can be counted.
         return f"{len(self.stuck)} of {len(self.partitions)} {why}"
 
     @property
@@ -128,7 +130,7 @@ class BrokerState(PartitionState):
         health = self._health
         headline = self._stuck_headline if self.stuck else "no controller"
         if self.is_controller_unheard:
-            return Status(health, headline, f"The controller {self.leader} reaches no broker.")
+            return Status(health, headline, f"The controller {self.leader} cannot reach any broker.")
         if self.leader:
             headline = headline if self.stuck else self.servers.short_absence(self.gone)
             hears = self.timeline.servers.hears
@@ -152,21 +154,21 @@ class BrokerState(PartitionState):
             episode = ""
             if self.restarting:
                 who = they(self.restarting, "has", "have", 2)
-                sentence = f"{who} restarted, and must register before leading."
+                sentence = f"{who} restarted and must register before leading."
                 episode = "fail-over"
             elif back := sorted({name for each in lost for name in each.in_sync_replicas} - {*self.gone}):
-                sentence = f"The controller has not taken {listed(back, 3)} back yet."
+                sentence = f"The controller has not unfenced {listed(back, 3)} yet."
             return Status(self._health, self._stuck_headline, sentence, episode)
         if blocked := self.blocked():
             leader = blocked[0].leader
             awaited = self.awaited(blocked[0])
             alike = [each for each in blocked if (each.leader, self.awaited(each)) == (leader, awaited)]
-            sentence = f"{self.servers.gap(leader, *awaited)}, which holds up {self.listed(alike)}."
+            sentence = f"{self.servers.gap(leader, *awaited)}, which blocks {self.listed(alike)}."
             return Status(self._health, self._stuck_headline, sentence, "repair")
         if short := self.too_few():
-            sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
+            sentence = f"Writes (acks=all) to {self.listed(short)} need more in-sync replicas."
             if any(each.cannot_rebalance for each in self.groups.values()):
-                sentence = "Safe writes and the rebalance need more in-sync replicas."
+                sentence = "Writes (acks=all) and the rebalance need more in-sync replicas."
             episode = "repair" if any(name not in self.gone for name in self.outside_isr(short)) else ""
             return Status(self._health, self._stuck_headline, sentence, episode)
         if self.zombies:
@@ -179,12 +181,12 @@ class BrokerState(PartitionState):
             if (client := client_of(self.world, name, self.service)) is None:
                 continue
             if client.producer.has_unfinished and not self.partitions:
-                return Status(Health.DEGRADED, "no topic", f"{name} wants to write, but no topic exists.")
+                return Status(Health.DEGRADED, "no topic", f"{name} is trying to write, but no topic exists.")
             for key in dict.fromkeys(each.partition for each in client.producer.accumulator.unfinished):
                 record = self.image.partitions.get(key)
                 if record is not None and record.leader and not self.servers.talk(name, record.leader):
                     sentence = f"{self.servers.gap(name, record.leader)}, the leader of {self.names([key])}."
-                    return Status(Health.DEGRADED, "a producer waits", sentence)
+                    return Status(Health.DEGRADED, "a producer is waiting", sentence)
         return None
 
     def _lacks_coordinator(self, group: str) -> bool:
@@ -199,15 +201,17 @@ class BrokerState(PartitionState):
                 continue
             if (group := self.groups.get(name)) and not self.servers.talk(client, group.coordinator):
                 sentence = f'{self.servers.gap(client, group.coordinator)}, the coordinator of "{name}".'
-                return Status(Health.DEGRADED, "a consumer waits", sentence)
+                return Status(Health.DEGRADED, "a consumer is waiting", sentence)
             if not group and self._lacks_coordinator(name):
-                sentence = f'The group "{name}" has no coordinator: its own log has no leader.'
+                sentence = f'The group "{name}" has no coordinator: its log has no leader.'
                 return Status(Health.DEGRADED, "no coordinator", sentence)
             if word == "syncing" and group and client in group.members:
-                sentence = f'The members of "{name}" receive their partitions.'
-                return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance")
+                sentence = f'The members of "{name}" are receiving their partitions.'
+                return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance")
             if word != "stable":
-                return Status(Health.DEGRADED, "a consumer waits", f'{client} waits to join "{name}".', "rebalance")
+                return Status(
+                    Health.DEGRADED, "a consumer is waiting", f'{client} is waiting to join "{name}".', "rebalance"
+                )
         return None
 
     def _reassignment(self) -> Status | None:
@@ -217,7 +221,7 @@ class BrokerState(PartitionState):
         keepers = {name: None for each in moving for name in each.replicas if name not in each.removing}
         cut = [self.servers.gap(name, each.leader) for each, name in pairs if not self.servers.talk(each.leader, name)]
         if (absent := [name for name in self.gone if name in keepers]) or cut:
-            sentence = f"The reassignment waits, as {self.servers.absence(absent) if absent else cut[0]}."
+            sentence = f"The reassignment is blocked: {self.servers.absence(absent) if absent else cut[0]}."
             return Status(Health.DEGRADED, "reassignment is stuck", sentence)
         sentence = f"Moving {self.listed(moving)} needs more in-sync replicas."
         progress = None
@@ -225,9 +229,9 @@ class BrokerState(PartitionState):
             own = {each.partition: each.leader for each, name in pairs if name == taker}
             copied = sum(max(0, self.end_of(key, taker) - self.start_of(key, own[key])) for key in own)
             records = sum(max(0, self.end_of(*each) - self.start_of(*each)) for each in own.items())
-            sentence = f"{taker} does not count as in sync yet."
+            sentence = f"{taker} is not listed as in sync yet."
             if copied < records:
-                sentence = f"{taker} copies {self.names(own)}: {copied} of {counted(records, 'record')}."
+                sentence = f"{taker} is copying {self.names(own)}: {copied} of {counted(records, 'record')}."
             progress = min(1.0, copied / records) if records else None
         headline = f"moving {counted(len(moving), 'partition')}"
         return Status(Health.DEGRADED, headline, sentence, "reassignment", progress=progress)
@@ -235,7 +239,7 @@ class BrokerState(PartitionState):
     def hindered_consumers(self) -> Status | None:
         """None unless a group is behind because a member cannot fetch from a leader."""
         causes = (each.hindrance(self.shard_leaders, self.names) for each in self.groups.values() if each.is_behind)
-        return next((Status(Health.DEGRADED, "consumers lag", cause) for cause in causes if cause), None)
+        return next((Status(Health.DEGRADED, "consumers lagging", cause) for cause in causes if cause), None)
 
     def _at_risk(self) -> Status | None:
         if thin := self.under_replicated():
@@ -244,7 +248,7 @@ class BrokerState(PartitionState):
             if pairs and not any(self.servers.talk(*each) for each in pairs):
                 return Status(Health.DEGRADED, headline, f"{self.servers.gap(*pairs[0])}, which is not in sync.")
             if back := sorted({name for leader, name in pairs if self.servers.talk(leader, name)}):
-                sentence = f"{they(back, 'is', 'are', 3)} out of sync in some partition."
+                sentence = f"{they(back, 'is', 'are', 3)} out of sync for at least one partition."
                 return Status(Health.DEGRADED, headline, sentence, "repair")
             absence = self.servers.absence(self.out_of_sync(thin))
             return Status(Health.DEGRADED, headline, f"Enough replicas are in sync, but {absence}.")
@@ -258,10 +262,10 @@ class BrokerState(PartitionState):
             return Status(Health.DEGRADED, self.servers.short_absence(absent), sentence)
         if new := [name for name, state in self.states.items() if not state.is_broker and not state.controller]:
             sentence = f"{they(new, 'has', 'have', 3)} not heard from the active controller yet."
-            return Status(Health.DEGRADED, "a controller joins", sentence, "repair")
+            return Status(Health.DEGRADED, "controller is joining", sentence, "repair")
         return None
 
     def _calm(self) -> str:
         if not self.partitions:
             return "The brokers are up, and there is no topic."
-        return "All replicas count as in sync."
+        return "All replicas are listed as in sync."

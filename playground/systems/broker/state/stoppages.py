@@ -117,4 +117,4 @@ def _design(stoppage: Stoppage) -> str:
     factor = f"{FACTORS.get(stoppage.work, 'the replication factor')} is {stoppage.replicas}"
     if stoppage.lack is Lack.LEADER:
         return factor
-    return f"{factor}, and min.insync.replicas demands {stoppage.needed}"
+    return f"{factor} and min.insync.replicas requires {stoppage.needed}"

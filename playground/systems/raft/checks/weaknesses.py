@@ -17,7 +17,7 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
     settings: Any = service.settings
     everything = (*CHECKS, INVARIANTS)
     if settings.reads == "local":
-        yield Weakness((LINEARIZABLE,), "a server that reads its own store may be behind", "reads=read_index")
+        yield Weakness((LINEARIZABLE,), "local reads can return stale data", "reads=read_index")
     if settings.reads == "lease" and settings.lease_clock == "wall":
         checks = (LINEARIZABLE, "leases-exclusive", INVARIANTS)
         yield Weakness(checks, "a lease lasts too long if the wall clock is set back", "lease_clock=monotonic")
@@ -27,4 +27,4 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         explanation = "an old term's entry can be overwritten although a majority has it"
         yield Weakness(everything, explanation, "commit_only_current_term=true")
     if erases_disks(commands):
-        yield Weakness(everything, "Raft is safe only as long as disks keep what they synced")
+        yield Weakness(everything, "Raft is safe only if disks retain synced data")

@@ -30,5 +30,5 @@ class RaftNarrator(ElectionNarrator):
             leader = self.world.machine(self.timeline.leader, self.service) if self.timeline.leader else None
             is_whole = not isinstance(leader, RaftMachine) or leader.state.log.last_index >= self.timeline.committed
             kind = "committed " if cites(turn, rules.LOST_COMMIT) else "uncommitted " if is_whole else ""
-            text = f"{turn.node} drops its {kind}entries from index {index} on, and takes the leader's."
+            text = f"{turn.node} replaces its {kind}entries from index {index} onward with the leader's."
             self.say(text, (turn.node,), Health.DEGRADED, is_outcome=True)

@@ -116,7 +116,7 @@ class DurableCopies:
         if self._gone:
             findings = tuple(islice(self._gone.values(), MOST))
             return CheckResult(DURABLE_COPIES, "fail", f"{findings[0].sentence}{more(len(self._gone))}", findings)
-        size = f"looked {counted(self.looked, 'time')}, and what was acknowledged always had a durable copy"
+        size = f"checked {counted(self.looked, 'time')}; acknowledged writes always had a durable copy"
         return CheckResult(DURABLE_COPIES, "pass", size)
 
 

@@ -165,7 +165,7 @@ class Reads:
         if not answered:
             return f"{stored}, but the read did not find it"
         if {*answered}.isdisjoint(self.evidence.tables.homes_for(coordinator, written.key, written.n)):
-            return f"{stored}. The read counted answers from {names(answered)}, standing in for the key's replicas"
+            return f"{stored}. The read counted responses from {names(answered)}, substituting for the key's replicas"
         return f"{stored}, but the read reached only {names(answered)}, which did not have the write"
 
     # ------------------------------------------------------------ what was gone
@@ -190,21 +190,21 @@ class Reads:
         settings = self.evidence.settings
         applies = self._is_promised or overlap(settings.r, settings.w, settings.n)
         if not applies and not self.found.count(FRESH_READS):
-            return CheckResult(FRESH_READS, "pass", "it does not apply, since no read had R+W>N", saw_nothing=True)
-        size = f"{counted(self.count, 'read')}, none missed an acknowledged write that R+W>N promised it"
+            return CheckResult(FRESH_READS, "pass", "not applicable because no read had R+W>N", saw_nothing=True)
+        size = f"{counted(self.count, 'read')}, none missed an acknowledged write covered by R+W>N"
         return self.found.result(FRESH_READS, size)
 
     def strict_reads(self) -> CheckResult:
         """The result with its sentence."""
         is_sloppy = self.evidence.settings.sloppy_quorum
-        fine = "quorums are sloppy, so this is not promised" if is_sloppy else "no read was stale without an excuse"
+        fine = "not guaranteed with sloppy quorums" if is_sloppy else "no unexpected stale reads"
         return self.found.result(STRICT_READS, fine)
 
     def no_resurrection(self) -> CheckResult:
         """The result with its sentence. Versions that were never read count if the home nodes have them now."""
         found = self.found if self.found.count(NO_RESURRECTION) else self._at_the_homes()
         replaced = sum(each.replaced for known in self.evidence.ledger.writes.values() for each in known.values())
-        return found.result(NO_RESURRECTION, f"{counted(replaced, 'replaced write')}, none came back")
+        return found.result(NO_RESURRECTION, f"{counted(replaced, 'replaced write')}, none reappeared")
 
     def _at_the_homes(self) -> Findings:
         """Replaced versions that the home nodes have now, unless the replacement has yet to reach them."""

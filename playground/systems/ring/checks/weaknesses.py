@@ -34,12 +34,12 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         checks = (*LOSS, "durable-copies", "strict-reads", "monotonic-reads")
         yield Weakness(checks, "a forced removal does not copy the node's keys first")
     if settings.suspects_are_alive and any(map(_removes, commands)):  # Only a ring that imitates Cassandra skips.
-        explanation = "the removal of a dead node copies nothing to or from another node that is down"
+        explanation = "removing a dead node does not stream data to or from other nodes that are down"
         checks = (*LOSS, "strict-reads", "monotonic-reads", "replicas-converge", "replicas-placed")
-        remedy = 'restart that node first, or write "repair" once it is back'
+        remedy = 'restart that node first, or run "repair" once it is back'
         yield Weakness(checks, explanation, name=SKIPPED_NODE, real_remedy=remedy)
     if settings.sloppy_quorum:
-        explanation = "a sloppy quorum's read can miss an acknowledged write"
+        explanation = "a sloppy quorum read can miss an acknowledged write"
         is_accepted = getattr(workload, "accepts_stale_reads", False)  # A flat workload lacks it.
         yield Weakness(("fresh-reads",), explanation, "sloppy_quorum=false", is_accepted=is_accepted)
     if settings.conflicts == "last_write_wins" and not settings.blind_writes:
@@ -47,21 +47,21 @@ def weaknesses(service: ServiceSpec, workload: Any, commands: Sequence[Command])
         remedy = "in Cassandra, such an update needs a lightweight transaction"
         yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=LOST_UPDATE, real_remedy=remedy)
     if settings.conflicts == "last_write_wins" and any(injects(commands, fault) for fault in CLOCK_FAULTS):
-        explanation = "a wrong clock lets an earlier write win over a later one"
-        remedy = "keep the clients' clocks in step, as with NTP"
+        explanation = "clock skew lets an earlier write win over a later one"
+        remedy = "synchronize the client clocks, for example with NTP"
         yield Weakness(LOSS, explanation, "conflicts=vector_clocks", name=WRONG_CLOCK, real_remedy=remedy)
     if waits_for_an_operator(settings):
-        explanation = "a replica that misses a write and its hint stays behind until a read or an operator repairs it"
+        explanation = "a replica that misses a write and its hint stays stale until a read or an operator repairs it"
         checks = ("replicas-converge", "replicas-placed")
-        remedy = 'once it is back, the line "repair" does what `nodetool repair` does'
+        remedy = 'once it is back, run "repair" (the equivalent of `nodetool repair`)'
         yield Weakness(checks, explanation, "anti_entropy=true", name=MISSED_HINT, real_remedy=remedy)
     if erases_disks(commands):
-        yield Weakness((*LOSS, "durable-copies"), "a quorum's copies are gone if disks lose synced data")
+        yield Weakness((*LOSS, "durable-copies"), "quorum writes can be lost if disks lose synced data")
     if settings.membership == "gossip":
         checks = ("one-owner", "least-moved", "durable-copies", *LOSS)
-        yield Weakness(checks, "with gossip, each side of a partition makes its own ring", "membership=agreed")
+        yield Weakness(checks, "with gossip, each side of a partition forms its own ring", "membership=agreed")
     if settings.tombstone_grace < RingSettings().tombstone_grace:
-        yield Weakness(LOSS, "a deleted key returns if a replica is away for longer than tombstone_grace")
+        yield Weakness(LOSS, "a deleted key reappears if a replica is offline for longer than tombstone_grace")
 
 
 def as_shown(weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None:
@@ -79,7 +79,7 @@ def as_shown(weakness: Weakness, checkers: Sequence[Checker]) -> Weakness | None
         return weakness
     if not evidence.wrong_clocks:
         return None
-    mechanism = "clients stamp the writes, so an earlier write wins over a later one"
+    mechanism = "clients assign the write timestamps, so an earlier write wins over a later one"
     return weakness._replace(explanation=f"{clocks_in_words(evidence.wrong_clocks)} and {mechanism}")
 
 

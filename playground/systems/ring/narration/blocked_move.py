@@ -27,7 +27,7 @@ class BlockedMove(NamedTuple):
 
     def clause(self, servers: Servers) -> str:
         """For a report."""
-        return f"the {self._change} waits for {servers.awaited(self.awaited)}; {self._ways_out(servers)}"
+        return f"the {self._change} is waiting for {servers.awaited(self.awaited)}; {self._ways_out(servers)}"
 
     def sentence(self, servers: Servers) -> str:
         """For the tile. If there is no room for everything, the less obvious way out stays."""

@@ -27,7 +27,7 @@ class Countdown(NamedTuple):
     def sentence(self) -> str:
         if self.left:
             return f"Unless {self.node} returns, it will be removed."
-        return f"{self.node} is removed once all other nodes answer and most agree."
+        return f"{self.node} will be removed once all other nodes respond and most agree."
 
 
 class HeldBack(NamedTuple):
@@ -45,13 +45,13 @@ class HeldBack(NamedTuple):
     def why(self) -> str:
         match self.obstacle:
             case Obstacle.NO_MAJORITY:
-                return "that needs a majority"
+                return "a majority is required"
             case Obstacle.CHANGE_UNDER_WAY:
-                return "another change is under way"
+                return "another change is running"
             case Obstacle.TOO_FEW_NODES:
                 return f"each key needs {self.replicas} nodes"
             case Obstacle.ONLY_COPIES:
-                return "that could lose writes"
+                return "writes could be lost"
             case Obstacle.SEVERAL_DEAD:
                 return "all others must be up"
             case _:

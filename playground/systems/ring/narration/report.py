@@ -137,7 +137,7 @@ def _lines(facts: RingFacts, tombstones: int) -> tuple[str, ...]:
     deleted = f", and {counted(tombstones, 'tombstone')}" if tombstones else ""
     hottest = ", ".join(f"{each.key} ({each.requests:,})" for each in facts.hottest)
     return (
-        f"{counted(facts.members, 'member')} in epoch {facts.epoch}{deleted}; the hottest keys: {hottest or 'none'}",
+        f"{counted(facts.members, 'member')} in epoch {facts.epoch}{deleted}; hottest keys: {hottest or 'none'}",
         f"{write_bytes(facts.bytes_taken)} moved to new owners, "
         f"{counted(sum(each.repaired for each in nodes), 'key')} repaired by anti-entropy and "
         f"{sum(each.read_repairs for each in nodes)} by read repair, "
@@ -178,7 +178,7 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
     which = "all" if {*weights} <= {*nodes} else "the online"
     now.lines = (
         f"{which} copies of the {counted(len(places), 'key')} take {write_bytes(total)}; "
-        f"the fullest node holds {fullest:.0%} of the mean size",
+        f"the largest node holds {fullest:.0%} of the mean size",
     )
     if isinstance(before, RingHoldings):
         _note_moved(before, now, state.settings)

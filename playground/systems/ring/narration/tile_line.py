@@ -34,7 +34,7 @@ def ring_line(state: RingState, status: Status) -> Response:
         return stuck(status.headline)
     census = _census(state)
     if census is None and state.has_offline_keys:
-        return stuck("some keys have no copy in reach", "keys are out of reach")
+        return stuck("some keys have no reachable copy", "keys are unreachable")
     if census is not None and census.unreachable:
         return _unreachable(census)
     if trouble := _failing_writes(state) or _held_up(state):
@@ -101,9 +101,9 @@ def _unreachable(census: Census) -> Response:
     count = census.unreachable
     verb = "has" if count == 1 else "have"
     return stuck(
-        f"{count:,} of {counted(census.keys, 'key')} {verb} no copy in reach",
-        f"{_keys_have(count)} no copy in reach",
-        f"{counted(count, 'key')} out of reach",
+        f"{count:,} of {counted(census.keys, 'key')} {verb} no reachable copy",
+        f"{_keys_have(count)} no reachable copy",
+        f"{counted(count, 'key')} unreachable",
         f"{counted(count, 'key')} offline",
     )
 
@@ -116,14 +116,14 @@ def _failing_writes(state: RingState) -> Response | None:
     able = max(len(set(side).difference(full)) for side in state.sides)
     if able < needed:
         return stuck(
-            f"no writes: {counted(able, 'node')} can store one, {needed} are needed",
-            f"no writes: {able} of {needed} needed nodes",
-            "too few for a write",
+            f"no writes: {counted(able, 'node')} writable, {needed} required",
+            f"no writes: {able} of {needed} required nodes",
+            "no write quorum",
         )
     return stuck(
         f"some keys lack the {counted(needed, 'replica')} that a write needs",
         "some keys have no write quorum",
-        "some writes must fail",
+        "some writes will fail",
     )
 
 
@@ -140,10 +140,10 @@ def _held_up(state: RingState) -> Response | None:
         return None
     awaited = listed(blocked.awaited, 3)
     return stuck(
-        f"the move of keys waits for {state.servers.awaited(blocked.awaited)}",
-        f"the move waits for {awaited}",
-        f"move waits for {awaited}",
-        "the move has to wait",
+        f"rebalancing is waiting for {state.servers.awaited(blocked.awaited)}",
+        f"rebalancing is waiting for {awaited}",
+        f"move blocked by {awaited}",
+        "rebalance is blocked",
     )
 
 
@@ -161,7 +161,7 @@ def _short_of_copies(state: RingState, census: Census) -> Response:
         longest = f"{fact}: {state.servers.absence(state.missing)}"
     else:
         longest = fact
-    wordings = longest, fact, f"{counted(count, 'key')}: {left} {noun}", "keys lack some copies"
+    wordings = longest, fact, f"{counted(count, 'key')}: {left} {noun}", "keys under-replicated"
     if state.ring.coming or (not state.missing and (state.settings.anti_entropy or state.owed)):
         return working(*wordings)
     return done(*wordings) if state.missing else stuck(*wordings)
@@ -170,7 +170,7 @@ def _short_of_copies(state: RingState, census: Census) -> Response:
 def _moving(state: RingState) -> Response:
     arrived, total = state.copies
     if not total:
-        return working("the members change")
+        return working("membership is changing")
     count = f"{arrived:,} of {total:,}"
     return working(f"{count} copies moved", f"{count} moved", "copies are moving")
 
@@ -181,19 +181,19 @@ def _at_rest(state: RingState, status: Status, census: Census | None) -> Respons
         return done(state.servers.absence(state.missing), status.headline)
     if state.servers.cuts(state.present):
         link = state.servers.broken_link(state.present)
-        return done(f"{link}, but the store goes on", f"works, although {link}", "works despite a cut")
+        return done(f"{link}, but the store is available", f"available, although {link}", "up despite a cut link")
     if state.owed:
         targets = state.targets(state.owed)
         return working(
-            f"{they(targets, 'gets', 'get', 3)} the missed writes",
-            f"{they(targets, 'catches', 'catch', 3)} up",
-            "the nodes catch up",
+            f"{they(targets, 'is', 'are', 3)} receiving missed writes",
+            f"{they(targets, 'is', 'are', 3)} catching up",
+            "nodes are catching up",
         )
     if status.health is not Health.OK:
         wordings = _as_phrase(state, status.sentence), status.headline
         return working(*wordings) if status.episode else stuck(*wordings)
     if status.episode:
-        return working("the members change")
+        return working("membership is changing")
     return Response(Stage.DONE, _all_well(state, census), status.offer)
 
 

@@ -87,7 +87,7 @@ class RingNarrator(Narrator):
         self._suspected: list[str] = []
         self._dead: list[str] = []
         self._sides: list[list[str]] = []
-        """The sides of a partition, until they have found each other again."""
+        """The sides of a partition, until they have reconnected."""
         self._is_estranged = False
         """Whether those sides have come to take each other for dead."""
 
@@ -184,7 +184,7 @@ class RingNarrator(Narrator):
             self._is_replanned = bool(before.coming) and (before.members == ring.members or bool(expelled))
             self._report_change_begun(state, actors)
         elif before.coming and ring.members == before.members:
-            text = "The change of members is taken back, and the keys stay where they were."
+            text = "The membership change is rolled back, and the keys stay where they were."
             self.say(text, actors, is_outcome=True)
         elif before.coming and isinstance(self.timeline.memory, Change):
             self._report_change_done(state, before, self.timeline.memory, actors)
@@ -197,7 +197,7 @@ class RingNarrator(Narrator):
         text = self._side_prefix(state)
         text += _describe_change(state.ring, is_modulo=self.settings.placement == "modulo")
         if change.movement.copies > 1:
-            text += f", so {change.movement.words()} of keys must move"
+            text += f", so {change.movement.words()} must move"
         self.say(f"{text}.", actors, Health.DEGRADED, kind=LineKind.REBALANCING, subjects=_changing_nodes(state.ring))
 
     def _report_change_done(self, state: RingState, before: Ring, plan: Change, actors: tuple[str, ...]) -> None:
@@ -214,9 +214,9 @@ class RingNarrator(Narrator):
         has_other_nodes = before.names != ring.names
         text = self._side_prefix(state)
         if has_other_nodes:
-            text += f"The store has {counted(len(ring.members), 'node')} now"
+            text += f"The store now has {counted(len(ring.members), 'node')}"
         else:
-            text += "The new weights are in force"
+            text += "The new weights are in effect"
         if not self._is_replanned:
             verb = "was" if moved == 1 else "were"
             text += f"; {copies_of(moved)} {verb} made"
@@ -225,7 +225,7 @@ class RingNarrator(Narrator):
         self.say(f"{text}.", actors, is_outcome=True, kind=LineKind.REBALANCED, subjects=_changing_nodes(before))
 
         if moved and not self._is_replanned:
-            self.say("A node deletes a key that has moved away once all of the key's replicas have it.", actors)
+            self.say("The previous owner deletes a moved key once all of its replicas have stored it.", actors)
 
     def _side_prefix(self, state: RingState) -> str:
         """Return the words that say whose ring a line is about, if each side of a split can have its own."""
@@ -257,7 +257,7 @@ class RingNarrator(Narrator):
                     self.say(f"{name} adopts {newest}{ending}.", (name,))
             elif state.is_split and name in server.everyone and name not in state.ring.everyone:
                 self._disputed.add(name)
-                self.say(f"{name} takes itself for a member, but is not in {newest}.", (name,), Health.DEGRADED)
+                self.say(f"{name} considers itself a member but is not in {newest}.", (name,), Health.DEGRADED)
 
     def _report_eviction(self, state: RingState) -> None:
         """Report that the countdown to remove a dead node has begun, or that the removal is held back."""
@@ -285,7 +285,7 @@ class RingNarrator(Narrator):
             is_silent = not self.servers.talk(watcher, name) or self.servers.are_hindered((watcher, name))
             is_first = not self._suspected and not self._is_estranged
             if is_own_probe and is_silent and is_first:
-                text = f"{watcher} gets no answer from {name}, and suspects it."
+                text = f"{watcher} gets no response from {name} and suspects that it has failed."
                 self.say(text, (watcher, name), Health.DEGRADED)
             self._suspected.append(name)
 
@@ -300,11 +300,11 @@ class RingNarrator(Narrator):
         running = [name for name in dead if self.servers.runs(name)]
         if running:  # The fault may as well be the watcher's.
             watcher = state.dead[running[0]]
-            text = f"{running[0]} still runs, but is declared dead by {watcher}."
+            text = f"{running[0]} is still running but is declared dead by {watcher}."
         else:
             watcher = state.dead[self._suspected[-1]]
             verb = "is" if len(dead) == 1 else "are"
-            text = f"{they(dead, 'has', 'have')} stayed silent, and {verb} declared dead."
+            text = f"{they(dead, 'has', 'have')} not responded and {verb} declared dead."
         self.say(text, (watcher, *dead), Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=dead)
         self._suspected = []
         self._dead = [*self._dead, *dead]
@@ -314,7 +314,7 @@ class RingNarrator(Narrator):
         awaiting_hints = state.targets(state.hints)
         caught_up = [name for name in self._hinted if name in state.present and name not in awaiting_hints]
         if caught_up and self._has_delivered:
-            text = f"The running nodes have handed over their hints for {listed(caught_up)}."
+            text = f"The running nodes have replayed their hints to {listed(caught_up)}."
             self.say(text, caught_up, is_outcome=True)
             self._dead = [name for name in self._dead if name not in caught_up]
         self._hinted = [name for name in self._hinted if name not in caught_up]
@@ -323,7 +323,7 @@ class RingNarrator(Narrator):
         not_back = (*doubted, *self._hinted)
         back = [name for name in state.present if name in self._dead and name not in not_back]
         if back:
-            text = f"{they(back, 'answers', 'answer')} again, and every running node knows it."
+            text = f"{they(back, 'is', 'are')} responding again and marked as up by all running nodes."
             self.say(text, back, is_outcome=True)
 
         still_dead = []
@@ -349,7 +349,7 @@ class RingNarrator(Narrator):
         everyone = list(chain.from_iterable(state.sides))
         largest_side = max(state.sides, key=len)
         cut_off = [name for name in everyone if name not in largest_side]
-        text = "No answer crosses the split, so the sides take each other for dead."
+        text = "The network is split (partitioned), so the sides consider each other dead."
         self.say(text, everyone, Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=cut_off)
 
     def _report_reunion(self, state: RingState) -> None:
@@ -373,10 +373,10 @@ class RingNarrator(Narrator):
 
     def _reunion_sentence(self, state: RingState, running: list[str]) -> str:
         if state.missing:
-            return f"{listed(running, _MOST_LISTED)} have found each other again."
+            return f"{listed(running, _MOST_LISTED)} have reconnected."
         if self._has_delivered:
-            return "The sides have found each other again, and have handed over their hints."
-        return "The sides have found each other again."
+            return "The partition has healed, and the nodes have replayed their hints."
+        return "The partition has healed."
 
     # ------------------------------------------------------------ hints
 
@@ -396,7 +396,7 @@ class RingNarrator(Narrator):
             first = state.holders(grown)[0]
             targets = state.targets((holder, target) for holder, target in stuck if holder == first)
             cannot_reach = self.servers.gap(first, *targets)
-            text = f"{cannot_reach}, and keeps unconfirmed writes as hints."
+            text = f"{cannot_reach}, so it saves unconfirmed writes for later (hinted handoff)."
             self.say(text, (first, *targets), Health.DEGRADED)
             self._has_delivered = False
 
@@ -413,7 +413,9 @@ class RingNarrator(Narrator):
         """Report that a node drops old hints. Otherwise those that it hands over later would seem to be all."""
         if turn is not None and cites(turn, rules.HINTS_EXPIRED) and turn.node not in self._dropping:
             self._dropping.append(turn.node)
-            self.say(f"{turn.node} drops hints that are too old by its clock.", (turn.node,), Health.DEGRADED)
+            self.say(
+                f"{turn.node} drops hints that have expired according to its clock.", (turn.node,), Health.DEGRADED
+            )
         if not self._hinted:
             self._dropping = []
 
@@ -480,7 +482,7 @@ def _describe_change(ring: Ring, is_modulo: bool) -> str:
     joining = [name for name in coming if name not in ring.names]
     leaving = [name for name in ring.names if name not in coming]
     if not joining and not leaving:
-        return "The weights of the nodes change"
+        return "The node weights change"
 
     evicted = [member.name for member in ring.evicted]
     if not joining and len(leaving) == 1 and leaving[0] in evicted:

@@ -19,8 +19,8 @@ def test_each_reason_for_lag_has_a_clause_that_ends_with_its_timeout(reason):
     ("fault", "cause"),
     [
         ("kill c1 c2", "c1 and c2 are down"),
-        ("pause c1", "c1 is paused, so the group waits for c1 (session.timeout.ms"),
-        ("kill c1 for 10ms", "c1 has restarted, and the group waits for the old c1 (session.timeout.ms"),
+        ("pause c1", "c1 is paused, so the group is waiting for c1 (session.timeout.ms"),
+        ("kill c1 for 10ms", "c1 has restarted, and the group is waiting for the old c1 (session.timeout.ms"),
         ("isolate c1", "c1 cannot reach"),
     ],
 )

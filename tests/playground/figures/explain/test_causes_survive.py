@@ -97,7 +97,7 @@ def test_each_partition_has_its_own_cause():
 def test_an_overload_that_outlasts_its_load_is_put_down_to_retries():
     run = Run(scenario_of("load 3 for 1500ms\nwait 3s", RING, "nodes=3", "service_time=8ms", "workload.rate=10"))
     run.play_to(5_500_000)
-    assert "overloaded, and kept so by retries" in run.figures()["ring"].outage.cause
+    assert "overloaded, and retries sustain the overload" in run.figures()["ring"].outage.cause
 
 
 @pytest.mark.slow
@@ -105,7 +105,7 @@ def test_a_group_waits_for_a_dead_member_only_until_its_session_ends():
     settings = (BROKER, "nodes=3", "broker.client.session_timeout=2s", "broker.client.process_time=60ms")
     _, result = script("kill c2\nwait 5s", *settings)
     waiting, busy = result.figures["broker"].groups["billing"].behind.phases
-    assert waiting.cause.startswith("c2 is down, so the group waits for c2")
+    assert waiting.cause.startswith("c2 is down, so the group is waiting for c2")
     assert 2_500_000 < waiting.until < 3_100_000  # The kill is at 1 s, and the last heartbeat a little before it.
     assert busy.cause.startswith("c1 is busy")
 
@@ -125,7 +125,7 @@ def test_an_update_of_a_value_that_has_changed_since_it_was_read_loses_a_write()
 def test_a_wrong_clock_is_known_from_the_stamps():
     _, result = script("put x old\nskew app1 -5s\nput x new", RING, LAST_WRITE_WINS, "ring.sloppy_quorum=false")
     (finding,) = result.by_design
-    assert finding.explanation.startswith("app1's clock is 5 s behind and clients stamp the writes")
+    assert finding.explanation.startswith("app1's clock is 5 s behind and clients assign the write timestamps")
 
 
 @pytest.mark.slow

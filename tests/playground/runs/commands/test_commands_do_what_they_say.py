@@ -174,7 +174,7 @@ def test_without_a_ring_the_console_does_not_claim_that_a_service_has_changed_it
     session = Session(scenario_of('set services=["raft"]\nset nodes=3\nwait 1s').spec, 1)
     situation = Situation(session, "raft", session.spec.nodes, ("raft",))
     assert "no vote" in carry_out(situation, "add node", session.do)
-    assert "n2 is removed, but still votes" in carry_out(situation, "remove node n2", session.do)
+    assert "n2 was removed but is still a voter" in carry_out(situation, "remove node n2", session.do)
 
 
 @pytest.mark.parametrize("text", ['set services=["keeper"]\nadd node', BROKER + "broker: remove node n1"])
@@ -184,7 +184,7 @@ def test_a_change_of_nodes_that_would_do_nothing_stays_refused(text):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("nodes", "remarks"), [("n1 n2", ["n1 and n2 are removed, but are still controllers"]), ("n5", [])]
+    ("nodes", "remarks"), [("n1 n2", ["n1 and n2 were removed but are still controllers"]), ("n5", [])]
 )
 def test_a_removed_node_is_said_to_be_a_controller_if_it_is_one(nodes, remarks):
     removals = "".join(f"remove node {node}\n" for node in nodes.split())
@@ -227,8 +227,8 @@ def test_a_refused_write_stays_unknown_if_the_network_has_duplicated_it():
 @pytest.mark.parametrize(
     ("conflicts", "line", "remark"),
     [
-        ("last_write_wins", "skew n2 -5s", "clients stamp the writes. To skew a client: skew app1 -5s"),
-        ("vector_clocks", "skew n2 -5s", "nothing on n2 reads the time of day."),
+        ("last_write_wins", "skew n2 -5s", "clients assign the write timestamps. To skew a client: skew app1 -5s"),
+        ("vector_clocks", "skew n2 -5s", "nothing on n2 reads the wall clock."),
         ("vector_clocks", "skew n2 -5s --monotonic", ""),
         ("last_write_wins", "skew n2 app1 -5s", ""),
     ],

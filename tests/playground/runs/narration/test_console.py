@@ -58,15 +58,15 @@ def recorded(situation):
         ("cut n1 from n2", "cut n1 -- n2", "Cut the link between n1 and n2.", []),
         ("reconnect n2", "keeper: reconnect n2 on app1", "command of the keeper, whose tile is not", ["heal"]),
         ("set x 1", "raft: put x 1 on app1", "Sent to Raft: app1 writes x = 1.", []),
-        ("delete x", "ring: delete x on app1", "Raft takes no such request, so it went to the ring.", []),
+        ("delete x", "ring: delete x on app1", "Raft does not support this request, so it was sent to the ring.", []),
         ("ring: remove n3", "ring: remove node n3 on app1", "only the ring; Raft, the broker", ["remove node n3"]),
         (
             "ring: add n6",
             "ring: add node n6 on app1",
-            "No data of Raft, the broker, Paxos and the keeper",
+            "in Raft, the broker, Paxos and the keeper",
             ["add node"],
         ),
-        ("get /a", "keeper: get /a on app1", "went to the keeper, whose tile is not on the screen", []),
+        ("get /a", "keeper: get /a on app1", "was sent to the keeper, whose tile is not on the screen", []),
         ("keeper: get /a", "keeper: get /a on app1", "reads /a.\nThe tile of the keeper is not on the screen.", []),
         ("resume n1", "resume n1", "Nothing changed: n1 is running.", []),
         ("start raft on n1", "start raft on n1", "Nothing changed: Raft is already started on n1.", []),
@@ -119,7 +119,7 @@ def test_a_result_says_where_it_came_from():
         ("unpartition", 'no command "unpartition"', ["heal"]),
         ("unmute n1", 'no command "unmute"', ["heal n1", "heal"]),
         ("unkill n1", "n1 is running", []),
-        ("kill n9", "The nodes are n1, n2, n3, n4, n5, app1, app2, c1 and c2.", []),
+        ("kill n9", "Valid nodes: n1, n2, n3, n4, n5, app1, app2, c1 and c2.", []),
         ("kil node 3", "Did you mean", ["kill n3"]),
         ("kill all followers", "all but the leader", ["kill all but leader(raft)"]),
         ("elect n2", "a command of the broker", ["raft: transfer n2"]),
@@ -129,10 +129,10 @@ def test_a_result_says_where_it_came_from():
         ("kafka produce orders k v", "Did you mean", ["broker: produce orders k v"]),
         ("put x 1 in ring", "Did you mean", ["ring: put x 1"]),
         ("set x to 5", "Did you mean", ["set x 5"]),
-        ("put x", "Something is missing. Write put KEY VALUE", ["put x 1"]),
+        ("put x", "The command is incomplete. Write put KEY VALUE", ["put x 1"]),
         ("sleep 5", "let 5s pass", ["go +5s"]),
         ("speed 2", 'no command "speed"', ["help"]),
-        ("add partition", "by their number", ["add 3 partitions orders", "partition minority"]),
+        ("add partition", "how many partitions", ["add 3 partitions orders", "partition minority"]),
     ],
 )
 def test_a_wrong_line_gets_its_reason_and_a_line_with_the_same_intent(line, words, suggested):
@@ -220,13 +220,13 @@ def test_a_restart_says_so_if_the_machine_crashes_at_once():
     situation = console()
     assert "crashed" not in said(situation, "restart n2")
     said(situation, "disk n2 unreadable")
-    assert said(situation, "restart n2").endswith("n2 crashed at once: reading the disk failed.")
+    assert said(situation, "restart n2").endswith("n2 crashed immediately: reading the disk failed.")
 
 
 def test_a_service_that_cannot_start_says_that_its_machine_crashes():
     situation = console()
     *_, answer = (said(situation, each) for each in ("stop raft on n2", "disk n2 unreadable", "start raft on n2"))
-    assert "n2 crashed at once" in answer
+    assert "n2 crashed immediately" in answer
 
 
 def test_the_tries_of_a_client_are_not_put_down_to_the_silent_server():

@@ -53,7 +53,7 @@ def test_a_join_that_stalls_fails(monkeypatch):
     result = script_run(SLOW_JOIN).play().result()
     (liveness,) = (check for check in result.checks if check.name == "liveness")
     assert liveness.verdict == "fail"
-    assert "ranges still move" in liveness.detail
+    assert "ranges are still moving" in liveness.detail
     assert result.virtual_time < 15 * SECOND
 
 

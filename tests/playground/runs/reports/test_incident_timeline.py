@@ -144,13 +144,13 @@ def test_a_fault_is_a_cause_only_while_it_lasts():
 
 def test_a_partition_with_one_replica_lacks_that_replica_even_if_no_controller_works():
     _, result = script("kill n2\nwait 2s", BROKER, "nodes=2", "default.replication.factor=1")
-    assert result.figures["broker"].outage.cause.startswith("n2 is down, so no replica is left to lead")
+    assert result.figures["broker"].outage.cause.startswith("n2 is down, so no replica is available")
 
 
 def test_a_cause_names_the_servers_to_which_the_clients_have_yet_to_reconnect():
     steps = "use production\nwait 1s\nkill n3 for 12s\nwait 3s\npower-loss n1 for 7s\nwait 3s\npause n2 for 7s"
     _, result = script(steps, 'services=["ring"]', "nodes=3", "workload.rate=4")
-    assert result.figures["ring"].outage.cause == "n1 and n3 are not reconnected to the clients yet, and n2 is paused"
+    assert result.figures["ring"].outage.cause == "n1 and n3 are not yet reconnected to the clients, and n2 is paused"
 
 
 def test_slow_requests_stand_under_their_step_and_get_no_cause():
@@ -168,10 +168,10 @@ def test_each_fault_is_told_in_order_with_what_each_system_did():
     _, result = script(TWO_FAULTS)
     kill, partition = entries(result)
     assert (kill.time, partition.time) == ("1.0 s", "3.0 s")
-    assert partition.heading == f"partition n1 n2 | n3 n4 n5 (still in force: {kill.heading})"
+    assert partition.heading == f"partition n1 n2 | n3 n4 n5 (still active: {kill.heading})"
     assert [name for name, _ in kill.lines if name] == ["ring", "raft", "broker"]
     assert dict(kill.lines)["raft"].startswith("Down for ")
-    assert "only 2 of 5 voters can work together" in dict(partition.lines)["raft"]
+    assert "quorum is lost (2 of 5 voters available" in dict(partition.lines)["raft"]
     assert f"{result.figures['ring'].stale_reads} reads are stale" in dict(partition.lines)["ring"]
 
 
@@ -186,20 +186,20 @@ def test_a_cause_that_came_later_than_the_stoppage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
     (writes,) = result.figures["raft"].stayed_down
     assert (writes.since, writes.cause_since) == (SECOND, 3 * SECOND)
-    assert "from 1.0 s to the end: from 3.0 s, " in stoppage_words(writes, result.figures["raft"])
+    assert "from 1.0 s to the end of the run: from 3.0 s, " in stoppage_words(writes, result.figures["raft"])
 
 
 def test_a_cause_that_came_later_than_the_outage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
     (period,) = result.figures["raft"].periods
     begun_before = replace(period, since=SECOND // 2)
-    assert "from 0.5 s to the end: from 1.0 s, " in of_period(begun_before, "", range(SECOND, 3 * SECOND))
+    assert "from 0.5 s to the end of the run. From 1.0 s, " in of_period(begun_before, "", range(SECOND, 3 * SECOND))
 
 
 def test_a_client_that_misses_the_last_server_is_said_to_be_cut_off_from_that_one():
     dead = (Missing("n1", "down"), Missing("n2", "down"))
     diagnosis = Diagnosis(present=("n3",), missing=dead, unreached={"app1": ("n3",)}, isolated=("app1",))
-    assert in_words(diagnosis.of_clients(["app1"], "")) == "app1 is cut off from n3"
+    assert in_words(diagnosis.of_clients(["app1"], "")) == "app1 is partitioned from n3"
 
 
 def test_blame_is_offered_only_if_faults_overlap():
@@ -213,7 +213,7 @@ def test_failed_requests_stand_with_their_outage_and_a_harmless_fault_takes_one_
     figures = result.figures["raft"]
     assert kill.lines[-1][1] == f'{figures.failed} requests fail ("{figures.error}").'
     assert (skew.first_line, skew.lines) == ("skew n5 +1ms → no new outage", [])
-    assert end.heading == "the end of kill n1 n2 n3"
+    assert end.heading == "end of kill n1 n2 n3"
     assert "is elected" in end.lines[-1][1]
 
 
@@ -240,7 +240,7 @@ def test_a_change_of_a_group_is_a_step_that_blame_can_leave_out():
 
 
 def test_the_headline_has_unread_records_and_the_extent_of_an_outage():
-    assert "records lay unread for" in headline(script("wait 1s\npause c1 c2 for 2s\nwait 3s", BROKER)[1])
+    assert "consumer lag reached" in headline(script("wait 1s\npause c1 c2 for 2s\nwait 3s", BROKER)[1])
     assert " of 6 partitions)" in headline(script("wait 1s\nkill n1\nwait 2s", BROKER)[1])
 
 
@@ -277,7 +277,7 @@ def test_of_many_faults_the_worst_are_told_and_the_others_counted():
 
 def test_a_node_that_fails_to_start_three_times_is_one_node():
     _, result = script("disk n2 unreadable\n" + "restart n2\nwait 200ms\n" * 3, RAFT)
-    assert "n2 crashed on its own, 3 times in all" in report(result, verbose=True)
+    assert "n2 crashed on its own, 3 times in total" in report(result, verbose=True)
 
 
 def test_the_page_has_the_same_timeline():

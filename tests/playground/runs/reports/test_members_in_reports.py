@@ -53,12 +53,12 @@ def test_a_ring_of_two_nodes_has_two_of_three_copies_until_a_third_joins():
 def test_the_lost_copy_stands_under_the_removal_and_a_dead_one_under_its_kill():
     removal, kill = entries(script("at 1s remove node n3\nat 2s kill n1\nwait 200ms", RING, "nodes=3")[1])
     assert sentences(removal, "ring").endswith("Each key now has only 2 of its 3 copies.")
-    assert sentences(kill, "ring").endswith("Keys also lack their copy on n1.")
+    assert sentences(kill, "ring").endswith("Keys are also missing a replica on n1.")
 
 
 def test_a_node_whose_removal_is_refused_is_not_called_removed():
     text = flowing(script("set nodes=3\nremove node n3\nwait 500ms\nremove node n2\nwait 500ms")[1])
-    assert "n3 is removed, but still votes in Raft. To change that: raft: members n1 n2" in text
+    assert "n3 was removed but is still a voter in Raft. To change that: raft: members n1 n2" in text
 
 
 def test_a_removed_broker_is_said_to_keep_what_the_table_gives_it():
@@ -78,10 +78,10 @@ def test_the_step_that_leaves_a_voter_says_so_and_how_to_change_that():
     (entry,) = entries(result)
     advice = "raft: members n1 n3 n4 n5"
     assert entry.lines == [
-        ("raft", f"Nothing changes: n2 is removed, but still votes in Raft. To change that: {advice}")
+        ("raft", f"Nothing changes: n2 was removed but is still a voter in Raft. To change that: {advice}")
     ]
-    assert flowing(result).count("still votes") == 1
-    assert "still votes" not in flowing(script(f"remove node n2\n{advice}\nwait 500ms", RAFT)[1])
+    assert flowing(result).count("still a voter") == 1
+    assert "still a voter" not in flowing(script(f"remove node n2\n{advice}\nwait 500ms", RAFT)[1])
 
 
 @pytest.mark.parametrize("steps", ["add node\nwait 200ms\nremove node n2", "remove node n2\nwait 200ms\nadd node"])
@@ -109,8 +109,8 @@ def test_new_partitions_lie_unread_until_the_metadata_are_refreshed():
 def test_the_first_reader_of_a_new_partition_counts():
     _, result = script(f"{KAFKA}set metadata.max.age.ms=2s\n{MORE_PARTITIONS}wait 7s")
     # The range assignor turns 0 1 | 2 into 0 1 2 | 3 4 5.
-    assert "4 of 6 partitions get a new consumer" in flowing(result)
-    assert "not being read" not in flowing(result)
+    assert "4 of 6 partitions are reassigned" in flowing(result)
+    assert "not being consumed" not in flowing(result)
 
 
 def test_a_reassignment_that_a_fault_interrupts_has_one_count():
@@ -158,8 +158,8 @@ def test_a_change_to_which_no_majority_agrees_is_not_called_refused():
 def test_shown_holdings_add_a_line_and_no_second_table():
     _, result = script("add node\nwait 2s\nshow holdings", RING)
     counts = result.figures["ring"].spread.counts
-    assert entries(result)[-1].heading == "holdings: ring copies: " + ", ".join(f"{n} {c}" for n, c in counts.items())
-    assert ("who holds what" in report(result), "bytes" in report(result)) == (True, False)
+    assert entries(result)[-1].heading == "holdings: ring replicas: " + ", ".join(f"{n} {c}" for n, c in counts.items())
+    assert ("distribution" in report(result), "bytes" in report(result)) == (True, False)
     assert "% of the mean size" in report(result, verbose=True)
 
 
@@ -167,7 +167,7 @@ def test_shown_holdings_add_a_line_and_no_second_table():
 def test_that_kafka_moves_nothing_by_itself_is_said_once(cluster):
     _, result = script(f"{cluster}add node\nwait 2s\nadd node\nwait 2s\nremove node n1\nwait 2s")
     assert sum("replicas move" in sentences(entry, "broker") for entry in entries(result)) > 1
-    assert flowing(result).count("Kafka moves none by itself") == 1
+    assert flowing(result).count("Kafka does not move") == 1
 
 
 def test_a_consumer_that_is_idle_from_the_start_is_named():
@@ -177,7 +177,7 @@ def test_a_consumer_that_is_idle_from_the_start_is_named():
 
 def test_the_consumers_that_the_range_assignor_leaves_idle_are_named():
     text = flowing(script("set topics=2\nset partitions=2\nadd consumer\nwait 3s", BROKER)[1])
-    assert "c3 is idle, with 3 consumers for 4 partitions: the range assignor divides each topic by itself" in text
+    assert "c3 is idle, with 3 consumers for 4 partitions: the range assignor assigns each topic separately" in text
     evenly = script("set topics=2\nset partitions=2\nadd consumer\nwait 3s", BROKER, ROUND_ROBIN)[1]
     assert "idle" not in flowing(evenly)
 
@@ -210,7 +210,7 @@ def test_the_sentences_on_changes_of_members_agree_with_the_tables(seed):
     _, result = script(text, seed=seed)
     assert list(named_too_early(result)) == []
     assert flowing(result).count("raft: members") <= 1
-    assert flowing(result).count("Kafka moves none by itself") <= 1
+    assert flowing(result).count("Kafka does not move") <= 1
 
     for table in developments(result.figures):
         if not table.after.kind.is_data:

@@ -55,9 +55,9 @@ def test_a_comparison_shows_its_table_and_its_expected_failure(story) -> None:
     text = "\n".join(dropwhile(lambda line: "fresh-reads" not in line, lines(result)))
     parts = re.split(r"\n(?=    (?:violation at|cause:|notation:) )", text)
     check, violation, cause, notation, *_ = (re.sub(r"\n +", " ", part) for part in parts)
-    assert cause.endswith("The read counted answers from n4 and n5, standing in for the key's replicas")
-    assert any(line.startswith("  The reason: the Dynamo") for line in lines(result))
-    assert check.startswith("  ! fresh-reads (in the ring service): this check fails.")
+    assert cause.endswith("The read counted responses from n4 and n5, substituting for the key's replicas")
+    assert any(line.startswith("  Reason: the Dynamo") for line in lines(result))
+    assert check.startswith("  ! fresh-reads (in the ring service): this check failed.")
     assert '"c4.22"' in violation
     assert cause.startswith("    cause: ")
     assert notation.startswith("    notation: c4.22 is")
@@ -67,10 +67,10 @@ def test_a_comparison_shows_its_table_and_its_expected_failure(story) -> None:
 @pytest.mark.parametrize(
     ("check", "fails", "may_fail", "first"),
     [
-        (FAILED, (), (), "this check fails."),
-        (FAILED, ("x",), (), "this check fails, as the scenario expects."),
-        (FAILED, (), ("x",), "this check fails, which the scenario allows."),
-        (CheckResult("x", "pass", "a: b"), ("x",), (), "this check passes, but the scenario expects it to fail"),
+        (FAILED, (), (), "this check failed."),
+        (FAILED, ("x",), (), "this check failed, as the scenario expects."),
+        (FAILED, (), ("x",), "this check failed, which the scenario allows."),
+        (CheckResult("x", "pass", "a: b"), ("x",), (), "this check passed, but the scenario expects it to fail"),
         (CheckResult("x", "unknown", "a: b"), ("x",), (), "this check is undecided: a: b"),
         (CheckResult("x", "unknown", "a: b"), (), ("x",), "this check is undecided: a: b"),
     ],
@@ -83,7 +83,7 @@ def test_a_failed_check_says_its_promise_then_the_violation_then_the_cause() -> 
     promise = "Raft 5.3, Figure 2: no write is lost"
     check = replace(FAILED, detail=f"{LOST} [{promise}] (3 in total)", promise=promise)
     assert check_lines(check) == [
-        "this check fails. It verifies that no write is lost [Raft 5.3, Figure 2].",
+        "this check failed. It verifies that no write is lost [Raft 5.3, Figure 2].",
         "violation at 1.500 s (the first of 3), involving n1: v1 is lost",
         "cause: n2 took over",
     ]
@@ -95,7 +95,7 @@ def test_the_cause_of_a_truncation_is_the_sentence_of_the_event_log(story) -> No
 
 
 def test_a_count_of_what_was_checked_is_not_taken_for_a_promise() -> None:
-    assert check_lines(CheckResult("x", "fail", "a: b", promise="12 tokens seen"))[0] == "this check fails."
+    assert check_lines(CheckResult("x", "fail", "a: b", promise="12 tokens seen"))[0] == "this check failed."
 
 
 @pytest.mark.parametrize(
@@ -104,7 +104,7 @@ def test_a_count_of_what_was_checked_is_not_taken_for_a_promise() -> None:
 def test_the_promise_of_a_built_in_check_is_a_clause_without_counts(story, name: str) -> None:
     (check,) = (each for each in story(name).checks if each.holds is False)
     assert re.fullmatch(
-        r"this check fails, as the scenario expects\. It verifies that [a-z][^;]+\.", check_lines(check)[0]
+        r"this check failed, as the scenario expects\. It verifies that [a-z][^;]+\.", check_lines(check)[0]
     )
 
 

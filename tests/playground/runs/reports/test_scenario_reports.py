@@ -42,7 +42,7 @@ def test_a_report_opens_with_the_result_and_closes_with_the_verdict(system):
 def test_the_first_election_is_told_apart_from_the_one_after_the_kill():
     start, kill = (entry for entry in timeline_of_run(built_in("raft-leader-crash"), False).entries if entry.lines)
     assert start.heading == "the start"
-    assert re.match(r"Down for \d+ ms: no leader is elected yet", start.lines[0][1])
+    assert re.match(r"Down for \d+ ms: no leader has been elected yet", start.lines[0][1])
     assert re.match(r"Down for \d+ ms: the leader n\d is down", kill.lines[0][1])
 
 
@@ -67,7 +67,7 @@ def test_a_run_that_fails_confirms_nothing_false_and_closes_with_the_line():
     result = result_of(toml_scenario('expect not up(n1)\nshow up(n1) "all went well: {}"\n', ""))
     assert "✓" not in report(result)
     assert "went well" not in report(result)
-    assert f"✗ The run fails: see line {result.failed_steps[0].line} above." in report(result)
+    assert f"✗ The run failed: see line {result.failed_steps[0].line} above." in report(result)
 
 
 def test_many_requests_are_summed_up_unless_the_report_is_verbose():
@@ -79,7 +79,7 @@ def test_many_requests_are_summed_up_unless_the_report_is_verbose():
 def test_an_expected_failure_is_called_so_once_above_the_closing_verdict():
     *lines, verdict, _, _ = report(built_in("primary-backup-lost-write")).splitlines()
     assert " ".join(lines).count("expect") == 1
-    assert verdict.endswith("data is lost.")
+    assert verdict.endswith("data was lost.")
 
 
 @pytest.mark.slow

@@ -107,7 +107,7 @@ def test_a_reassignment_to_a_dead_broker_says_whom_it_waits_for(brokers: Session
     replicas = brokers.state("broker").partitions[0].replicas
     outsider = next(name for name in brokers.spec.nodes if name not in replicas)
     done(brokers, f"kill {outsider}", f"reassign orders/0 {outsider} {replicas[0]} {replicas[1]}", seconds=2)
-    waits = f"the reassignment of orders/0 waits for {outsider}, which is down"
+    waits = f"the reassignment of orders/0 is waiting for {outsider}, which is down"
     assert brokers.state("broker").blocked_moves() == (f"{waits}; restart {outsider}, or: reassign orders/0 cancel",)
     done(brokers, "reassign orders/0 cancel")
     assert brokers.state("broker").blocked_moves() == ()

@@ -50,7 +50,8 @@ def test_a_joint_configuration_without_a_majority_of_the_new_voters_is_blocked()
     steps = f"{ALONE}; transfer n3; wait 300ms; kill n1 n2; raft: members n1 n2 n3 --force; wait 1s"
     assert state_at(steps, "raft", 1.2).blocked_moves() == ()
     assert state_at(steps, "raft", 2).blocked_moves() == (
-        "the change of members waits for n1 and n2, which are down; restart n1 n2, or: raft: members n3 n4 n5 --force",
+        "the membership change is waiting for n1 and n2, which are down; "
+        "restart n1 n2, or: raft: members n3 n4 n5 --force",
     )
 
 

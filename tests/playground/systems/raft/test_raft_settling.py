@@ -26,4 +26,4 @@ def test_a_joint_configuration_that_never_ends_fails_liveness():
     with planted(Mutation("stays", "", "", "", Rule("", ""), target, "if configuration.old_voters:", "if False:", ())):
         found = liveness()
     assert found.verdict == "fail"
-    assert found.detail.endswith("has not finished a change of members")
+    assert found.detail.endswith("has not finished a membership change")

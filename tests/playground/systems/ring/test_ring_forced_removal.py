@@ -26,7 +26,7 @@ def test_the_flag_is_written_as_it_was_read():
 def test_a_move_that_waits_for_a_dead_node_names_it_and_the_ways_out():
     state = state_at(SECOND_DEATH, "ring", 4)
     ways_out = "restart n3, or: remove node n3 --force"
-    assert state.blocked_moves() == (f"the removal of n2 waits for n3, which is down; {ways_out}",)
+    assert state.blocked_moves() == (f"the removal of n2 is waiting for n3, which is down; {ways_out}",)
     assert state.status.sentence == f"Removal of n2 waits for n3; {ways_out}"
 
 
@@ -39,7 +39,7 @@ def test_a_move_that_needs_no_missing_node_is_not_blocked():
 def test_force_is_not_offered_without_a_majority():
     state = state_at(f"{SMALL}; ring: remove node n2; wait 50ms; kill n1 n3; pause n4; wait 1s", "ring", 1.5)
     ways_out = "restart n1 n3 and resume n4"
-    assert state.blocked_moves() == (f"the removal of n2 waits for n1, n3 and n4, which are missing; {ways_out}",)
+    assert state.blocked_moves() == (f"the removal of n2 is waiting for n1, n3 and n4, which are missing; {ways_out}",)
 
 
 @pytest.mark.parametrize(

@@ -84,7 +84,7 @@ def test_a_removed_node_that_has_not_heard_of_it_is_no_calm(written: Session) ->
     written.run_until(8 * SECOND)
     assert unrest(written.world, "ring") == ""
     written.do("restart n5")
-    assert unrest(written.world, "ring") == "n5 believes in epoch 1 while there is 3"
+    assert unrest(written.world, "ring") == "n5 is at epoch 1, but the latest is 3"
     written.run_until(12 * SECOND)
     assert unrest(written.world, "ring") == ""
 
@@ -111,7 +111,7 @@ def test_ranges_that_move_are_no_calm(written: Session) -> None:
     written.do("add node n6")
     while not state(written, "n1").ring.coming:
         written.run_until(written.world.now + 1_000)
-    assert unrest(written.world, "ring") == "ranges still move in epoch 2"
+    assert unrest(written.world, "ring") == "ranges are still moving in epoch 2"
 
 
 def test_a_ring_that_is_down_is_not_calm(written: Session) -> None:

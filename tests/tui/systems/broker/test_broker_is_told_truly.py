@@ -40,10 +40,10 @@ def after(*actions):
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
-        (("disk n4 full", 200), "4 of 6 held up: Controller n1 has waited"),
+        (("disk n4 full", 200), "4 of 6 blocked: Controller n1 has waited"),
         (("disk n1 n2 n3 full", 900), "No controller has a majority"),
         (("shut down n4", 900), "Enough replicas are in sync, but n4 is shut down."),
-        (("kill c1 c2", 100, "kill app1 app2", 1_500), 'The group "billing" has no consumer, and is'),
+        (("kill c1 c2", 100, "kill app1 app2", 1_500), 'The group "billing" has no consumers and is'),
         (("kill n4", 300, "kill n5", 50), "of 700 ms for n4's heartbeat."),
         (("drift n1 +300000ppm", "kill n4", 50), "By its clock, n1 has waited"),
         (("drift n2 +300000ppm", "kill c1", 50), "By its clock, n2 has waited"),
@@ -54,18 +54,18 @@ def after(*actions):
         (("slow c1 -> n2 500ms", 400, "kill c1", 10), "ms for c1's heartbeat."),
         (("slow c1 -> n2 500ms", 400, "kill c1", 550), "ms for c1's heartbeat."),
         (("disk n1 full", 200), "for its broker's heartbeat."),
-        (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
+        (("kill n4", 900, "isolate app1", 300), "a producer is waiting: app1 cannot reach n"),
         (("cut n2 -> c1", 50), 'c1 cannot hear n2, the coordinator of "billing".'),
-        (("restart c2", 500), 'The group "billing" waits for the old c2 to join again.'),
+        (("restart c2", 500), 'The group "billing" is waiting for the old c2 to rejoin.'),
         (("slow n1 -> * 40ms", "kill n4", 750), "has waited over 700 ms for n4"),
-        (("restart n1 n2 n3 n4 n5", 230), "The controller has not taken"),
-        (("reassign orders/0 n1 n4 n5 --throttle 1kB/s", 20), "n4 copies p0: "),
-        ((*RESTART_WHILE_JOINING, 1_200), 'The group "billing" still counts on the old c1.'),
-        (("restart c1", 100, "kill c1", 300), 'The group "billing" waits for c1 to join again.'),
+        (("restart n1 n2 n3 n4 n5", 230), "The controller has not unfenced"),
+        (("reassign orders/0 n1 n4 n5 --throttle 1kB/s", 20), "n4 is copying p0: "),
+        ((*RESTART_WHILE_JOINING, 1_200), 'The group "billing" still includes the old c1.'),
+        (("restart c1", 100, "kill c1", 300), 'The group "billing" is waiting for c1 to rejoin.'),
         (("kill c1", 600, "kill c2", 50), "c1 and c2 down: Coordinator n2 has waited 6"),
-        (("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
-        ((560, "cut n1 n2", 4_000), "c1 still takes n2 for the leader of p1"),
-        (("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),
+        (("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment is blocked: n2 cannot reach n3."),
+        ((560, "cut n1 n2", 4_000), "c1 still treats n2 as the leader of p1"),
+        (("kill n4 n5", 2_000), "2 of 6 below minimum: Writes (acks=all) and the rebalance need"),
     ],
 )
 def test_the_status_names_what_holds_the_service_back(actions, words):
@@ -76,27 +76,27 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
 @pytest.mark.parametrize(
     ("actions", "words"),
     [
-        (("disk n4 full", 300), "n4 is out of disk space, but still listed as in sync, which holds up"),
-        (("topic delete orders", 200), "The topic orders is gone. The topic orders is created anew."),
+        (("disk n4 full", 300), "n4 is out of disk space, but still listed as in sync, which blocks"),
+        (("topic delete orders", 200), "The topic orders is deleted. The topic orders is recreated."),
         (("reassign orders/0 n2", 100), "The controller picks n2 to lead p0."),
-        (("kill n2 n3", 50), "but still listed as in sync, which holds up p0, p1, p2, p4 and p5."),
+        (("kill n2 n3", 50), "but still listed as in sync, which blocks p0, p1, p2, p4 and p5."),
         (
             ("skew n1 +5s --monotonic", 50),
-            "n1 declares n2, n3, n4, n5 and its own broker dead: no heartbeat for over 700 ms by its clock.",
+            "n1 declares n2, n3, n4, n5 and its own broker dead (fenced): no heartbeat for over 700 ms by its clock.",
         ),
-        (("cut n4 -- n5", "skew n4 +5s --monotonic", 700), "n5 had fallen behind in p3 by the leader's clock"),
-        (("kill c1", "skew n2 +5s --monotonic", 900), "has not heard c1 for too long by its clock"),
+        (("cut n4 -- n5", "skew n4 +5s --monotonic", 700), "n5 has fallen behind on p3 by the leader's clock"),
+        (("kill c1", "skew n2 +5s --monotonic", 900), "times out waiting for c1 by its clock"),
         (("reassign orders/0 n1 n2 n4", 100), "The reassignment is complete: p0 is now on n1, n2 and n4."),
         (("reassign orders/0 n1 n2 n5", "reassign orders/1 n2 n3 n5", 100), "n5 has gained replicas of p0 and p1."),
         (("restart c2", 100), 'c2 joins the group "billing", which rebalances.'),
-        ((*RESTART_WHILE_JOINING, 1_200), "4 consumers get 6 partitions, counting the old c1."),
+        ((*RESTART_WHILE_JOINING, 1_200), "4 consumers get 6 partitions, including the old c1."),
         (("restart c1", 100, "kill c1", 50), "Killed c1. c1 is down"),
-        (("restart c2", 400), "c1 has given up all partitions"),
+        (("restart c2", 400), "c1 has released all partitions"),
         ((*["add consumer"] * 5, 400), "6 consumers read 6 partitions, and 1 is idle."),
         (("partition n1 n2 c1 | n3 n4 n5 c2", 3_500), 'The group "billing" is stable: c2 reads p0, p1, p2, p3'),
-        (("partition n1 n2 n3 | n3 n4 n5", 2_600), "c2 still takes n5 for the leader of p4"),
-        (("cut n4 -> n5", "cut n2 -> n3", 1_700, "heal n5", 900), "n5 is no longer out of sync."),
-        (("kill c1", 500, "kill c2", "add consumer", 1_500), "The coordinator has not heard c1 for too long"),
+        (("partition n1 n2 n3 | n3 n4 n5", 2_600), "c2 still treats n5 as the leader of p4"),
+        (("cut n4 -> n5", "cut n2 -> n3", 1_700, "heal n5", 900), "n5 is back in sync."),
+        (("kill c1", 500, "kill c2", "add consumer", 1_500), "The coordinator times out waiting for c1"),
         (
             ("consume orders --group audit on c7", 200, "pause c1", 50),
             'but still in the group "billing", with p0, p1 and p2.',
@@ -193,7 +193,7 @@ def test_machines_that_are_added_at_once_get_different_partitions_and_each_move_
         board.do(*add_machine(board.run.session).commands, then=1_000 * MS)
         partitions = board.run.session.state("broker").partitions
         assert [sum(name in each.replicas for each in partitions) for name in ("n6", "n7")] == [18 // 6, 18 // 7]
-        asked = " ".join(each.text for each in board.run.monitor.story if "asks the brokers" in each.text)
+        asked = " ".join(each.text for each in board.run.monitor.story if "reassignment is requested" in each.text)
         assert len(re.findall(r"p\d", asked)) == 5
 
 
@@ -211,9 +211,9 @@ def test_a_consumer_is_said_to_give_up_its_partitions_while_the_group_still_wait
     with alone("broker") as watched:
         watched.do("kill c1", then=100 * MS)
         watched.do("consume orders --group billing on c3", then=1_000 * MS)
-        assert watched.run.monitor.story[-1].text.startswith("c2 has given up all partitions")
+        assert watched.run.monitor.story[-1].text.startswith("c2 has released all partitions")
         watched.do(then=1_000 * MS)
-        assert sum("given up all" in each.text for each in watched.run.monitor.story) == 1
+        assert sum("released all" in each.text for each in watched.run.monitor.story) == 1
 
 
 def test_a_topic_has_no_single_number_of_replicas_while_a_partition_moves():
@@ -268,7 +268,7 @@ def test_without_a_leader_no_record_is_said_to_be_readable_or_not():
 def test_producers_that_start_before_their_topic_are_said_to_lack_it():
     with played("broker-hot-partition") as board:
         board.run.run_to(800 * MS)
-        assert board.run.monitor.status("broker").sentence == "c1 wants to write, but no topic exists."
+        assert board.run.monitor.status("broker").sentence == "c1 is trying to write, but no topic exists."
         board.run.run_to(1_100 * MS)
         assert not board.run.monitor.story
 
@@ -327,7 +327,7 @@ def test_two_records_at_one_offset_are_not_said_to_be_on_all_replicas_nor_to_be_
     with played("broker-fast-double-failover") as board:
         logs, text = logs_at(board, 2_700)
         assert logs == {"n5": "░░", "n4": "░✕"}
-        assert "✕ newest leader lacks it" in text
+        assert "✕ not on newest leader" in text
 
 
 def test_records_that_compaction_has_removed_are_not_in_the_log():

@@ -92,20 +92,20 @@ REASONS = {
     r"leader (?:is )?paused": lambda f, record: f.world.node(record.leader).paused,
     r"leader (?:is )?cut off": lambda f, record: f.runs(record.leader) and not f.can_commit(record),
     r"leader (?:is )?shut down": lambda f, record: f.is_shut_down(record.leader),
-    r"seeks the leader|seeking leader": lambda f, record: any(
+    r"finding leader": lambda f, record: any(
         client.session.leader(record.partition) != record.leader for client in clients(f)
     ),
     r"queue": lambda f, record: not is_stuck(f, record) and any(is_stuck(f, each) for each in f.partitions()),
     r"disk is full": lambda f, record: f.is_out_of_space(record.leader),
-    r"(n\d+) leads on": lambda f, record, name: leads_on(f, name, record),
+    r"(n\d+) is fenced": lambda f, record, name: leads_on(f, name, record),
 }
 
 OF_PARTITIONS = {
     r"work": lambda f, record: not is_stuck(f, record) and not lagging(record),
-    r"lacks? a replica": lambda f, record: bool(lagging(record)),
-    r"waits? for|(?:is|are) stuck": is_stuck,
+    r"(?:is|are) under-replicated": lambda f, record: bool(lagging(record)),
+    r"waiting for|(?:is|are) stuck": is_stuck,
     r"ha(?:s|ve) no leader": lambda f, record: not record.leader,
-    r"ha(?:s|ve) too few in sync": is_short,
+    r"(?:is|are) below min\. ISR": is_short,
     r"cannot move|(?:is|are) moving": lambda f, record: bool(record.adding or record.removing),
 }
 """What the line can say of so many partitions."""
@@ -216,7 +216,7 @@ def test_a_partition_that_only_a_controller_could_mend_says_that_there_is_none()
 
 @pytest.mark.slow
 def test_a_partition_stays_down_while_a_producer_seeks_its_new_leader():
-    assert any("seek" in each for each in check(given("kill n3"), waits=(700, *[50] * 6)))
+    assert any("finding leader" in each for each in check(given("kill n3"), waits=(700, *[50] * 6)))
 
 
 def test_a_row_that_overlooks_a_dead_follower_is_noticed(monkeypatch):
@@ -255,7 +255,7 @@ def test_the_rows_have_headed_columns_and_records_move_along_them():
         for _ in range(5):
             board.do(then=40 * MS)
             pictures.append(drawn(board, "broker", USUAL, is_calm=True).page.plain())
-        assert re.search("leader +followers +reader", pictures[0])
+        assert re.search("leader +followers +consumer", pictures[0])
         assert re.search(r"p0 +n1 +●n2 +●n3 .* c1", pictures[0])
         assert "▸" not in pictures[0]
         assert len(set(pictures)) > 2

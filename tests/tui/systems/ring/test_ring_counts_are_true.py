@@ -83,7 +83,7 @@ def test_a_rebalance_cannot_end_without_enough_owners_of_a_range():
     (loser,) = {*before} - {*after}
     hunt.do(f"kill {loser} {next(name for name in before if name != loser)}", then=1_500 * MS)
     hunt.do("add node n6", then=700 * MS)
-    assert (hunt.monitor.status("ring").headline, hunt.wrong) == ("rebalance is held up", [])
+    assert (hunt.monitor.status("ring").headline, hunt.wrong) == ("rebalance is blocked", [])
 
 
 def test_a_coordinator_that_has_waited_in_vain_says_whom_it_turns_to():
@@ -143,7 +143,9 @@ def test_the_report_counts_tombstones():
 def test_a_node_whose_hints_expire_is_named_once():
     hunt = Hunt("ring", sloppy_quorum=False, hint_lifetime=200 * MS)  # A stand-in's hint never expires.
     hunt.do("kill n1", then=1_500 * MS)
-    told = [each.text for each in hunt.monitor.story if "drops hints that are too old by its clock" in each.text]
+    told = [
+        each.text for each in hunt.monitor.story if "drops hints that have expired according to its clock" in each.text
+    ]
     assert (len(told) == len({*told}) > 0, hunt.wrong) == (True, [])
 
 
@@ -202,13 +204,13 @@ def test_hints_that_a_node_finds_on_its_disk_are_no_news():
     hunt.do("kill n3", then=600 * MS)
     hunt.do("kill app1 app2", then=400 * MS)
     hunt.do("kill n1 n2 n4 n5", "restart n1 n2 n4 n5", then=100 * MS)
-    assert times_told(hunt, "as hints") == 1
+    assert times_told(hunt, "hinted handoff") == 1
 
 
 def test_a_node_with_a_full_disk_is_not_said_to_keep_hints():
     hunt = Hunt("ring", **QUICK)
     hunt.do("disk n1 n2 n4 n5 full", "kill n3", then=800 * MS)
-    assert not times_told(hunt, "as hints")
+    assert not times_told(hunt, "hinted handoff")
 
 
 @pytest.mark.slow
@@ -223,7 +225,7 @@ def test_new_sides_do_not_inherit_the_verdicts_of_the_old_ones():
     hunt = Hunt("ring", **QUICK)
     hunt.do("partition n1 n2 | n3 n4 n5", then=2_000 * MS)
     hunt.do("partition n1 n3 | n2 n4 n5")
-    assert ("have yet to declare" in hunt.monitor.status("ring").sentence, hunt.wrong) == (True, [])
+    assert ("have not yet declared" in hunt.monitor.status("ring").sentence, hunt.wrong) == (True, [])
 
 
 @pytest.mark.slow
@@ -238,7 +240,7 @@ def test_a_cut_in_one_direction_never_becomes_a_split():
 def test_no_verdict_is_awaited_on_a_member_that_one_side_does_not_know():
     with watched() as board:
         board.do("add node n6", "partition n1 | n2 n3 n4 n5 n6 app1", then=1_000 * MS)
-        assert state_of(board).status.sentence == "The nodes go by different lists of members."
+        assert state_of(board).status.sentence == "The nodes disagree about the ring's membership."
 
 
 @pytest.mark.slow
@@ -269,9 +271,12 @@ def test_a_replica_still_has_the_write_when_its_disk_refuses_a_hint():
 def test_keys_without_a_replica_and_a_join_without_a_majority_are_told():
     hunt = Hunt("ring", **QUICK, remove_dead_after=0)
     hunt.do("kill n1 n2 n3", then=3_000 * MS)
-    assert hunt.monitor.status("ring").sentence == "Part of the key space has no replica that runs."
+    assert hunt.monitor.status("ring").sentence == "Some key ranges have no running replicas."
     hunt.do("add node n6", then=500 * MS)
-    assert (hunt.monitor.status("ring").sentence, hunt.wrong) == ("A change of members waits: 3 of 5 must agree.", [])
+    assert (hunt.monitor.status("ring").sentence, hunt.wrong) == (
+        "A membership change is pending: 3 of 5 must agree.",
+        [],
+    )
 
 
 @pytest.mark.slow
@@ -329,7 +334,7 @@ def test_a_change_that_got_a_new_goal_on_its_way_ends_without_a_count():
     with watched(transfer_rate=80) as board:
         board.do("remove node n1", then=50 * MS)
         board.do("remove node n2", then=12_000 * MS)
-        assert "The store has 3 nodes now." in board.whole((200, 50))
+        assert "The store now has 3 nodes." in board.whole((200, 50))
         said = [text_of(board, "ring"), *(line.text for line in board.run.monitor.story)]
         assert not re.search("moved|made|copied", " ".join(said))
         board.do("add node n6", then=12_000 * MS)
@@ -404,7 +409,7 @@ def test_no_confirmation_is_counted_after_the_answer():
 def test_an_even_load_has_no_hottest_keys():
     with closing(Watched(varied(spec_of("ring", ()), ["workload.skew=0"]))) as board:
         board.do(then=4_000 * MS)
-        assert "Most requests" not in text_of(board, "ring", ZOOM)
+        assert "Hottest keys" not in text_of(board, "ring", ZOOM)
 
 
 def test_a_key_that_lacks_a_copy_counts_while_it_is_written():
@@ -417,7 +422,7 @@ def test_a_key_that_lacks_a_copy_counts_while_it_is_written():
 def test_a_change_that_alters_the_number_of_copies_names_no_total():
     with watched(n=5) as board:
         board.do("remove node n5", then=500 * MS)
-        assert any(", so 0 copies of keys must move" in each.text for each in board.run.monitor.story)
+        assert any(", so 0 copies must move" in each.text for each in board.run.monitor.story)
 
 
 def test_a_request_with_its_own_n_says_what_the_store_has():

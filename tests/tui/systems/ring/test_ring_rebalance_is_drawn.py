@@ -146,7 +146,7 @@ def check_line(board):
     longest = response.wordings[0]
     assert len(response.wordings[-1]) <= 22
     if copies[0]:
-        assert longest == f"{copies[0]} of {len(keys)} keys have no copy in reach", "a wrong line"
+        assert longest == f"{copies[0]} of {len(keys)} keys have no reachable copy", "a wrong line"
     elif response.stage is Stage.STUCK:
         assert state.shortage or state.blocked_move, "a wrong line"
     elif short and state.missing:
@@ -323,7 +323,7 @@ def test_twelve_nodes_get_fair_shares_and_a_bar_each_and_every_size_has_ascii():
 def test_keys_that_only_an_unreached_node_has_are_out_of_reach():
     with alone("ring", n=1, r=1, w=1) as board:
         board.do(f"partition n1 n2 n4 n5 {' '.join(board.run.session.spec.clients)} | n3")
-        assert line_of(board).wordings[0] == f"{len(keys_of(board)['n3'])} of 240 keys have no copy in reach"
+        assert line_of(board).wordings[0] == f"{len(keys_of(board)['n3'])} of 240 keys have no reachable copy"
 
 
 def test_the_row_of_machines_does_not_cover_a_ring_beside_narrow_figures():

@@ -128,11 +128,11 @@ class GroupNarrator:
             text = f'{why}, so the group "{group.name}" {then}.'
             self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left)
         elif silent:
-            why = f"has not heard {listed(silent)} for too long{state.servers.by_clock(known.coordinator)}"
+            why = f"times out waiting for {listed(silent)}{state.servers.by_clock(known.coordinator)}"
             text = f'The coordinator {why}, so the group "{group.name}" {then}.'
             self._say(text, (*by, *left), Health.DEGRADED, kind=kind, subjects=left)
         elif left and joined and group.state == STABLE:  # They have the same group.instance.id.
-            text = f'{they(joined, "takes", "take")} the place of {listed(left)} in the group "{group.name}".'
+            text = f'{they(joined, "replaces", "replace")} {listed(left)} in the group "{group.name}".'
             self._say(text, (*by, *joined, *left), Health.DEGRADED, is_outcome=True)
         elif left:
             text = f'{they(left, "leaves", "leave")} the group "{group.name}", which {then}.'
@@ -154,8 +154,8 @@ class GroupNarrator:
         known.revoking = {each.client: partitions_of(each.revoking) for each in group.members}
         for each in group.members:
             if (gone := before.get(each.client)) and gone != known.revoking[each.client]:
-                rest = ", and keeps the rest" if each.assigned else ""
-                self._say(f"{each.client} has given up {state.names(gone)}{rest}.", (*by, each.client))
+                rest = " and keeps the rest" if each.assigned else ""
+                self._say(f"{each.client} has released {state.names(gone)}{rest}.", (*by, each.client))
 
     def _tell_assignment(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         by = (known.coordinator,)
@@ -165,7 +165,7 @@ class GroupNarrator:
         elif group.state in (PREPARING, COMPLETING) and (owners := _given_up(state, group, known.owners)):
             known.owners = []
             pause = _pause(state, owners)
-            text = f"{they(owners, 'has', 'have')} given up all partitions (an eager rebalance){pause}."
+            text = f"{they(owners, 'has', 'have')} released all partitions (an eager rebalance){pause}."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=not pause)  # A pause gives time to read it.
         is_new = group.state == STABLE and group.generation > known.generation
         if is_new and self._is_about_to_read(state, state.groups[group.name]):
@@ -214,7 +214,7 @@ def _assignment(state: BrokerState, group: Group) -> tuple[str, LineKind]:
         each.partition for topic in topics for each in state.image.of_topic(topic) if each.partition not in assigned
     ]
     if revoked and group.protocol == COOPERATIVE:
-        return f'The members of "{group.name}" give up only {state.names(revoked)}, and keep the rest.', LineKind.OTHER
+        return f'The members of "{group.name}" release only {state.names(revoked)} and keep the rest.', LineKind.OTHER
     return f'The group "{group.name}" is stable: {_shares(state, group)}.', LineKind.REBALANCED
 
 
@@ -229,5 +229,5 @@ def _shares(state: BrokerState, group: Group) -> str:
     busy = sum(bool(each.assignment) for each in members)
     readers = f"one consumer {verb}s" if busy == 1 else f"{busy} consumers {verb}"
     idle = f", and {len(members) - busy} {'is' if len(members) == busy + 1 else 'are'} idle" if members[busy:] else ""
-    old = f", counting {listed(known.former, 2)}" if known.former else ""
+    old = f", including {listed(known.former, 2)}" if known.former else ""
     return f"{readers} {counted(len(group.assigned()), 'partition')}{idle}{old}"

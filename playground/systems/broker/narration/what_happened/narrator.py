@@ -95,14 +95,14 @@ class BrokerNarrator(Narrator):
         new = [name for name in state.unfenced if name not in self._gone]
         stuck = [each for each in state.blocked() if {*new} & {each.leader, *state.awaited(each)}] if new else []
         if stuck and any(map(state.reaches_majority, state.states)):
-            text = f"{state.servers.absence(new)}, but still listed as in sync, which holds up {state.listed(stuck)}."
+            text = f"{state.servers.absence(new)}, but still listed as in sync, which blocks {state.listed(stuck)}."
             self.say(text, new, Health.DEGRADED)
         self._gone = state.gone
 
     def _tell_controller(self, state: BrokerState) -> None:
         epoch = state.states[state.leader].active.epoch if state.leader else 0
         elected = f"The brokers elect {state.leader} as their controller."
-        frozen = "The brokers can no longer elect a controller, which replaces leaders."
+        frozen = "The brokers can no longer elect a controller, so leaders cannot fail over."
         if self.settings.separate_controllers:
             elected = f"{state.leader} is elected as the active controller."
             frozen = "No controller has a majority, so no leader can be replaced."
@@ -130,20 +130,20 @@ class BrokerNarrator(Narrator):
                 names = [name for name in silent if name != turn.node]
                 if turn.node in silent:
                     names.append("its own broker")
-                text = f"The controller {turn.node} declares {listed(names, 5)} dead: {why}."
+                text = f"The controller {turn.node} declares {listed(names, 5)} dead (fenced): {why}."
                 self.say(text, (turn.node, *silent), Health.DEGRADED, kind=LineKind.DECLARED_DEAD, subjects=silent)
             self._fencing = True
         if cites(turn, rules.ELECT_UNCLEAN) and turn.node == state.leader:
-            text = "The controller elects a replica that is not in sync. Any records that it lacks are lost."
+            text = "The controller elects a replica that is not in sync. Any records missing from it are lost."
             self.say(text, (turn.node,), Health.DOWN)
 
     def _tell_brokers(self, state: BrokerState, by: tuple[str, ...]) -> None:
         for name, broker in state.image.brokers.items():
             if name not in self._machines:
                 self._machines.append(name)
-                self.say(f"{name} is a broker now. It gets existing partitions only on request.", (*by, name))
+                self.say(f"{name} is now a broker. Existing partitions move to it only by reassignment.", (*by, name))
             elif self._fenced.get(name) and not broker.is_fenced:
-                self.say(f"The controller takes {name} back as a working broker.", (*by, name))
+                self.say(f"The controller marks {name} as alive again (unfenced).", (*by, name))
         self._fenced |= {
             name: each.is_fenced for name, each in state.image.brokers.items() if name in self._fenced or each.is_active
         }
@@ -152,7 +152,7 @@ class BrokerNarrator(Narrator):
         """A client that asks for a deleted topic may create it at once, and the deletion would seem to have failed."""
         deleted = {*self._deleted, *(key.topic for key in self._leaders if state.image.offset)} - {*state.image.topics}
         for topic in sorted(deleted ^ self._deleted):
-            self.say(f"The topic {topic} is {'gone' if topic in deleted else 'created anew'}.", by)
+            self.say(f"The topic {topic} is {'deleted' if topic in deleted else 'recreated'}.", by)
         self._deleted = deleted
         if state.partitions and not self._leaders:
             self.last_outcome = self.world.now  # Clients that have waited for a topic are about to be served.
@@ -183,16 +183,16 @@ class BrokerNarrator(Narrator):
         for name in sorted(dict(new)):
             keys = [key for each, key in new if each == name]
             clock = max(state.servers.by_clock(state.image.partitions[key].leader, "the leader's") for key in keys)
-            text = f"{name} had fallen behind in {state.names(keys)}{clock}, and no longer counts as in sync."
+            text = f"{name} has fallen behind on {state.names(keys)}{clock} and is out of sync (removed from the ISR)."
             self.say(text, (*by, name), Health.DEGRADED)
         if lagging and (back := [name for name in self._fallen if name in dict(self._lagging).keys() - dict(lagging)]):
-            self.say(f"{they(back, 'is', 'are')} no longer out of sync.", (*by, *back))
+            self.say(f"{they(back, 'is', 'are')} back in sync.", (*by, *back))
         self._fallen = [name for name in sorted(dict(lagging)) if name in (*self._fallen, *dict(new))]
         if lagging:
             self._lagging = lagging
         elif self._lagging and state.partitions and not state.blocked():
             which = "All replicas but the new ones" if state.moving() else "All replicas"
-            self.say(f"{which} count as in sync again.", (*by, *dict(self._lagging)), is_outcome=True)
+            self.say(f"{which} are listed as in sync again.", (*by, *dict(self._lagging)), is_outcome=True)
             self._lagging = []
 
     def _tell_reassignment(self, state: BrokerState, by: tuple[str, ...]) -> None:
@@ -206,8 +206,8 @@ class BrokerNarrator(Narrator):
             self._untold = {}
             takers = _takers(new)
             what = state.listed([each for each in new if each.adding] or new)
-            task = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
-            text = f"A reassignment asks the brokers to {task}."
+            task = f"copy {what} to {listed(takers)}" if takers else f"remove replicas from {what}"
+            text = f"A reassignment is requested to {task}."
             self.say(text, (*by, *takers), Health.DEGRADED, kind=LineKind.REBALANCING, subjects=takers)
         if moved and not moving:
             replicas = {each.partition: set(each.replicas) for each in state.partitions}

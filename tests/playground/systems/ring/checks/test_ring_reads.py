@@ -22,7 +22,7 @@ def test_a_read_that_sees_the_write_is_fresh(stage) -> None:
     play = stage()
     play.put("k", "a")
     play.get("k", play.homes("k")[1:])
-    assert play.verdict(FRESH).detail == "1 read, none missed an acknowledged write that R+W>N promised it"
+    assert play.verdict(FRESH).detail == "1 read, none missed an acknowledged write covered by R+W>N"
 
 
 def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
@@ -198,7 +198,7 @@ def test_replaced_writes_that_stay_away_are_counted(stage) -> None:
     play = stage()
     seen = play.put("k", "a")
     play.put("k", "b", seen=seen)
-    assert play.verdict(GONE).detail == "1 replaced write, none came back"
+    assert play.verdict(GONE).detail == "1 replaced write, none reappeared"
 
 
 def test_a_hint_for_a_node_that_has_the_write_is_not_named_as_its_place(stage) -> None:
