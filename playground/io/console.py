@@ -14,10 +14,10 @@ NARROWEST = 40
 
 
 class Report(Console):
-    """A Rich console that escapes control characters."""
+    """A Rich console that escapes control characters, and never interprets `[red]` or `:fire:` in a string."""
 
     def __init__(self, stderr: bool = False) -> None:
-        super().__init__(stderr=stderr)
+        super().__init__(stderr=stderr, markup=False, emoji=False)
         if self.width < NARROWEST:
             self.width = NARROWEST
 

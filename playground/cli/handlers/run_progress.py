@@ -70,7 +70,8 @@ def _bar(console: Console, scenario: Scenario) -> Iterator[Move]:
         length = max(length, scenario.chaos.start + scenario.chaos.duration)
     head_start = scenario.spec.head_start
     virtual = TextColumn("{task.fields[virtual]}")
-    columns = (TextColumn("{task.description}"), BarColumn(), TaskProgressColumn(), virtual, TimeElapsedColumn())
+    name = TextColumn("{task.description}", markup=False)
+    columns = (name, BarColumn(), TaskProgressColumn(), virtual, TimeElapsedColumn())
     with Progress(*columns, console=console, transient=True) as progress:
         task = progress.add_task(scenario.name, total=head_start + length if length else None, virtual="")
         yield lambda now: progress.update(task, completed=head_start + now, virtual=_in_words(now))
