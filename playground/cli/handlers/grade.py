@@ -13,7 +13,7 @@ from playground.checks.decision import decide
 from playground.extras.labs import reports, solutions
 from playground.extras.labs.archives import ARCHIVE
 from playground.extras.labs.exported_gradebook import Export, read_export
-from playground.extras.labs.gradebook import ERROR, Gradebook, Row, as_csv
+from playground.extras.labs.gradebook import Gradebook, Row, as_csv
 from playground.extras.labs.grading import Mark, grade
 from playground.extras.labs.lab import find, is_lab
 from playground.extras.labs.layouts import LAYOUTS
@@ -53,21 +53,21 @@ def grade_work(
     """Print the marks. Returns the exit code."""
     for option, value in (("--reports", reports), ("--layout", layout), ("--gradebook", gradebook)):
         if value is not None and not csv:
-            raise BadInput(f"{option} goes with --csv")
+            raise BadInput(f"{option} requires --csv")
     if column is not None and gradebook is None:
-        raise BadInput("--column goes with --gradebook")
+        raise BadInput("--column requires --gradebook")
     is_lesson = course is not None or not is_lab(name)
     if edition is not None and (check or not is_lesson):
-        raise BadInput("--edition is for a lesson, and not for a lab")
+        raise BadInput("--edition applies to lessons, not labs")
     options = OPTIONS.get()
     is_for_one = json or junit or gradescope or full or options.node or options.changes
     if check:
         if solution is None or csv or course or is_for_one:
-            raise BadInput("a lab is checked like this: grade LAB SOLUTIONS --check, with no other option than --part")
+            raise BadInput("usage: grade LAB SOLUTIONS --check; the only other option allowed is --part")
         return _check_lab(name, solution, part)
     if csv:
         if solution is None or is_for_one:
-            raise BadInput("a class is graded like this: grade NAME FOLDER --csv, without the options for one student")
+            raise BadInput("usage: grade NAME DIRECTORY --csv; options for a single submission are not allowed")
         export = None if gradebook is None else read_export(gradebook, column)
         folder = reports or f"{ARCHIVE.sub('', Path(os.path.abspath(solution)).name)}-reports"
         if not is_lesson or not (course or Course().has(name)):  # An unknown name is more likely a lab's.
@@ -78,7 +78,7 @@ def grade_work(
         return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope}, full)
     if solution is None or part or junit or gradescope or full:
         raise BadInput(
-            'a lesson is graded by a SOLUTION, with --course, --edition or --json only; "playground lab" lists the labs'
+            'a lesson requires a SOLUTION and accepts only --course, --edition and --json; "playground lab" lists labs'
         )
     return _grade_lesson(name, solution, course, json, edition)
 
@@ -86,7 +86,7 @@ def grade_work(
 def _lesson(name: str, course: str | None, part: str | None = None) -> Lesson:
     lesson = Course(course).load(name)
     if part:
-        raise BadInput("--part is for a lab, and not for a lesson")
+        raise BadInput("--part applies to labs, not lessons")
     ask_about_programs(lesson, confirm)
     return lesson
 
@@ -115,16 +115,16 @@ def _grade_class(book: Gradebook | LessonGradebook, folder: str, export: Export 
         try:
             os.makedirs(folder, exist_ok=True)
         except OSError as error:
-            raise BadInput(f"{visible(folder)} cannot be made: {error.strerror}; name another with --reports") from None
+            raise BadInput(f"cannot create {visible(folder)}: {error.strerror}; try another --reports path") from None
         files = {each: Output("--reports", os.path.join(folder, each)) for each in book.report_names}
         filled = Output("--gradebook", os.path.join(folder, FILLED), True, (export.path,)) if export else None
-        tell(f"The download has the layout {book.layout}: {LAYOUTS[book.layout]}. --layout chooses another.")
-        tell(f"Grading {counted(len(files), 'submission')}. The reports go to {visible(folder)}.")
+        tell(f"Using layout {book.layout}: {LAYOUTS[book.layout]}. Override it with --layout.")
+        tell(f"Grading {counted(len(files), 'submission')}. Writing reports to {visible(folder)}.")
         for row in book.rows(cores()):
             rows.append(row)
             files[row.report].write(visible_lines(book.report(row)).encode())
             outcome = reports.summary(row.marks) + ("" if row.status == "graded" else f", {row.status}")
-            outcome = row.note if row.status == ERROR else outcome
+            outcome = outcome if row.has_score else row.note
             tell(f"{len(rows)}/{len(files)} {visible(row.submission.student)}: {outcome}")
     say_file(as_csv(rows))
     if export and filled:
@@ -141,9 +141,9 @@ def grade_lab(
     found = find(name)
     options = OPTIONS.get()
     if options.changes:
-        raise BadInput("a lab's tests are graded as they are; leave out --with")
+        raise BadInput("--with cannot be used when grading a lab")
     if (submission is None) != bool(options.node):
-        raise BadInput(f"name either the folder with your {found.skeleton.name}, or your program with --node")
+        raise BadInput(f"specify either the directory that contains {found.skeleton.name}, or a program with --node")
     if submission is not None and ARCHIVE.search(submission) and os.path.isfile(submission):
         raise BadInput(f"{visible(submission)} is an archive; add --csv if it holds a class, or else unpack it")
     written = outputs(files)

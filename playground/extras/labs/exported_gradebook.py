@@ -132,7 +132,7 @@ class Export:
         for result, rows in zip(graded, places, strict=True):
             who = brief(result.submission.student)
             if not rows or result.status in ("missing", "unreadable", ERROR):
-                left.append(f"{who} ({result.status if rows else 'no row is certain to be theirs'})")
+                left.append(f"{who} ({result.status if rows else 'no unambiguous matching row'})")
                 continue
             for cells in (self.table[row] for row in rows):
                 before = cells[self.column].strip()
@@ -152,7 +152,7 @@ class Export:
         remarks = [f'Entered {counted(entered, "mark")} under "{heading}", out of {self.most}.']
         remarks += [f"Replaced: {', '.join(replaced)}."] if replaced else []
         remarks += [f"Left for you to enter: {', '.join(left)}."] if left else []
-        why = " without a submission" if all(places) else ", including any of those above without a certain row"
+        why = " without a submission" if all(places) else ", including any of those above without a matching row"
         return remarks + ([f"Unchanged: {counted(absent, 'student')}{why}."] if absent else [])
 
     def _is_locked(self, cells: Sequence[str]) -> bool:
@@ -220,7 +220,7 @@ def _of_canvas(path: str, table: list[list[str]], wanted: str | None) -> Export:
     found = {at: words for at, heading in enumerate(headings) if (words := ASSIGNMENT.fullmatch(heading))}
     most = next((cells for cells in table if cells[0].strip() == "Points Possible"), None)
     if most is None:
-        raise BadInput(f'{where} lacks the row "Points Possible"; export the gradebook again')
+        raise BadInput(f'{where} is missing the row "Points Possible"; export the gradebook again')
     found = {at: words for at, words in found.items() if "read only" not in most[at]}
     if not found:
         raise BadInput(f"{where} has no assignment; create and publish one in Canvas, and export the gradebook again")
@@ -249,7 +249,9 @@ def _of_moodle(path: str, table: list[list[str]]) -> Export:
         if are_marks and len(highest) == 1 and NUMBER.fullmatch(most := highest.pop()):
             ids = {row: PARTICIPANT.sub(r"\1", cells[0]) for row, cells in enumerate(table) if row}
             return Export(path, "moodle", table, ids, range(1, column), column, _highest(most, visible(path)))
-    raise BadInput(f'{visible(path)} has no numbers under "Grade" and "Maximum grade"; let the assignment use points')
+    raise BadInput(
+        f'{visible(path)} has no numbers under "Grade" and "Maximum grade"; configure the assignment to use points'
+    )
 
 
 def _highest(cell: str, where: str) -> str:

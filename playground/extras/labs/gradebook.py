@@ -6,7 +6,7 @@ import csv
 import io
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
@@ -42,6 +42,11 @@ class Row(NamedTuple):
     status: str
     marks: list[Mark]
     report: str
+
+    @property
+    def has_score(self) -> bool:
+        """Whether the row gets a score. Work that could not be graded gets none, since 0 would pass for a mark."""
+        return self.status not in (ERROR, "unreadable")
 
     @property
     def note(self) -> str:
@@ -165,7 +170,7 @@ def report_of(lab: Lab, row: Row) -> str:
     """What the student would have seen of `playground grade`."""
     told = [line for at, mark in enumerate(row.marks) for line in reports.lines(mark, row.marks[:at])]
     heading = f"{REPORT_HEADING}{visible(row.submission.student)}: {lab.title}"
-    if row.status == ERROR:
+    if not row.has_score:
         return f"{heading}\n{row.note}\n"
     return "\n".join(filter(None, (heading, row.note, *told, reports.summary(row.marks)))) + "\n"
 
@@ -178,11 +183,22 @@ def as_csv(rows: Sequence[Row]) -> str:
     writer.writerow(map(as_cell, ("student", "id", "late", "status", "score", "max_score", *parts, "note", "report")))
     for row in rows:
         who = row.submission
-        marks = row.marks
-        by_part = (sum(each.points for each in marks if each.part == part) for part in parts)
-        points = sum(each.points for each in marks), sum(each.worth for each in marks), *by_part
         name = f"'{who.student}" if NUMBER_OR_DATE.fullmatch(who.student) else who.student
         about = name, who.id, "late" if who.is_late else "", row.status
-        cells = ("" if row.status == ERROR else f"{round(each, 2):g}" for each in points)
-        writer.writerow(map(as_cell, (*about, *cells, row.note, row.report)))
+        writer.writerow(map(as_cell, (*about, *_score_cells(row, parts), row.note, row.report)))
     return text.getvalue().rstrip("\n")
+
+
+def _score_cells(row: Row, parts: Sequence[str]) -> list[str]:
+    """Format a row's score, its maximum score, and its score for each part."""
+    maximum = "" if row.status == ERROR else _total(mark.worth for mark in row.marks)
+    if not row.has_score:
+        return ["", maximum, *[""] * len(parts)]
+    cells = [_total(mark.points for mark in row.marks), maximum]
+    for part in parts:
+        cells.append(_total(mark.points for mark in row.marks if mark.part == part))
+    return cells
+
+
+def _total(points: Iterable[float]) -> str:
+    return f"{round(sum(points), 2):g}"

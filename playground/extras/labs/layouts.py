@@ -19,10 +19,12 @@ import msgspec
 
 from playground.extras.labs.archives import ARCHIVE, File
 from playground.extras.labs.submissions import (
+    MARKDOWN,
     Submission,
     defines_a_node,
     ending_for,
     imports,
+    is_markdown_hand_in,
     is_python,
     listed,
     may_hold_code,
@@ -35,12 +37,12 @@ from playground.io.notices import warn
 
 METADATA = "submission_metadata.yml"
 LAYOUTS = {
-    "moodle": "a student is NAME_ID_assignsubmission_file",
-    "canvas": "a student is the files NAME_ID_UPLOAD_FILE",
-    "blackboard": "a student is the files ASSIGNMENT_LOGIN_attempt_TIME_FILE",
-    "gradescope": f"the students are in {METADATA}",
-    "classroom": "a student is a folder ASSIGNMENT-LOGIN",
-    "plain": "each folder, archive or solution file is a student",
+    "moodle": "submissions are named NAME_ID_assignsubmission_file",
+    "canvas": "files are named NAME_ID_UPLOAD_FILE",
+    "blackboard": "files are named ASSIGNMENT_LOGIN_attempt_TIME_FILE",
+    "gradescope": f"students are listed in {METADATA}",
+    "classroom": "directories are named ASSIGNMENT-LOGIN",
+    "plain": "each directory, archive or solution file is one submission",
 }
 MOODLE = re.compile(r"(?P<name>.+?)(?:_(?P<id>\d+))?_assignsubmission_[a-z]+(?:_(?P<file>.*))?", re.DOTALL)
 CANVAS = re.compile(
@@ -78,7 +80,7 @@ class Unclear(BadInput):
 
     def __init__(self, doubt: str, layouts: Iterable[str]) -> None:
         options = " or ".join(f"--layout {layout} ({LAYOUTS[layout]})" for layout in layouts)
-        super().__init__(f"{doubt}; give each student one folder at the top, or add {options}")
+        super().__init__(f"{doubt}; give each student one top-level directory, or add {options}")
 
 
 def read_class(files: Sequence[File], download: str, wanted: str, layout: str | None) -> tuple[str, list[Submission]]:
@@ -100,18 +102,18 @@ def read_class(files: Sequence[File], download: str, wanted: str, layout: str | 
     if not named and chosen not in ("plain", "classroom"):
         raise BadInput(f"no name in {visible(download)} fits the layout {chosen}, in which {LAYOUTS[chosen]}")
     if not named and wanted in top.loose and not any(file.name == wanted for file in files if file.path[1:]):
-        work = "its folder" if is_python(wanted) else f"its {wanted}"
+        work = "its directory" if is_python(wanted) else f"its {wanted}"
         raise BadInput(f"{visible(download)} is one submission, not a class; grade {work} without --csv")
     others = top.by_their_names([name for name in top.entries if name not in named], is_class=not named)
     if layout is None:
         top.refuse_splits(named, others, chosen)
         _refuse_merges(files, others, wanted, chosen)
     if left_out := [brief(name) for name in top.entries if name not in named | others and name != METADATA]:
-        warn(f"nobody's submission, and left out: {listed(left_out)}")
+        warn(f"skipped files that belong to no submission: {listed(left_out)}")
     submissions = _collected(files, named | others, wanted)
     if not submissions:
         kind = "Python" if is_python(wanted) else "text"
-        raise BadInput(f"{visible(download)} has no submissions; each is a folder, a zip or a {kind} file")
+        raise BadInput(f"{visible(download)} has no submissions; expected directories, zip files or {kind} files")
     strays = {(place.student, place.id) for places in others.values() for place in places} if named else set()
     for submission in submissions:
         if (submission.student, submission.id) in strays:
@@ -178,10 +180,13 @@ class _Top:
             is_for_lab = is_python(name) and is_python(self.wanted)
             if not (is_for_lab and is_teachers):
                 found[name] = [Place(student, file=self.wanted if is_for_lab else name)]
+        markdown = [name for name in readable if is_class and _is_students_markdown(name, self.wanted)]
+        for name in markdown:
+            found[name] = [Place(MARKDOWN.sub("", name).removeprefix(self.prefix) or name, file=name)]
         for main, other, called in self._siblings(names):
             if main in found and (imports(self.loose[main], called) or not may_hold_code(other)):
                 found[other] = [found[main][0]._replace(file=called)]
-        for name in names if is_class and code else ():
+        for name in names if is_class and (code or markdown) else ():
             if name not in found and DOCUMENT.search(name):
                 found[name] = [Place(DOCUMENT.sub("", name), file=name)]
         return found
@@ -223,6 +228,11 @@ class _Top:
             for (first, (one,)), (second, (two,)) in combinations(export.items(), 2):
                 if one[:2] == two[:2] and (one.attempt or _could_be_canvas(export)):
                     yield first, second
+
+
+def _is_students_markdown(name: str, wanted: str) -> bool:
+    """Return whether a Markdown file at the top of a download is a hand-in, and not the lesson itself."""
+    return is_markdown_hand_in(name, wanted) and MARKDOWN.sub(".txt", name) != wanted
 
 
 def _one_or_two(first: str, second: str) -> str:
@@ -267,8 +277,10 @@ def _is_exported(name: str) -> bool:
 
 
 def _may_be_code(file: File, wanted: str) -> bool:
-    is_at_top = len(file.path) == 2 and bool(ending_for(wanted).search(file.name))
-    return is_at_top or _is_the_file(file.path[-1:], wanted) or bool(ARCHIVE.search(file.name))
+    has_ending = bool(ending_for(wanted).search(file.name)) or _is_students_markdown(file.name, wanted)
+    is_at_top = len(file.path) == 2 and has_ending
+    name = MARKDOWN.sub(".txt", file.name) if len(file.path) > 2 and not is_python(wanted) else file.name
+    return is_at_top or _is_the_file([name], wanted) or bool(ARCHIVE.search(file.name))
 
 
 def _is_the_file(path: Sequence[str], wanted: str) -> bool:
@@ -289,7 +301,8 @@ def _collected(files: Sequence[File], places: Places, wanted: str) -> list[Submi
     for (student, id, email), own in by_student.items():
         submission = Submission(student, id, any(place.is_late for place in own), email=email)
         attempts = sorted({place.attempt for place in own})
-        attempt = max((place.attempt for place in own if may_hold_code(place.file, wanted)), default=attempts[-1])
+        work = [place for place in own if may_hold_code(place.file, wanted) or is_markdown_hand_in(place.file, wanted)]
+        attempt = max((place.attempt for place in work), default=attempts[-1])
         if len(attempts) > 1:
             submission.notes.append(f"attempt {attempts.index(attempt) + 1} of {len(attempts)} counts")
         for place in dict.fromkeys(place for place in own if place.attempt == attempt):
@@ -381,7 +394,7 @@ def _in_gradescope(metadata: File) -> Places:
         entries = msgspec.convert(yaml.load(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader)), dict[str, _Entry])
     except (yaml.YAMLError, msgspec.ValidationError, RecursionError) as error:
         cause = brief(" ".join(str(error).split()), 200)
-        raise BadInput(f"{METADATA} is not as Gradescope writes it: {cause}") from None
+        raise BadInput(f"{METADATA} is not valid Gradescope metadata: {cause}") from None
     places: Places = {}
     seen: dict[Place, str] = {}
     for folder, entry in entries.items():

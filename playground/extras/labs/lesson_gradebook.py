@@ -8,11 +8,12 @@ from contextlib import ExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from algorithms.machine import counted
 from playground.extras.labs.archives import in_download
 from playground.extras.labs.gradebook import ERROR, Row, report_names
 from playground.extras.labs.grading import Mark
 from playground.extras.labs.layouts import read_class
-from playground.extras.labs.submissions import Missing, Submission, hand_in_of, is_python
+from playground.extras.labs.submissions import MARKDOWN, Missing, Submission, hand_in_of, is_python
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.escaping import visible
 from playground.io.own_files import LESSON_REPORT_HEADING
@@ -34,7 +35,7 @@ class LessonGradebook:
         assigned = lesson if edition is None else named_edition(lesson, edition)
         self._most = _all_points(assigned)
         if not self._most:
-            raise BadInput(f"{lesson.name} has no question and no goal to grade")
+            raise BadInput(f"{lesson.name} has no questions or goals to grade")
         with ExitStack() as opened:
             files = in_download(download, reports_folder, opened)
             self.layout, self.submissions = read_class(files, download, self._wanted, layout)
@@ -67,12 +68,14 @@ class LessonGradebook:
                 most = self._maximum(result)
                 mark = Mark(self._lesson.name, "", "", most, share=result.points / most)
                 submission.notes += self._notes(result)
-                self._reports[report] = result.report()
+                self._reports[report] = result.report().replace(self._scratch + os.sep, "")
             yield Row(submission, status, [mark], report)
 
     def _grade(self, submission: Submission) -> Grade:
         file = hand_in_of(submission, self._wanted)
         copy = Path(self._scratch, "hand-in.py" if is_python(file.name) else "hand-in")
+        if MARKDOWN.search(file.name):
+            copy = copy.with_suffix(".md")
         copy.write_bytes(file.read(LARGEST))
         return grade(self._lesson, str(copy), self._edition)
 
@@ -89,11 +92,13 @@ class LessonGradebook:
         if result.code == ANOTHER_RUN:
             yield f"the record claims {result.claimed} of {result.most} points, which this release cannot verify"
         elif result.verified is False:
-            yield "the record claims other marks than it earns"
+            yield "the recorded marks do not match the replay"
         elif self._edition is None and result.edition and result.edition.release != VERSION:
             yield f"graded under the lesson of release {result.edition.release}"
+        if result.ignored:
+            yield f"{counted(len(result.ignored), 'invalid line')} ignored (see the report)"
         if result.most < self._maximum(result):
-            yield f"it covers only {result.most} of the lesson's {self._maximum(result)} points"
+            yield f"the submission covers only {result.most} of the lesson's {self._maximum(result)} points"
 
 
 def _all_points(lesson: Lesson) -> int:

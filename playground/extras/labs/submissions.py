@@ -21,6 +21,9 @@ PYTHON = re.compile(r"(?:\.py)+(?:\.txt)?$", re.IGNORECASE)
 """The ending of a Python file. Windows hides endings, so its editors add a second one unseen."""
 HAND_IN = re.compile(r"(?:\.(?:txt|json|py))+$", re.IGNORECASE)
 """The ending of the work for a lesson: answers and commands, a record, or code."""
+MARKDOWN = re.compile(r"\.md$", re.IGNORECASE)
+README = "readme.md"
+"""Usually the teacher's instructions, which may contain sample answers."""
 COPY = re.compile(r"(?:-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|-\d+| ?\(\d+\))+(?=(?:\.\w+)+$)")
 """What Canvas adds to the name of a file that is handed in again, from the eighth time on a UUID, and what a browser
 adds to one that is saved again."""
@@ -63,6 +66,11 @@ def ending_for(wanted: str) -> re.Pattern[str]:
 
 def may_hold_code(name: str, wanted: str = ".py") -> bool:
     return bool(ending_for(wanted).search(name) or ARCHIVE.search(name))
+
+
+def is_markdown_hand_in(name: str, wanted: str) -> bool:
+    """Return whether a file may be a lesson's hand-in in Markdown. Labs never accept Markdown."""
+    return not is_python(wanted) and bool(MARKDOWN.search(name)) and name.casefold() != README
 
 
 def original_name(name: str) -> str:
@@ -123,8 +131,13 @@ def hand_in_of(submission: Submission, wanted: str) -> File:
     """A student's file for a lesson. One that is named after the lesson comes first. Raises BadInput."""
     files = [file for file in _unzipped(submission, wanted) if file.open]
     found = [file for file in files if HAND_IN.search(file.name)]
+    if not found:  # Beside another hand-in, a Markdown file is more likely to contain notes, or the lesson itself.
+        found = [file for file in files if is_markdown_hand_in(file.name, wanted)]
     if not found:
-        raise Missing("there is no file that ends in .txt, .json or .py")
+        problem = "no .txt, .md, .json or .py hand-in found"
+        if others := [file.shown for file in submission.files if file.open or file.flaw]:
+            raise BadInput(f"{problem}; the submission contains {listed(others)}")
+        raise Missing(problem)
     named = [file for file in found if Path(wanted).stem.casefold() in file.name.casefold()]
     return _latest(submission, named or found)
 
@@ -166,7 +179,7 @@ def _latest(submission: Submission, found: Sequence[File]) -> File:
     first, *rivals = sorted((file for file in found if _rank(submission, file) == best), key=lambda file: file.path)
     for rival in rivals:
         if rival.read(LARGEST_FILE) != first.read(LARGEST_FILE):
-            raise BadInput(f"both {first.shown} and {rival.shown} could be meant")
+            raise BadInput(f"ambiguous submission: found both {first.shown} and {rival.shown}")
     if len(found) > 1:
         submission.notes.append(f"there are {len(found)} versions")
     return first
@@ -187,7 +200,7 @@ def _under_another_name(files: Sequence[File], wanted: str) -> list[File]:
     if len(found) <= MOST_LISTED:
         found = [file for file in found if not any(imports(user, file.name) for user in found)] or found
     if len({original_name(file.name) for file in found}) > 1:
-        raise BadInput(f"there is no {wanted}, and each of {listed([file.shown for file in found])} could be meant")
+        raise BadInput(f"{wanted} not found; ambiguous candidates: {listed([file.shown for file in found])}")
     return found
 
 

@@ -25,6 +25,7 @@ from playground.teaching.lessons.attempt import GOAL_POINTS, Attempt, Move, read
 from playground.teaching.lessons.blocks import Written
 from playground.teaching.lessons.check import guarded
 from playground.teaching.lessons.hand_in import fitting, read_hand_in
+from playground.teaching.lessons.hand_in_text import read_hand_in_text
 from playground.teaching.lessons.lesson import Goal, Lesson
 from playground.teaching.lessons.library import by_release, continued, released
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
@@ -79,6 +80,8 @@ class Grade(msgspec.Struct, frozen=True):
     """The edition of a built-in lesson under which commands or code were graded."""
     also_fits: list[Edition] | msgspec.UnsetType = msgspec.UNSET
     """The other editions for which the file may have been written."""
+    ignored: list[str] | msgspec.UnsetType = msgspec.UNSET
+    """The error in each invalid line, if there are any. The file was graded without those lines."""
 
     @property
     def code(self) -> int:
@@ -91,18 +94,19 @@ class Grade(msgspec.Struct, frozen=True):
             lines.append(f"Graded under the lesson of release {self.edition.release} (edition {self.edition.hash}).")
         if self.also_fits:
             others = listed([each.release for each in self.also_fits])
-            lines.append(f"The file's form also fits the lesson of {others}; --edition RELEASE chooses one.")
+            lines.append(f"The file also fits the lesson from {others}; use --edition RELEASE to choose.")
+        lines += [f"Ignored {error}" for error in self.ignored or ()]
         for each in self.items:
             sign = "✓" if each.passed else "-" if each.skipped else "✗"
             lines.append(f"{sign} {each.points}/{each.most}  page {each.page}: {each.text}")
             lines += [f"       {each.remark}"] if each.remark else []
         if self.diverges and not self.verified:
             claim = f"the record claims {self.claimed} of {self.most} points, which this release cannot verify"
-            today = f"Its moves earn {self.points} in today's run:"
+            today = f"Replayed with this release, it scores {self.points}:"
             return "\n".join([self.diverges, today, *lines, f"{self.lesson}: {claim}"])
         if self.diverges:
-            lines = [self.diverges, "Its moves earn the same marks in today's run:", *lines]
-        record = {None: "", True: "; the record replays", False: "; THE RECORD CLAIMS OTHER MARKS THAN IT EARNS"}
+            lines = [self.diverges, "Replayed with this release, it earns the same marks:", *lines]
+        record = {None: "", True: "; the record replays", False: "; THE RECORDED MARKS DO NOT MATCH THE REPLAY"}
         return "\n".join([*lines, f"{self.lesson}: {self.points} of {self.most} points{record[self.verified]}"])
 
 
@@ -111,7 +115,7 @@ def grade(lesson: Lesson, path: str, edition: str | None = None) -> Grade:
 
     Raises BadInput.
     """
-    text = read_text(path, LARGEST)
+    text = read_text(path, LARGEST) if path.endswith(".py") else read_hand_in_text(path, LARGEST)
     fixed = None if edition is None else named_edition(lesson, edition)
     if text.lstrip().startswith("{"):
         return _grade_record(lesson, text, path, fixed)
@@ -156,7 +160,7 @@ def _grade_record(lesson: Lesson, text: str, path: str, fixed: Lesson | None) ->
         if result.verified:
             break
     if fixed is not None and not fixed.accepts(editions[0].edition):
-        raise BadInput(f"{visible(path)} is a record of another edition; leave out --edition to grade it under its own")
+        raise BadInput(f"{visible(path)} is a record of another edition; omit --edition to use the record's edition")
     return result
 
 
@@ -209,17 +213,17 @@ class _Comparison:
         """Where and why the runs differ; empty if nothing shows that they do."""
         if not self.others or not (self._why or self._where):
             return self._other_text
-        why = self._why or "this one acts otherwise"
+        why = self._why or "this release behaves differently"
         return f"The record was made by another release ({self.others[0]}), and {why}{self._where}."
 
     def suspect_the_text(self) -> None:
         """Other marks prove no forgery if the moves were made under another text than the one that has graded them."""
-        self._other_text = "The record was begun under another edition of the lesson, whose goals may have differed."
+        self._other_text = "The record was started under another edition of the lesson, whose goals may have differed."
 
     def suspect_corrections(self, spec: Spec) -> None:
         """Without digests, a goal that ends otherwise proves no forgery if a bug of its systems was corrected."""
         if self.others and not self._why and (fixes := corrected_since(self.others[0], spec)):
-            self._why = f"it holds no digest, while bugs have since been corrected in {fixes}"
+            self._why = f"it has no digest, and bugs have since been corrected in {fixes}"
 
     def look(self, digest: str | None, player: LessonPlayer) -> None:
         session = player.scene.session
@@ -262,7 +266,7 @@ class _Examiner:
         self.player.run_until(min(at, began + self.time_left))
         self.time_left -= scene.now - began
         if self.time_left <= 0:
-            raise BadInput(f"{self.where} lets more than {LONGEST // 60_000_000} minutes of virtual time pass")
+            raise BadInput(f"{self.where} exceeds the limit of {LONGEST // 60_000_000} minutes of virtual time")
 
     def _refuse_files(self, text: str, line: int = 1) -> None:
         """A submission must not make the teacher's computer read or write a file."""
@@ -332,7 +336,7 @@ class _Examiner:
     def try_code(self, source: str) -> Grade:
         player = self.player
         if not self.exercises:
-            raise BadInput(f"{self.where} is Python, and {self.lesson.name} asks for no code")
+            raise BadInput(f"{self.where} is a Python file, but {self.lesson.name} has no coding exercises")
         player.attempt.furthest = self.exercises[-1]
         for page in self.exercises:
             player.turn_to(page)
@@ -347,6 +351,7 @@ class _Examiner:
         """Every goal begins with the cluster as the lesson expects it, so one mistake costs one goal."""
         player = self.player
         hand_in = read_hand_in(text, self.lesson, self.where)
+        errors = dict(hand_in.errors)
         for lines in hand_in.commands.values():
             for line in lines:
                 self._refuse_files(line.text, line.number)
@@ -360,10 +365,14 @@ class _Examiner:
                 try:
                     player.answer(answer.text)
                 except BadInput as error:
-                    raise BadInput(f"{self.where}, line {answer.number}: {error}") from None
+                    errors[answer.number] = f"{self.where}, line {answer.number}: {error}"
+                    self.remarks[player.number] = f'invalid answer "{brief(answer.text)}"'
             player.advance()
             player.run_on()
-        return self._grade(self.goals + (self.questions if hand_in.answers or not self.goals else []), None)
+        questions = self.questions if hand_in.answers or not self.goals else []
+        result = self._grade(self.goals + questions, None)
+        ignored = [errors[number] for number in sorted(errors)]
+        return msgspec.structs.replace(result, ignored=ignored or msgspec.UNSET)
 
     def _try(self, goal: Goal, lines: list[Written]) -> None:
         player = self.player
@@ -384,4 +393,4 @@ class _Examiner:
             broken = breach(goal, scene.commands)
             missing = [player.say(*broken)] if broken else lacking(goal.needs, scene, player.say)
             missing = [why_refused(goal, scene, player.say)] if scene.dead_end else missing
-            self.remarks[player.number] = "; ".join(refused + missing) if lines else "there are no commands for it"
+            self.remarks[player.number] = "; ".join(refused + missing) if lines else "no valid commands submitted"

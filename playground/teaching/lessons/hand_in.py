@@ -9,18 +9,27 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
+from difflib import get_close_matches
 from typing import NamedTuple
 
+from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.runs.scenarios.chaos_script import names_after
 from playground.session.language import Names, names_of, parse_step, write
 from playground.session.language.steps import Step, commands_in, requests
 from playground.teaching.lessons.blocks import Written
+from playground.teaching.lessons.hand_in_text import without_formatting
 from playground.teaching.lessons.lesson import Goal, Lesson, Page
 from playground.teaching.lessons.prediction import answer_in
 from playground.teaching.lessons.vocabulary import SERVICE
 
-HEADING = re.compile(r"(goal|answer)\s+(\d{1,4}):?(?:\s+(.*))?")
+HEADING = re.compile(r"([a-z]+)\s*(\d{1,4})(?:\s*[:\uff1a)]|\.(?!\d)|(?!\S))\s*(.*)", re.IGNORECASE)
+KEYWORDS = ("goal", "answer")
+SIMILAR = 0.75
+"""The minimum similarity of a misspelled keyword. It allows one wrong letter in `goal`."""
+MOST_ERRORS = 50
+"""Diagnosing a syntax error is slow, and a file with more of them is some other document."""
+COMMENT = re.compile(r"\s#.*")
 
 
 class HandIn(NamedTuple):
@@ -28,6 +37,8 @@ class HandIn(NamedTuple):
 
     commands: dict[int | None, list[Written]]
     answers: dict[int, Written]
+    errors: dict[int, str]
+    """The syntax error in each line that was ignored, by line number."""
 
     def commands_for(self, page: int) -> list[Written]:
         """The commands for the goal on this page. Those under no heading are for every goal that has none."""
@@ -35,22 +46,84 @@ class HandIn(NamedTuple):
 
 
 def read_hand_in(text: str, lesson: Lesson, where: str) -> HandIn:
-    """Sort the lines by page. Raises BadInput if one names a goal or a question that the lesson lacks."""
-    hand_in = HandIn({}, {})
-    page = None
+    """Group the lines by page, and set aside those with a syntax error.
+
+    Raises BadInput if the file was probably not written for this lesson: it has no valid lines, too many invalid ones,
+    or the number of a goal or question that does not exist.
+    """
+    hand_in = HandIn({}, {}, {})
+    goal_page = None
+    awaiting_answer = None
     for number, line in enumerate(map(str.strip, text.splitlines()), 1):
-        if found := HEADING.fullmatch(line):
-            pages = list(lesson.goals if found[1] == "goal" else lesson.questions)
-            if not 1 <= int(found[2]) <= len(pages):
-                sentence = f"there is no {found[1]} {found[2]}; the lesson has {len(pages)}"
-                raise BadInput(f"{where}, line {number}: {sentence}")
-            if found[1] == "goal":
-                page = pages[int(found[2]) - 1]
+        if not line or line.startswith("#"):
+            continue
+        if heading := _heading_in(line):
+            page = _page_of(heading, lesson, f"{where}, line {number}")
+            awaiting_answer = None
+            if heading.keyword == "goal":
+                goal_page = page
             else:
-                hand_in.answers[pages[int(found[2]) - 1]] = Written(number, found[3] or "")
-        elif line and not line.startswith("#"):
-            hand_in.commands.setdefault(page, []).append(Written(number, line))
+                hand_in.answers[page] = _answer(number, heading.rest)
+                awaiting_answer = None if heading.rest else page
+            continue
+
+        error = _syntax_error(line, where, number)
+        if not error:
+            hand_in.commands.setdefault(goal_page, []).append(Written(number, line))
+        elif awaiting_answer is not None:
+            hand_in.answers[awaiting_answer] = _answer(number, line)
+        else:
+            hand_in.errors[number] = error
+            if len(hand_in.errors) > MOST_ERRORS:
+                raise BadInput(f"{where} has more than {MOST_ERRORS} invalid lines; start each comment with #")
+            if goal_page is not None:
+                hand_in.commands.setdefault(goal_page, [])  # The student did attempt this goal.
+        awaiting_answer = None
+
+    if hand_in.errors and not (hand_in.commands or hand_in.answers):
+        raise BadInput(hand_in.errors[min(hand_in.errors)])
     return hand_in
+
+
+class _Heading(NamedTuple):
+    """A line such as `goal 1` or `answer 2 yes`."""
+
+    keyword: str
+    number: int
+    rest: str
+
+
+def _heading_in(line: str) -> _Heading | None:
+    """Parse a heading, even a misspelled one: ignoring `gaol 2` would add its commands to the previous goal."""
+    found = HEADING.fullmatch(line)
+    if found is None:
+        return None
+    word = found[1].lower()
+    keywords = get_close_matches(word, KEYWORDS, cutoff=SIMILAR)
+    if not keywords or (word not in KEYWORDS and not _syntax_error(line)):
+        return None
+    return _Heading(keywords[0], int(found[2]), found[3])
+
+
+def _page_of(heading: _Heading, lesson: Lesson, place: str) -> int:
+    noun = "goal" if heading.keyword == "goal" else "question"
+    pages = list(lesson.goals if heading.keyword == "goal" else lesson.questions)
+    if not 1 <= heading.number <= len(pages):
+        raise BadInput(f"{place}: unknown {noun} {heading.number}; the lesson has {counted(len(pages), noun)}")
+    return pages[heading.number - 1]
+
+
+def _answer(number: int, text: str) -> Written:
+    return Written(number, without_formatting(COMMENT.sub("", text).strip()))
+
+
+def _syntax_error(line: str, where: str = "", number: int = 1) -> str:
+    """Return the reason why a line is not a valid step, or an empty string if it is one."""
+    try:
+        parse_step(line, where, number)
+    except BadInput as error:
+        return str(error)
+    return ""
 
 
 class _Misfit(NamedTuple):
@@ -71,9 +144,16 @@ def fitting(text: str, editions: Sequence[Lesson]) -> list[Lesson]:
 
     An edition is left out if it is older than the best one and fits worse.
     """
-    signs = {}
+    hand_ins = {}
     for age, edition in enumerate(editions):
-        if (misfit := _misfit(text, edition)) is not None:
+        with suppress(BadInput):
+            hand_ins[age] = read_hand_in(text, edition, edition.name)
+    invalid_answers = {age: _count_invalid_answers(hand_in, editions[age]) for age, hand_in in hand_ins.items()}
+
+    signs = {}
+    for age, hand_in in hand_ins.items():
+        if invalid_answers[age] == min(invalid_answers.values()):
+            misfit = _misfit(hand_in, editions[age])
             # A student of today's edition may well reach a goal in an unforeseen way.
             is_todays = age == 0 and not (misfit.has_gaps or misfit.has_unknown_names or misfit.has_other_keys)
             signs[age] = 0 if is_todays else sum(misfit)
@@ -84,14 +164,12 @@ def fitting(text: str, editions: Sequence[Lesson]) -> list[Lesson]:
     return [editions[age] for age in (best, *others)]
 
 
-def _misfit(text: str, lesson: Lesson) -> _Misfit | None:
-    """How the file differs from what the lesson asks for; None if the lesson lacks one of its tasks or options."""
-    try:
-        hand_in = read_hand_in(text, lesson, lesson.name)
-    except BadInput:
-        return None
-    if any(answer_in(lesson.questions[page], each.text) is None for page, each in hand_in.answers.items()):
-        return None
+def _count_invalid_answers(hand_in: HandIn, lesson: Lesson) -> int:
+    return sum(answer_in(lesson.questions[page], answer.text) is None for page, answer in hand_in.answers.items())
+
+
+def _misfit(hand_in: HandIn, lesson: Lesson) -> _Misfit:
+    """Find the ways in which a hand-in differs from what the lesson asks for."""
     has_gaps = 0 < len(hand_in.answers) < len(lesson.questions)
     has_unknown_names = has_other_commands = False
     keys: set[object] = set()
@@ -99,7 +177,7 @@ def _misfit(text: str, lesson: Lesson) -> _Misfit | None:
         lines = hand_in.commands_for(page)
         steps = _possible_steps(lines, lesson, page)
         if not lines:
-            has_gaps |= bool(hand_in.commands)
+            has_gaps |= bool(hand_in.commands) and page not in hand_in.commands
         elif _verbs(steps).isdisjoint(_verbs(each.step for each in goal.solution)):
             has_other_commands = True
         has_unknown_names |= len(steps) < len(lines)

@@ -33,11 +33,14 @@ def graded(tmp_path):
     [
         ("bob.txt", RIGHT.replace("answer 1 1", "answer 1 2"), "graded", "4", ""),
         ("bob.txt", "restart n2\nput hats 9", "graded", "3", "only 3 of the lesson's 5 points"),
-        ("bob.txt", "answer 99 1", "unreadable", "0", "line 1: there is no answer 99"),
-        ("bob.json", json.dumps(json.loads(RECORD) | {"marks": {}}), "graded", "4", "claims other marks"),
-        ("bob/essay.pdf", "", "missing", "0", "no file"),
+        ("bob.txt", "answer 99 1", "unreadable", "", "line 1: unknown question 99"),
+        ("bob.json", json.dumps(json.loads(RECORD) | {"marks": {}}), "graded", "4", "do not match the replay"),
+        ("bob/essay.pdf", "", "unreadable", "", "contains essay.pdf"),
+        ("bob.txt", f"{RIGHT}\nwiat 1s", "graded", "5", "1 invalid line"),
+        ("bob.txt", RIGHT + "\noops" * 51, "unreadable", "", "more than 50 invalid lines"),
+        ("bob.MD", RIGHT.replace("answer", "## Answer"), "graded", "5", ""),
     ],
-    ids=["a wrong answer", "only commands", "malformed", "forged", "missing"],
+    ids=["a wrong answer", "only commands", "malformed", "forged", "PDF", "typo", "prose", "Markdown"],
 )
 def test_a_students_mistake_shows_only_in_their_own_row(graded, name, text, status, score, note):
     rows = graded({name: text, "eve/first-look.txt": RIGHT, "eve/notes.txt": "Hello"})
@@ -50,3 +53,11 @@ def test_a_later_upload_counts_and_replaces_the_report(graded, tmp_path):
     graded({"ada_101_5001_work.txt": "answer 1 2", "bob_102_5002_work.txt": RIGHT})
     row = graded({"ada_101_5003_work-1.txt": RIGHT})["ada"]
     assert "5 of 5 points" in (tmp_path / "reports" / row["report"]).read_text("utf-8")
+
+
+@pytest.mark.parametrize("top", ["", "download/"])
+def test_markdown_that_is_not_a_hand_in_changes_no_row(graded, top):
+    files = {"README.md": RIGHT, "first-look.md": RIGHT, "ada.md": RIGHT, "bob.md": RIGHT}
+    files |= {"eve/work.txt": RIGHT, "eve/first-look.md": "Notes"}
+    rows = graded({top + name: text for name, text in files.items()})
+    assert {student: row["score"] for student, row in rows.items()} == {"ada": "5", "bob": "5", "eve": "5"}

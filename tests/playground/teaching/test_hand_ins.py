@@ -10,7 +10,8 @@ from helpers.tiers import cases
 from playground.io.release import VERSION
 from playground.teaching.lessons import library
 from playground.teaching.lessons.grading import grade
-from playground.teaching.lessons.hand_in import fitting
+from playground.teaching.lessons.hand_in import fitting, read_hand_in
+from playground.teaching.lessons.hand_in_text import read_hand_in_text
 
 RELEASED = Path(__file__).parents[2] / "released"
 POINTS = {
@@ -51,6 +52,8 @@ def test_a_released_hand_in_keeps_its_full_marks(file):
         pytest.param("one-cut-five-reactions", answers(5) + "get cart", "0.9.0", id="the keys"),
         pytest.param("slow-or-dead", answers(2) + "pause n3", "1.0.0", id="unfinished, with the listed command"),
         pytest.param("slow-or-dead", "slow n1 -> n2 1s", "1.0.0", id="an unforeseen way"),
+        pytest.param("paxos-adoption", "answer 1 oops\nanswer 2 1", "0.9.0", id="a mistyped answer"),
+        pytest.param("slow-or-dead", "slow n1 -> n2 1s\nwiat 1s", "1.0.0", id="a mistyped command"),
         pytest.param("paxos-adoption", "", "1.0.0", id="empty"),
     ],
 )
@@ -79,8 +82,8 @@ def test_a_better_score_does_not_choose_the_edition_but_a_teacher_does(graded):
     ("name", "text", "edition", "sentence"),
     [
         ("zab", "", "0.1.0", 'no edition "0.1.0"'),
-        ("paxos-adoption", answers(3), "0.9.0", "there is no answer 3"),
-        ("raft-lab", "", VERSION, "not for a lab"),
+        ("paxos-adoption", answers(3), "0.9.0", "unknown question 3"),
+        ("raft-lab", "", VERSION, "not labs"),
         (RELEASED / "f579b7b6" / "three-copies.md", "", VERSION, "for built-in lessons"),
         ("retries", (RELEASED / "f579b7b6" / "retries.json").read_text("utf-8"), "0.9.0", "another edition"),
     ],
@@ -90,3 +93,30 @@ def test_an_edition_that_cannot_apply_is_refused(name, text, edition, sentence, 
     ran = graded(name, text, "--edition", edition)
     assert ran.code == 2
     assert sentence in ran.err
+
+
+PLAIN = "answer 1 yes\ngoal 1\nrestart n2\n"
+SPELLINGS = {
+    "capitals.txt": b"ANSWER 1 yes\nGoal 1\nrestart n2",
+    "punctuation.txt": b"answer1:yes\ngoal 1.\nrestart n2",
+    "misspelled.txt": b"anwser 1 yes\ngaol 1\nrestart n2",
+    "gbk.txt": f"# \u4f5c\u4e1a\n{PLAIN}".encode("gbk"),
+    "windows-1252.txt": PLAIN.replace("yes", "yes # s\u00fbr\u2026 oui").encode("cp1252"),
+    "utf-16.txt": PLAIN.replace("\n", "\r\n").encode("utf-16"),
+    "bom.txt": PLAIN.encode("utf-8-sig"),
+    "headings.md": b"# Homework\n## Answer 1\n\n**yes**\n## Goal 1\n```text\nrestart n2\n```",
+    "lists.md": b"- **Answer 1:** `yes`\n---\n**Goal 1**\n1. `restart n2`",
+    "commented-out.md": f"{PLAIN}# answer 1 no".encode(),
+}
+
+
+@pytest.mark.parametrize("name", SPELLINGS)
+def test_encoding_and_formatting_do_not_change_a_hand_in(name, tmp_path):
+    path = tmp_path / name
+    path.write_bytes(SPELLINGS[name])
+    lesson = library.load("first-look")
+    hand_in = read_hand_in(read_hand_in_text(str(path), 1000), lesson, name)
+    (goal,) = lesson.goals
+    assert [line.text for line in hand_in.commands[goal]] == ["restart n2"]
+    assert [line.text for line in hand_in.answers.values()] == ["yes"]
+    assert not hand_in.errors

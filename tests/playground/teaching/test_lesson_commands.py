@@ -41,12 +41,12 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Captur
 def test_a_new_lesson_is_true_and_overwrites_nothing(shell: Shell) -> None:
     shell("learn --new mine")
     assert "all of it is true" in shell("learn mine.md --check")
-    assert "exists already" in shell("learn --new mine", code=2)
+    assert "already exists" in shell("learn --new mine", code=2)
 
 
 @pytest.mark.slow
 def test_check_without_a_name_checks_the_whole_course(shell: Shell) -> None:
-    assert "2 of 2 lessons are true" in shell("learn --course . --check")
+    assert "2 of 2 lessons passed verification" in shell("learn --course . --check")
     Path("one.md").write_text(source("```claim\nnot up(n1)\n```\n", 'requires = ["two"]\n'))
     report = json.loads(shell("learn --course . --check --json", code=1))
     assert [each["ok"] for each in report["lessons"]] == [False, True]
@@ -120,7 +120,13 @@ def test_a_record_replays_and_a_forged_one_is_noticed(shell: Shell) -> None:
         ("two", "kill n2\nkill n4", 0, "6 of 6 points"),
         ("two", "goal 1\nkill n3\ngoal 2\nkill n4", 1, "n2 is up; n3 is down"),
         ("two", "", 1, "0 of 6 points"),
-        ("two", "goal 3", 2, "there is no goal 3"),
+        ("two", "goal 3", 2, "unknown goal 3"),
+        ("two", "goal 1\nkil n2\ngoal 2\nkill n4", 1, "3 of 6 points"),
+        ("two", "goal 1\nkill n2\ngaol 2\nkill n4", 0, "6 of 6 points"),
+        ("two", "kill n2\nkill n4\ngoal 2\nkil n4", 1, "3 of 6 points"),
+        ("one", "Ada Lovelace\nkill n2", 0, "Ignored mine.txt, line 1"),
+        ("one", "answer 1 mo\nkill n2", 1, "3 of 4 points"),
+        ("one", 'oops\n- `file put "mine.txt" as x`', 2, "names a file"),
         ("two", "\nkil n2", 2, "mine.txt, line 2"),
         ("two", 'file put "/etc/passwd" as x', 2, "names a file"),
         ("two", "{}", 2, "is not a record"),
@@ -214,8 +220,8 @@ def test_the_chinese_says_that_a_model_wrote_it(shell: Shell, line: str) -> None
         ("learn README.md --check", "line 1"),
         ("learn --course nowhere", "no folder"),
         ("learn --lang xx", "no language"),
-        ("learn --csv", "goes with --progress"),
-        ("learn one.md --record", "you have not begun"),
+        ("learn --csv", "requires --progress"),
+        ("learn one.md --record", "you have not started"),
     ],
 )
 def test_a_mistake_is_one_sentence(shell: Shell, line: str, said: str) -> None:

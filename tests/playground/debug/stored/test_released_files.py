@@ -108,7 +108,7 @@ def test_a_command_that_no_longer_applies_ends_the_run(second):
         ("check history-broker.jsonl", None, "kafka"),
         ("history --store sweeps.sqlite", 0, "raft-leader-crash"),
         ("grade first-look lesson-record.json", 0, "7 of 7 points; the record replays"),
-        ("learn --course course --check --seeds 2", 0, "1 of 1 lessons are true"),
+        ("learn --course course --check --seeds 2", 0, "1 of 1 lessons passed verification"),
     ],
 )
 def test_a_file_of_0be8155_opens(second, arguments, code, words):
@@ -203,7 +203,7 @@ def test_an_honest_record_of_another_release_is_not_called_forged(record):
         with other_random_numbers():
             ran = playground("grade", "first-look", file)
         assert "made by another release" in ran.out
-        assert "CLAIMS OTHER MARKS" not in ran.out
+        assert "MARKS DO NOT MATCH" not in ran.out
         assert ran.code == (0 if "the record replays" in ran.out else 3)
 
 
@@ -213,7 +213,7 @@ def test_a_record_says_where_other_code_plays_it_otherwise(record):
     with other_code():
         assert "another release" not in playground("grade", "first-look", record).out
     with other_code(late_from=0):
-        assert "and this one acts otherwise; the runs differ on page" in playground("grade", "first-look", record).out
+        assert "behaves differently; the runs differ on page" in playground("grade", "first-look", record).out
 
 
 @pytest.mark.slow
@@ -223,7 +223,7 @@ def test_forged_marks_are_found_in_a_record_of_any_release(record):
         Path(file).write_text(Path(file).read_text().replace('"answer","1"', '"answer","2"'))
         with other_code():
             ran = playground("grade", "first-look", file)
-        assert (ran.code, "THE RECORD CLAIMS OTHER MARKS" in ran.out) == (1, True)
+        assert (ran.code, "THE RECORDED MARKS DO NOT MATCH" in ran.out) == (1, True)
 
 
 def test_a_record_of_a_newer_format_is_refused(second):

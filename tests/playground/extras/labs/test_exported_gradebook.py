@@ -58,7 +58,7 @@ def test_canvas_gets_scaled_marks_by_its_own_ids_and_an_excuse_stays(column):
     marks, told = filled(CANVAS, "canvas", submissions, column)
     assert marks == ["15.00", "15.00", "EX", ""]
     assert "Replaced: x (was 3.00)." in told
-    assert "Left for you to enter: x (EX), x (no row is certain to be theirs)." in told
+    assert "Left for you to enter: x (EX), x (no unambiguous matching row)." in told
 
 
 def test_other_downloads_are_matched_by_what_is_certain():
@@ -137,7 +137,7 @@ def test_an_export_may_have_been_through_a_spreadsheet(separator, encoding):
         (CANVAS.replace("20.00", "0.00"), "12", ["cy"], 'worth "0.00" points'),
         (CANVAS, "12", ["nobody"], "has none of nobody"),
         (CANVAS, "12", ["cy", "s10"], "cy and s10 are both row 7"),
-        (MOODLE.replace('"10,00"', '"bad\ngood"'), None, ["cy"], "let the assignment use points"),
+        (MOODLE.replace('"10,00"', '"bad\ngood"'), None, ["cy"], "the assignment to use points"),
         ("student,score\nada,1\n", None, ["ada"], "neither Canvas's gradebook"),
         (MOODLE.encode("cp1252"), None, ["cy"], 'save it as "CSV UTF-8"'),
         (CANVAS.replace("20.00", '"1,000"'), "12", ["cy"], "without a comma"),

@@ -134,7 +134,7 @@ LAYOUTS = {
     ),
     "plain names": (
         {"ada.py": "a", "bob.zip": zipped({"echo.py": "b"}), "cy/1/echo.py": "c", "cy/2/echo.py": "d", "marks.csv": ""},
-        {"ada": "a", "bob": "b", "cy": "both 1/echo.py and 2/echo.py could be meant"},
+        {"ada": "a", "bob": "b", "cy": "ambiguous submission: found both 1/echo.py and 2/echo.py"},
     ),
     "names that only look like Canvas's": (
         {
@@ -190,7 +190,7 @@ LAYOUTS = {
             "bob": "b",
             "cy": "c",
             "dee": "import util import mine d",
-            "eve": "there is no echo.py, and each of one.py, two.py could be meant",
+            "eve": "echo.py not found; ambiguous candidates: one.py, two.py",
         },
     ),
     "one student": ({"ada/src/echo.py": "a", "ada/tests/test.py": ""}, {"ada": "a"}),
