@@ -36,6 +36,8 @@ LATEST_ZONES = 2
 LATEST_FAULTS = 2
 """What a fault leaves behind when it is lifted. In the first, work that is under way keeps its slow speed."""
 
+FAULT_EDITION = "fault_edition"
+ZONE_EDITION = "zone_edition"
 PRODUCTION_EDITION = "production_edition"
 """The key of the setting that chooses a row of `PRODUCTION`."""
 

@@ -72,6 +72,10 @@ class Answers:
         found = {self._places[request_id]: reason_of(outcome) for request_id, outcome in self._ended.items()}
         return {place: reason for place, reason in found.items() if reason is not None}
 
+    def unknown_places(self) -> set[int]:
+        """Return the numbers of the interventions whose requests ended with an unknown outcome."""
+        return {self._places[request_id] for request_id, outcome in self._ended.items() if isinstance(outcome, Unknown)}
+
     def newest(self, world: World, request: Record | None = None, client: str = "") -> tuple[Ask | None, Record | None]:
         """The newest request, with its outcome; each is None if there is none.
 

@@ -275,7 +275,7 @@ class Session:
         self._finish_instant()
         resolved = self._resolve(command)
         if isinstance(resolved, Ask) and isinstance(resolved.request, Several):
-            raise BadInput(f'a session takes one request at a time; give "{verb_of(resolved.request)}" for each')
+            raise BadInput(f'a session takes one request at a time; repeat "{verb_of(resolved.request)}" for each one')
         if isinstance(resolved, Ask):
             resolved = self._with_file_data(resolved)
 
@@ -412,11 +412,12 @@ class Session:
         """Return the run so far in the form that `replay` takes. A request that did not succeed carries its reason."""
         self.answers.look(self.world)
         reasons = self.answers.reasons()
+        unknown = self.answers.unknown_places()
 
         interventions = []
         for index, intervention in enumerate(self.interventions):
             if index in reasons:
-                intervention = msgspec.structs.replace(intervention, reason=reasons[index])
+                intervention = msgspec.structs.replace(intervention, reason=reasons[index], is_unknown=index in unknown)
             interventions.append(intervention)
         return Recording(self.recorded_spec(), self.seed, tuple(interventions), self.world.now, self.plant)
 

@@ -12,14 +12,15 @@ from helpers.tiers import cases
 from rich.console import Console
 
 from playground.checks.verdict import CheckResult
-from playground.debug.travel.as_script import as_script, header_of
+from playground.debug.travel.as_script import as_file, as_script, header_of
+from playground.debug.travel.sharing import as_scenario
 from playground.runs.commands.add_and_remove_nodes import behind_the_wall
 from playground.runs.playing.background import in_background
 from playground.runs.playing.run import Run, played
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.scenario import load
 from playground.session.default_cluster import CLUSTERS, named_cluster, showcase
-from playground.session.editions import LATEST_PRODUCTION
+from playground.session.editions import LATEST_FAULTS, LATEST_PRODUCTION
 from playground.session.recording import Recording
 from playground.session.recording import load as load_recording
 from playground.session.session import Session
@@ -75,6 +76,7 @@ def test_other_settings_and_a_node_for_one_service_are_written_out():
 def test_a_script_names_the_cluster_and_the_settings_that_the_user_has_chosen(name, settings):
     header = header_of(Recording(varied(showcase(), [f"use={name}", *settings]), 1, (), 0))
     edition = [f"set production_edition={LATEST_PRODUCTION}"] if name == "production" else []
+    edition.append(f"set fault_edition={LATEST_FAULTS}")
     assert header.strip().splitlines() == [f"use {name}", *edition, *(f"set {each}" for each in settings), "seed 1"]
 
 
@@ -83,8 +85,47 @@ def test_a_script_repeats_random_play(seed):
     run = random_play(named_cluster("production", "") if seed % 4 == 0 else showcase(), seed, moves=1 + seed % 7)
     Path("a.chaos").write_text(script := as_script(run))
     settings = [line.partition("=")[0] for line in script.splitlines() if line.startswith("set ")]
-    assert settings == (["set production_edition"] if seed % 4 == 0 else [])
+    assert settings == (["set production_edition"] if seed % 4 == 0 else []) + ["set fault_edition"]
     assert digest_of("a.chaos", run.until) == played(run).digest
+
+
+@pytest.mark.parametrize(
+    ("path", "settings", "keys"),
+    [
+        ("a.toml", [], ["fault_edition"]),
+        ("a.chaos", ["fault_edition=1"], ["fault_edition"]),
+        ("a.chaos", ["zones=3"], ["fault_edition", "zone_edition"]),
+        ("a.chaos", ['gateways=["c7"]', "protocol_edition=4"], ["fault_edition", "protocol_edition"]),
+    ],
+)
+def test_a_saved_file_pins_each_edition_once(path, settings, keys):
+    spec = varied(named_cluster("screen", "test"), settings)
+    text = as_file(Recording(spec, 1, (), 1000), path)
+    assert re.findall(r"(\w+_edition) ?= ?(\d+)", text) == [(key, str(getattr(spec, key))) for key in keys]
+    Path(path).write_text(text)
+    assert load(path).spec == spec
+
+
+def test_pinned_editions_do_not_restrict_a_profile():
+    script = as_script(Recording(varied(showcase(), ["zones=3"]), 1, (), 1000))
+    Path("pinned.chaos").write_text(script)
+    Path("plain.chaos").write_text(re.sub(r"set \w+_edition=.*", "", script))
+    assert load("pinned.chaos").with_profile("swarm").chaos == load("plain.chaos").with_profile("swarm").chaos
+
+
+def test_only_a_rejected_request_is_saved_as_refused():
+    session = Session(showcase(), 1)
+    session.run_until(600_000)
+    session.do("keeper: delete /absent")
+    session.run_until(800_000)
+    write = session.do("raft: put x 1")
+    session.run_until(801_000)
+    session.do(f"kill {write.client}")
+    session.run_until(900_000)
+    run = session.recording()
+    assert [bool(command.reason) for command in run.interventions] == [True, True, False]
+    for text in (as_script(run), as_scenario(run, "title")):
+        assert re.findall(r"(\w+): .* refused", text) == ["keeper"]
 
 
 def report_of(result, verbose=False):

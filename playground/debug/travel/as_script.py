@@ -13,7 +13,7 @@ from playground.debug.travel.sharing import as_scenario, timed_steps
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import adds_node, carry_out
 from playground.session.default_cluster import CLUSTERS, SCREENS, TILES, named_cluster
-from playground.session.editions import PRODUCTION_EDITION
+from playground.session.editions import FAULT_EDITION, PRODUCTION_EDITION, ZONE_EDITION
 from playground.session.language import Ask, Command, Who, parse, write
 from playground.session.language.requests import nodes_of, request_of
 from playground.session.language.values import Choice, Group, Named, OnLinks, Partition, Some
@@ -21,6 +21,7 @@ from playground.session.recording import Intervention, Recording, differences
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from playground.session.variation import asked_by, varied
+from playground.session.zones import zone_names
 
 TITLE = "A session on the screen"
 ADD_NODE = "add node"
@@ -39,8 +40,9 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
     if (found := _cluster_of(run, seen)) is None:
         return ""
     name, settings = found
-    if run.spec.production and PRODUCTION_EDITION not in asked_by(settings):  # The default changes with a release.
-        settings = [f"{PRODUCTION_EDITION}={run.spec.production_edition}", *settings]
+    stated = asked_by(settings)
+    pinned = [f"{key}={edition}" for key, edition in _editions_of(run.spec).items() if key not in stated]
+    settings = [*pinned, *settings]
     lines = (f"use {name}", *(f"set {each}" for each in settings), f"seed {run.seed}")
     return "".join(f"{line}\n" for line in lines) + "\n"
 
@@ -52,10 +54,24 @@ def as_file(run: Recording, path: str, seen: Collection[str] = ()) -> str:
     match _cluster_of(run, seen):
         case (name, []):
             tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": _steps(run)}
-            if run.spec.production:
-                tables["cluster"] = {PRODUCTION_EDITION: run.spec.production_edition}
+            tables["cluster"] = _editions_of(run.spec)
             return tomli_w.dumps(tables, multiline_strings=True)
     return as_scenario(run, TITLE)
+
+
+def _editions_of(spec: Spec) -> dict[str, int]:
+    """Return the editions that a script must pin, by setting, because a later release may change their defaults.
+
+    No preset has gateways or programs. So `protocol_edition` is written like any other changed setting, and a run that
+    depends on `runtime_edition` is saved as a full scenario, which names its release.
+    """
+    editions = {}
+    if spec.production:
+        editions[PRODUCTION_EDITION] = spec.production_edition
+    editions[FAULT_EDITION] = spec.fault_edition
+    if zone_names(spec):
+        editions[ZONE_EDITION] = spec.zone_edition
+    return editions
 
 
 def _cluster_of(run: Recording, seen: Collection[str]) -> tuple[str, list[str]] | None:

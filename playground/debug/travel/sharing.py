@@ -51,13 +51,13 @@ def read_line(line: str) -> StoredRun:
     """Read what `as_line` wrote, also after a mail program has wrapped it. Raises BadInput."""
     found = LINE.fullmatch(line)
     if found is None:
-        raise BadInput(f'a shared run begins with "playground{VERSION}:"')
+        raise BadInput(f'a share line must start with "playground{VERSION}:"')
     if int(found[1]) != VERSION:
-        raise BadInput(f"the line has version {found[1]} of the format, and this playground reads version {VERSION}")
+        raise BadInput(f"the line uses format version {found[1]}, but this release supports only version {VERSION}")
     try:
         content = unpack(lambda: b64decode(f"{found[2]}==", b"-_"), room_for(len(line), RECORDING), "the line")
     except Damaged:
-        raise BadInput("the line is damaged or cut short; copy all of it again") from None
+        raise BadInput("the line is damaged or truncated; copy the whole line again") from None
     return recording.read(content, "the line", len(line))
 
 
@@ -83,9 +83,12 @@ def as_scenario(run: Recording, title: str, settle: int = Expectations().settle,
 
 def timed_steps(run: Recording) -> str:
     """A line for each command, with its time, and a last one that waits for the run's end."""
-    steps = [
-        f"at {write_duration(each.at)} {each.text}{' refused' if each.reason else ''}" for each in run.interventions
-    ]
+    steps = []
+    for command in run.interventions:
+        step = f"at {write_duration(command.at)} {command.text}"
+        if command.reason and not command.is_unknown:
+            step += " refused"
+        steps.append(step)
     if rest := run.until - (run.interventions[-1].at if steps else 0):
         steps.append(f"wait {write_duration(rest)}")
     return "".join(f"{step}\n" for step in steps)
@@ -146,7 +149,7 @@ def _line_in(content: bytes) -> str:
 
 def _line_of(address: Address) -> str:
     if not address.run:
-        raise BadInput(f'the link names the scenario "{brief(address.scenario)}", and a saved run is needed here')
+        raise BadInput(f'the link names the scenario "{brief(address.scenario)}", but a saved run is required')
     return address.run
 
 
@@ -154,7 +157,7 @@ def _linked_scenario(address: Address) -> Scenario:
     """A link comes from anyone, so its name is never taken for a file."""
     name = address.scenario
     if not is_built_in(name):
-        advice = nearest(name, all_names()) or "; ask for its file"
+        advice = nearest(name, all_names()) or "; ask the sender for the scenario file"
         raise BadInput(f'the scenario "{brief(name)}" of this link is not built in{advice}')
     return load(name) if address.seed is None else msgspec.structs.replace(load(name), seed=address.seed)
 
@@ -197,5 +200,5 @@ def moment_of(run: Recording | Scenario, at: str | None) -> Recording:
     whole = recorded(run)
     until = whole.until if wanted is None else wanted
     if not 0 <= until <= whole.until:
-        raise BadInput(f"the run lasts from 0s to {write_duration(whole.until)}, so it has no moment {at}")
+        raise BadInput(f"time {at} is outside the run, which lasts from 0s to {write_duration(whole.until)}")
     return whole.up_to(until)

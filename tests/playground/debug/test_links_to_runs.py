@@ -71,7 +71,7 @@ def test_a_link_to_a_scenario_keeps_its_seed():
         ("", "the link names no run"),
         ("#lesson=first-look", '"playground learn first-look" opens that'),
         ("#scenario=mine.toml", "is not built in"),
-        ("#run=mine.toml", 'a shared run begins with "playground1:"'),
+        ("#run=mine.toml", 'a share line must start with "playground1:"'),
     ],
 )
 def test_a_link_never_names_a_file(ending, sentence, tmp_path, monkeypatch):

@@ -61,33 +61,33 @@ def settings(**changes: Any) -> Callable[[dict[str, Any]], None]:
 @pytest.mark.parametrize(
     ("change", "sentence"),
     [
-        (spec(nodes=["n1", "n1"]), '"nodes" must be different names'),
+        (spec(nodes=["n1", "n1"]), '"nodes" must not contain duplicates'),
         (spec(nodes=[]), '"nodes" must be between 1 and 50, not 0'),
         (spec(nodes=["all"]), '"nodes": "all" is a reserved word of the command language'),
         (spec(nodes=[f"n{number}" for number in range(1_000)]), '"nodes" must be between 1 and 50, not 1000'),
-        (spec(services=[]), '"services" must be one or more different names'),
+        (spec(services=[]), '"services" must list 1 to 10 distinct names'),
         (spec(service_time=-5), '"service_time" must be at least 0us, not -5us'),
-        (spec(network={"type": "NetworkSpec", "latency": {"type": "Constant", "latency": -5}}), "is not a latency"),
+        (spec(network={"type": "NetworkSpec", "latency": {"type": "Constant", "latency": -5}}), "invalid latency"),
         (
             spec(network={"type": "NetworkSpec", "latency": {"type": "Uniform", "shortest": 9, "longest": 1}}),
-            "no scenario could describe the cluster",
+            "invalid cluster configuration",
         ),
-        (service(kind="rong"), 'there is no service of kind "rong"'),
-        (service(kind="ring"), '"raft" has settings that no ring has: '),
-        (service(settings={"type": "RingSettings"}), '"raft" has settings that no raft has: '),
+        (service(kind="rong"), 'unknown service kind "rong"'),
+        (service(kind="ring"), '"raft" has invalid ring settings: '),
+        (service(settings={"type": "RingSettings"}), '"raft" has invalid raft settings: '),
         (
             service(special=[{"type": "ClientSpec", "client": "c9", "settings": USUAL_CLIENT}]),
-            'no setting "raft.client.c9"',
+            'unknown setting "raft.client.c9"',
         ),
         (lambda found: found.update(format="picture"), "its format is 'picture', not \"cluster-playground recording\""),
-        (lambda found: found.update(version=99), "saved by a newer playground: it has version 99 of the format"),
+        (lambda found: found.update(version=99), "saved by a newer playground: it uses format version 99"),
         (settings(heartbeat_interval=0), '"heartbeat_interval" must be at least 1ms, not 0us'),
         (settings(max_batch=0), '"max_batch" must be at least 1, not 0'),
-        (lambda found: found.update(until=-1), "the times of what was done must go up"),
+        (lambda found: found.update(until=-1), "command times must be in ascending order"),
         (lambda found: found.update(until=10**19), "run.json"),
         (lambda found: found.update(seed=2**64), "run.json"),
-        (lambda found: found["interventions"].reverse(), "the times of what was done must go up"),
-        (lambda found: found["interventions"][0].update(at=-1), "the times of what was done must go up"),
+        (lambda found: found["interventions"].reverse(), "command times must be in ascending order"),
+        (lambda found: found["interventions"][0].update(at=-1), "command times must be in ascending order"),
     ],
 )
 def test_a_recording_that_makes_no_sense_is_refused(change: Callable[[dict[str, Any]], None], sentence: str) -> None:
@@ -103,8 +103,8 @@ def test_a_recording_that_makes_no_sense_is_refused(change: Callable[[dict[str, 
     ("text", "sentence"),
     [
         ("topic create orders", "raft has no command"),
-        ("ring: get x", 'there is no service "ring"'),
-        ("kill n9", 'there is no node "n9"'),
+        ("ring: get x", 'unknown service "ring"'),
+        ("kill n9", 'unknown node "n9"'),
         (f"put x {2**64}", "out of range"),
     ],
 )
@@ -129,5 +129,5 @@ def test_a_recording_from_before_there_were_versions_is_still_read() -> None:
 
 
 def test_json_without_end_is_no_recording() -> None:
-    with pytest.raises(BadInput, match=r"^run\.json is not a recording"):
+    with pytest.raises(BadInput, match=r"^run\.json is not a playground recording"):
         load_recording(b'{"type": "Recording", "strange": ' + b"[" * 100_000, "run.json")

@@ -60,19 +60,20 @@ def test_a_full_leader_is_named_until_it_has_worked_off_its_queue():
         # Of 60 requests a second, three in four are writes, which the leader passes to four followers for 0.2 each.
         expected = 100 * 60 * (1 + 0.75 * 4 * 0.2) / 80
         assert gauges(board, "raft", SMALLEST_TILE) == {leader: pytest.approx(expected, rel=0.15)}
-        assert f"! the leader {leader} is full" in line(board, "raft", SMALLEST_TILE)
+        assert f"! {leader} is saturated" in line(board, "raft", SMALLEST_TILE)
+    assert f"! the leader {leader} is saturated" in line(board, "raft")
         assert latest_cell(board, "raft").startswith("overloaded; ")
         assert is_load_reported(board, "raft")
 
         board.do("load 1", then=600 * MS)
-        assert "works off its queue" in line(board, "raft")
+        assert "is draining its queue" in line(board, "raft")
         assert latest_cell(board, "raft").startswith("overload is easing")
 
         board.do(then=3 * SECOND)
         assert not gauges(board, "raft")
         raised, lowered = (row["raft"] for row in table_of(board).rows)
         assert [row["action"] for row in table_of(board, 40).rows] == ["load up to 3x", "load down to 1x"]
-        assert raised.startswith("got overloaded")
+        assert raised.startswith("became overloaded")
         assert lowered.startswith("overload ended after")
 
 
@@ -81,7 +82,7 @@ def test_a_client_whose_request_is_merely_in_progress_is_not_called_unserved():
         board.do("cut app2 -- *", then=SECOND)
         for _ in range(10):
             board.do(then=20 * MS)
-            assert "app2 is not served" in line(board, "raft")
+            assert "app2 is not being served" in line(board, "raft")
 
 
 def test_a_server_that_is_killed_is_not_full():
@@ -89,7 +90,7 @@ def test_a_server_that_is_killed_is_not_full():
         board.do("load 6", then=SECOND)
         board.do("kill leader")
         assert not gauges(board, "raft")
-        assert "full" not in line(board, "raft")
+        assert "saturat" not in line(board, "raft")
 
 
 @pytest.mark.parametrize(
@@ -98,7 +99,7 @@ def test_a_server_that_is_killed_is_not_full():
 def test_new_nodes_end_the_overload_of_a_sharded_system(service, seed):
     with board_of("ring", service, seed=seed) as board:  # Only the ring can create a node.
         board.do("load 6", then=5 * SECOND)
-        assert re.search("(is|are) full", line(board, service))
+        assert re.search("(is|are) saturated", line(board, service))
         for _ in range(2):
             board.do(*add_machine(board.run.session).commands, then=3 * SECOND)
         for _ in range(10):
@@ -134,7 +135,7 @@ def test_the_table_has_each_overload_that_a_tile_names(seed):
             for _ in range(4):
                 board.do(then=chance.randrange(400 * MS, 800 * MS))
                 for service in board.view.tiles:
-                    if full := re.search(r"(n\d) (is|are) full", line(board, service)):
+                    if full := re.search(r"(n\d) (is|are) saturated", line(board, service)):
                         named += 1
                         assert gauges(board, service)[full[1]] >= 100
                         assert re.search(r"(^|; |still )overloaded", latest_cell(board, service))
@@ -154,8 +155,8 @@ def test_raft_serves_fewer_requests_with_more_nodes_and_more_without_retries():
             for question in questions[:2]
         )
     assert more_nodes.question.words == "Raft had 7 nodes instead of 5"
-    assert more_nodes.sentence.startswith("Fewer requests are served")
-    assert no_retries.sentence.startswith("More requests are served")
+    assert more_nodes.sentence.startswith("Throughput is lower")
+    assert no_retries.sentence.startswith("Throughput is higher")
     assert no_retries.effects[1].load.served == pytest.approx(80 / 1.6, rel=0.1)
 
 
@@ -170,7 +171,9 @@ def test_keyframes_share_the_samples_of_the_load():
 
 def test_a_saved_script_names_the_cluster_and_needs_no_setting():
     with closing(Watched()) as board:
-        assert as_script(board.run.session.recording()).startswith("use screen-with-capacity\nseed 1\n")
+        assert as_script(board.run.session.recording()).startswith(
+            "use screen-with-capacity\nset fault_edition=2\nseed 1\n"
+        )
 
 
 @pytest.mark.parametrize("cluster", [showcase, unlimited_showcase])
