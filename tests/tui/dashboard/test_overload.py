@@ -61,7 +61,7 @@ def test_a_full_leader_is_named_until_it_has_worked_off_its_queue():
         expected = 100 * 60 * (1 + 0.75 * 4 * 0.2) / 80
         assert gauges(board, "raft", SMALLEST_TILE) == {leader: pytest.approx(expected, rel=0.15)}
         assert f"! {leader} is saturated" in line(board, "raft", SMALLEST_TILE)
-    assert f"! the leader {leader} is saturated" in line(board, "raft")
+        assert f"! the leader {leader} is saturated" in line(board, "raft")
         assert latest_cell(board, "raft").startswith("overloaded; ")
         assert is_load_reported(board, "raft")
 
