@@ -222,7 +222,7 @@ class PlaygroundApp(App[int]):
             self.exit(0)
             return
         pause = self.main.controls.key_names["pause"]
-        words = f"This is your cluster as you left it. Press {pause} to resume."
+        words = f"Your cluster is as you left it. Press {pause} to resume."
         await self._replace(Replaced(self._before_lesson, words))
 
     async def on_replaced(self, event: Replaced) -> None:
@@ -472,7 +472,7 @@ def _settings(speed: float | None, glyphs: str | None, usual: Config = USUAL) ->
     config = over(load(os.environ, usual), {name: flag for name, flag in flags.items() if flag[0] is not None})
     known = (*OWN, *BUILTIN_THEMES)
     if config.theme and config.theme not in known:
-        raise BadInput(f'there is no theme "{config.theme}"{nearest(config.theme, known)}')
+        raise BadInput(f'unknown theme "{config.theme}"{nearest(config.theme, known)}')
     return config
 
 

@@ -110,7 +110,7 @@ def over(config: Config, given: Mapping[str, tuple[object, str]]) -> Config:
 
 def _checked(name: str, value: object, where: str) -> Plain:
     if name not in DEFAULTS:
-        raise BadInput(f'{where}: there is no setting "{name}"{nearest(name, DEFAULTS)}')
+        raise BadInput(f'{where}: unknown setting "{name}"{nearest(name, DEFAULTS)}')
     usual = DEFAULTS[name]
     if isinstance(usual, float) and type(value) is int:
         value = float(value)
@@ -122,7 +122,7 @@ def _checked(name: str, value: object, where: str) -> Plain:
 
 def _within(name: str, value: Plain, where: str) -> Plain:
     if name in CHOICES and value not in CHOICES[name]:
-        raise BadInput(f'{where}: "{name}" can be {" or ".join(CHOICES[name])}{nearest(str(value), CHOICES[name])}')
+        raise BadInput(f'{where}: "{name}" must be {" or ".join(CHOICES[name])}{nearest(str(value), CHOICES[name])}')
     if name in LIMITS and not LIMITS[name][0] <= float(value) <= LIMITS[name][1]:
         minimum, maximum = LIMITS[name]
         raise BadInput(f'{where}: "{name}" must be between {minimum:g} and {maximum:g}, not {value}')
@@ -156,4 +156,4 @@ def _kind(usual: Plain) -> str:
         case float():
             return "a number"
         case str():
-            return "a text"
+            return "a string"

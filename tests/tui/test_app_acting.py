@@ -53,7 +53,7 @@ async def test_a_key_that_cannot_act_says_why() -> None:
         assert app.main.status.plain == f"{app.main.selection.node} is down: press x to restart it"
         await select(app, pilot, leader(app))
         await pilot.press("e")
-        assert app.main.status.plain == f"{leader(app)} leads already"
+        assert app.main.status.plain == f"{leader(app)} is already the leader"
 
 
 async def test_freezing_and_resuming_a_node() -> None:
@@ -154,7 +154,7 @@ async def test_help_is_searched_and_enter_does_what_it_says() -> None:
     async with opened() as (app, pilot):
         await pilot.press("question_mark")
         assert isinstance(app.screen, Help)
-        await typed(app, pilot, *"or restart it", "enter")
+        await typed(app, pilot, *"kill or restart", "enter")
         assert app.screen is app.main
         assert texts(app) == ["kill n1"]
 
@@ -269,7 +269,7 @@ async def test_a_machine_joins_although_the_first_client_is_down() -> None:
 async def test_a_key_says_that_it_has_changed_nothing_until_a_command_does() -> None:
     async with opened() as (app, pilot):
         await pilot.press("H")
-        assert app.main.status.plain == "Nothing changed: all links work."
+        assert app.main.status.plain == "Nothing changed: all links are already healthy."
         app.main.controls.console.enter("cut n1 n2")
         assert not app.main.status.plain
 

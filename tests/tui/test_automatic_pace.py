@@ -153,7 +153,7 @@ def test_no_reaction_keeps_the_viewer_waiting(dashboard, before, command, most):
     run.do(command)
     seen = until_calm(run, most)
     assert longest_wait(seen) <= 2
-    assert shown_for(seen, lambda each: each.words == "short pause to read") >= 0.7
+    assert shown_for(seen, lambda each: each.words == "pausing briefly") >= 0.7
 
 
 @pytest.mark.slow
@@ -211,7 +211,7 @@ def test_an_outcome_that_repeats_itself_holds_time_only_once(dashboard):
     run, holds = dashboard(watched=("raft",), spec=Spec()), []
     for text in ("n1 leads in term 7.", "n1 leads in term 8.", "n2 leads in term 9."):
         run.monitor.tell(Line(run.now, "raft", text, is_outcome=True))
-        holds.append(frames(run, 1)[0].words == "short pause to read")
+        holds.append(frames(run, 1)[0].words == "pausing briefly")
     assert holds == [True, False, True]
 
 

@@ -61,7 +61,7 @@ def test_a_violation_pauses_at_its_instant() -> None:
     scenario = load("raft-figure-8-counting-any-term")
     with closing(staged(scenario, scenario.seed, Pace(1.0))) as run:
         run.breakpoints.add("on violation", run.session, 0)
-        assert hit_within(run, 60) == "breakpoint 1: an invariant is broken"
+        assert hit_within(run, 60) == "breakpoint 1: an invariant is violated"
         assert run.now == run.watchers[0].violations[0].at
 
 

@@ -35,7 +35,7 @@ def test_flags_stand_over_both() -> None:
 
 def test_an_unknown_setting_is_answered_with_the_nearest_one(tmp_path: Path) -> None:
     path = written(tmp_path, "sped = 1.0\n")
-    with pytest.raises(BadInput, match='there is no setting "sped"; did you mean "speed"') as caught:
+    with pytest.raises(BadInput, match='unknown setting "sped"; did you mean "speed"') as caught:
         from_file(path)
     assert str(path) in str(caught.value)
 
@@ -48,7 +48,7 @@ def test_the_screen_opens_with_every_variable_that_the_playground_reads() -> Non
 
 
 def test_an_unknown_variable_is_answered_too() -> None:
-    with pytest.raises(BadInput, match='PLAYGROUND_GLYPH: there is no setting "glyph"; did you mean "glyphs"'):
+    with pytest.raises(BadInput, match='PLAYGROUND_GLYPH: unknown setting "glyph"; did you mean "glyphs"'):
         from_environment(Config(), {"PLAYGROUND_GLYPH": "ascii"})
 
 
@@ -57,14 +57,14 @@ def test_an_unknown_variable_is_answered_too() -> None:
     [
         ('speed = "fast"', 'config.toml: "speed" must be a number'),
         ("frames = 500", '"frames" must be between 5 and 60, not 500'),
-        ('glyphs = "asci"', 'can be unicode or ascii; did you mean "ascii"'),
+        ('glyphs = "asci"', 'must be unicode or ascii; did you mean "ascii"'),
         ("speed = nan", '"speed" must be between'),
         ("paused = 1", '"paused" must be true or false'),
         ('keys = "x"', '"keys" must be a table of actions and keys'),
-        ('keys.kil = "K"', 'config.toml: there is no action "kil"; did you mean "kill"'),
-        ('keys.kill = "delet"', 'there is no key "delet"; did you mean "delete"'),
-        ('keys.kill = ""', 'there is no key ""'),
-        ('keys = {faster = "+", kill = "+"}', '"plus" is the key of both faster and kill'),
+        ('keys.kil = "K"', 'config.toml: unknown action "kil"; did you mean "kill"'),
+        ('keys.kill = "delet"', 'unknown key "delet"; did you mean "delete"'),
+        ('keys.kill = ""', 'unknown key ""'),
+        ('keys = {faster = "+", kill = "+"}', '"plus" is bound to both faster and kill'),
         ("speed = ", "is not valid TOML"),
     ],
 )

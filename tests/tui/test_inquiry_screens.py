@@ -247,7 +247,7 @@ async def test_a_late_answer_is_shown_when_it_comes(monkeypatch: pytest.MonkeyPa
     async with PlaygroundApp(main).run_test() as pilot, asyncio.timeout(300):
         assert main.controls.jobs.work_out("thinking", is_known.wait, str) == "thinking ..."
         main.console.on_console_said(Console.Said("load raft-leader-crash"))
-        assert main.status.plain == "an earlier question is still being answered"
+        assert main.status.plain == "an earlier query is still running"
         is_known.set()
         while pilot.app.screen is not main:
             await asyncio.sleep(0.01)

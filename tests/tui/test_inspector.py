@@ -62,7 +62,7 @@ def test_a_vote_waits_in_the_tree_until_the_disk_has_it() -> None:
     assert words["state", "current term"] == "1  (was 0)"
     first = {path[1]: text for path, text in reversed(words.items()) if path[0] == "disk" and len(path) == 3}
     assert "HardState: current term 1" in first["not synced"]
-    assert "RequestVote" in first["effects that wait for the sync"]
+    assert "RequestVote" in first["effects waiting for sync"]
     assert words["disk", "synced"] == "none"
 
 
@@ -114,4 +114,4 @@ def test_a_paused_machine_shows_overdue_timers_and_a_flipped_bit() -> None:
         run.run_to(1_500_000)
         rows = rows_of(machine_tree(run.session.world, run.log, "n1", "raft", None), {("timers",): True})
         words = " ".join(row.words for row in rows)
-        assert (" left of " in words, "has run out" in words, "disk corrupt" in words) == (False, True, True)
+        assert (" left of " in words, "expired" in words, "disk corrupt" in words) == (False, True, True)

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.slow
 async def test_a_breakpoint_is_set_outlasts_a_travel_is_run_to_and_deleted() -> None:
     async with opened() as (app, pilot), asyncio.timeout(300):
         await pilot.press("r")
-        assert "no breakpoint to run to" in app.main.status.plain
+        assert "no breakpoints set; see" in app.main.status.plain
         await pilot.press("B", "l")
         answer(app, "go start")
         assert answer(app, "break") == "breakpoint 1: when leader(raft) changes"
@@ -29,7 +29,7 @@ async def test_a_breakpoint_is_set_outlasts_a_travel_is_run_to_and_deleted() -> 
             await pilot.pause(0.02)
         assert app.main.run.now == app.main.run.session.timelines["raft"].leaderships[0].since
         await pilot.press("B", "1")
-        assert answer(app, "break") == "there are no breakpoints"
+        assert answer(app, "break") == "no breakpoints set"
 
 
 @pytest.mark.parametrize("name", ["mine.toml", "mine.json"])
@@ -53,7 +53,7 @@ async def test_what_was_saved_is_loaded_into_the_screen_of_another_cluster(name:
 
 async def test_help_explains_a_command_in_the_console_and_themes_go_round() -> None:
     async with opened() as (app, pilot):
-        assert answer(app, "help drop") == "drop #N: lose message number N"
+        assert answer(app, "help drop") == "drop #N: drop message N"
         assert "Did you mean `help partition`?" in answer(app, "help partiton")
         assert {"kill", "go", "break"} <= set(answer(app, "help all").split())
         for theme in ("playground-light", "playground-contrast", "playground"):

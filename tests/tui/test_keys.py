@@ -56,8 +56,8 @@ async def test_the_footer_and_help_teach_the_main_keys_on_one_page_and_a_click_p
         page = shown(app)
         assert all(words in page for group in FIRST_PAGE.values() for words in group.values())
         assert not app.screen.query_one(Lines).max_scroll_y
-        await click_on(pilot, "PgDn: signs")
-        assert "Signs on the screen" in shown(app)
+        await click_on(pilot, "PgDn: symbols")
+        assert "Symbols on the screen" in shown(app)
         await press(pilot, "pageup", "down")
         assert app.screen.query_one(Lines).option_count == sum(key.is_listed for key in KEYS)
         await click_on(pilot, "Esc: close")
@@ -134,7 +134,7 @@ async def test_keys_work_in_any_layout_or_say_why_not_and_typed_text_stays_as_it
             app.post_message(events.Key(character, character))
         await press(pilot, "f2")
         assert texts(app) == ["kill n1", "restart n1", "kill n1", "restart n1"]
-        assert '"é" is no key here. Switch the keyboard' in shown(app)
+        assert '"é" is not bound. Switch the keyboard' in shown(app)
         await press(pilot, "U")
         assert "no load to change" in shown(app), "A capital with a meaning of its own keeps it."
         app.post_message(events.Key("fullwidth_colon", "："))

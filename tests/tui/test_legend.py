@@ -46,7 +46,7 @@ async def test_a_sign_is_in_the_legend_while_it_is_on_the_screen(glyphs):
 async def test_help_has_the_legend_and_its_pages_leave_out_no_line():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "question_mark", "pagedown")
-        assert "Signs on the screen" in shown(app)
+        assert "Symbols on the screen" in shown(app)
         await press(pilot, *"keys")
         lines = app.screen.query_one(Lines)
         rows = lines.scrollable_content_region.height

@@ -117,11 +117,11 @@ def test_a_word_is_not_found_inside_another():
 async def test_a_scenario_opens_in_place_and_the_run_before_is_kept():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "x", "L", *"zzzz")
-        assert "Nothing has all of these words" in shown(app)
+        assert "Nothing matches all of these words" in shown(app)
         await pilot.press("enter", "down", "right", *["backspace"] * 4, *"raft-split-vote")
         await replaced(app, pilot, "enter")
         assert app.main.run.branches.scenario.title == app.main.controls.heading != ""
-        assert (app.main.run.paused, "run before is in" in app.main.status.plain) == (True, True)
+        assert (app.main.run.paused, "previous run is in" in app.main.status.plain) == (True, True)
 
 
 async def test_the_keys_in_a_window_s_footer_can_be_clicked():

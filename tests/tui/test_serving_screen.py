@@ -87,7 +87,7 @@ async def test_a_client_brings_real_time_which_only_slows_down_with_a_banner() -
             assert banner(screen).startswith("Time runs at 0.5x")
             screen.playback.action_pause()
             paused_at, first = live.now, banner(screen)
-            assert "the first session timeout runs out in" in first
+            assert "the first session timeout expires in" in first
             await until(lambda: banner(screen) != first)
             assert live.now == paused_at
             writer.close()

@@ -66,4 +66,4 @@ async def test_without_a_fault_the_key_for_going_back_replays_nothing(monkeypatc
     monkeypatch.delattr(travel, "landmark")
     async with opened(at=100_000) as (app, pilot):
         await press(pilot, "less_than_sign")
-        assert app.main.status.plain == "No fault is known before this moment."
+        assert app.main.status.plain == "No fault found before this moment."

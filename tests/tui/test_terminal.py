@@ -101,10 +101,10 @@ def test_a_leader_is_killed_in_a_real_terminal_which_is_as_it_was_afterwards(ter
 @pytest.mark.slow
 def test_the_tour_leads_a_newcomer_through_an_election_in_a_real_terminal(terminal: Terminal) -> None:
     terminal.type(shlex.join(PLAY[:3]), "Enter")
-    old = leading(terminal.wait(lambda screen: "which leads Raft" in screen and leading(screen)))
+    old = leading(terminal.wait(lambda screen: "the Raft leader" in screen and leading(screen)))
     terminal.type("x")
-    stopped = terminal.wait(lambda screen: "Space: go on" in screen and "paused" in screen)
-    assert f"{leading(stopped)} has won the votes" in stopped
+    stopped = terminal.wait(lambda screen: "Space: continue" in screen and "paused" in screen)
+    assert f"{leading(stopped)} has won votes" in stopped
     assert leading(stopped) != old
     terminal.type("R")
     terminal.wait(lambda screen: "replay: step 1" in screen and f"Killed {old}." in screen)

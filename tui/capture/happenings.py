@@ -13,12 +13,12 @@ SORTS = {
     Sort.EPOCH: "a new epoch or membership takes effect",
     Sort.MOVE: "data or work moves to another node",
     Sort.SUSPICION: "a node suspects that another has failed",
-    Sort.CLIENT: "a client's request",
+    Sort.CLIENT: "a client request",
     Sort.DOWN: "a node or a service goes down",
     Sort.UP: "a node or a service starts",
-    Sort.TROUBLE: "a fault is set",
+    Sort.TROUBLE: "a fault is injected",
     Sort.HEALED: "a repair",
-    Sort.LOST: "a message is lost; further losses on that link may be left out",
+    Sort.LOST: "a message is lost; further losses on that link may be omitted",
     Sort.WRONG: "something has gone wrong",
 }
 

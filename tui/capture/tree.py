@@ -98,7 +98,7 @@ def rows_of(entries: Iterable[Entry], opened: Mapping[Path, bool], above: Path =
         is_open = opened.get(path, entry.starts_open)
         words = _words(entry.value) if entry.words is None else entry.words
         if entry.main and not is_open:
-            words = "open it for all fields"
+            words = "expand to see all fields"
         if entry.is_changed and not parts:
             words += f"  (was {_words(entry.before)})"
         yield Row(path, visible(words), is_open if parts else None, entry.is_changed, entry.commands)
@@ -144,7 +144,7 @@ def _names(items: Sequence[object]) -> Sequence[object]:
 def _children(entry: Entry, parts: Mapping[object, object]) -> Iterator[Entry]:
     before = _parts(entry.before)
     if len(parts) > MAX_CHILDREN:
-        yield Entry("...", words=f"{len(parts) - MAX_CHILDREN:,} earlier ones are left out")
+        yield Entry("...", words=f"{len(parts) - MAX_CHILDREN:,} earlier items omitted")
     for name, part in list(parts.items())[-MAX_CHILDREN:]:
         was = before.get(name) if entry.is_changed else UNSET
         if isinstance(entry.value, Record) and part == () and was in (UNSET, ()):
@@ -241,7 +241,7 @@ def _troubles(world: World, node: Node) -> Iterator[str]:
     wrong = {
         f"{len(node.inbox)} in the node's inbox": node.inbox,
         f"clock {signed(node.clock.offset(world.now))}": node.clock.ppm or node.clock.offset(world.now),
-        f"slow: {duration(node.service_time)} a turn": node.service_time != node.usual_service_time,
+        f"slow: {duration(node.service_time)} per event": node.service_time != node.usual_service_time,
         "capacity changed": node.has_other_capacity,
         f"disk slow: {duration(disk.latency)}": disk.latency != disk.usual_latency,
         "disk lies": disk.lying,
@@ -275,9 +275,9 @@ def turn_words(log: ScreenLog, turn: Turn) -> str:
         case Received(source, message):
             return f"received {log.message_words(turn.service, message)} from {source}"
         case TimerFired(name):
-            return f"the timer {name} ran out"
+            return f"timer {name} expired"
         case Asked(_, command):
-            return f"was asked for {_words(command)}"
+            return f"received request {_words(command)}"
         case _:
             return "started"
 
@@ -302,7 +302,7 @@ def _timers(node: Node, service: str, now: int) -> Iterator[Entry]:
         if owner == service:
             which = f"{service}: {write_key(name)} on {node.name}"
             left = f"{duration(timer.due - now)} left of {duration(timer.due - timer.set_at)}"
-            words = left if timer.due > now else "has run out, not handled yet"
+            words = left if timer.due > now else "expired, not yet handled"
             yield Entry(name, words=words, commands={"now": f"fire {which}", "later": f"postpone {which} by 100ms"})
 
 
@@ -313,7 +313,7 @@ def _disk(node: Node, service: str) -> Entry:
     synced += [Entry(each.name, dict(enumerate(each.records, each.first))) for each in saved.journals]
     unsynced = [*file.unsynced, *file.blocked] if file is not None else []
     waiting = [each for each in node.waiting.get(service, ()) if not isinstance(each, Fence)]
-    parts = {"not synced": unsynced, "effects that wait for the sync": waiting, "synced": synced}
+    parts = {"not synced": unsynced, "effects waiting for sync": waiting, "synced": synced}
     words = f"{len(unsynced)} not synced" if unsynced else "all synced"
     return Entry("disk", [Entry(name, part, starts_open=True) for name, part in parts.items()], words)
 
@@ -330,4 +330,4 @@ def _connections(world: World, name: str) -> Entry:
     link = world.network.link
     troubles = {other: trouble(link(name, other), link(other, name)) for other in world.names if other != name}
     parts = {other: words or f"takes {latency_words(link(name, other).latency)}" for other, words in troubles.items()}
-    return Entry("connections", parts, ", ".join(filter(None, troubles.values())) or "all as usual")
+    return Entry("connections", parts, ", ".join(filter(None, troubles.values())) or "all normal")

@@ -49,7 +49,7 @@ class Background:
             if self._moment() != asked_at:
                 self.cancel()
                 if self._voice.said.startswith(progress.words):  # The answer to a key matters more.
-                    self._say("The question was dropped, because the run has moved on.")
+                    self._say("The query was cancelled because the run has changed.")
             elif not job.has_ended():
                 self._say(f"{progress.update()}. Esc cancels.")
             elif self._screen.app.screen is self._screen:
@@ -87,4 +87,4 @@ class Background:
         if self.job is None:
             raise SkipAction
         self.cancel()
-        self._say("The question was cancelled.")
+        self._say("The query was cancelled.")

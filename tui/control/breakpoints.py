@@ -35,20 +35,20 @@ class BreakpointControl:
         points = run.breakpoints
         run.settle()
         numbers = [points.add(text, run.session, run.violation_count)] if text else list(points.all)
-        return "\n".join(f"breakpoint {each}: {points.all[each]}" for each in numbers) or "there are no breakpoints"
+        return "\n".join(f"breakpoint {each}: {points.all[each]}" for each in numbers) or "no breakpoints set"
 
     def _unbreak(self, which: str) -> str:
         if not which:
-            raise BadInput('write unbreak NUMBER or unbreak all; "break" lists the numbers')
+            raise BadInput('usage: unbreak NUMBER or unbreak all; "break" lists the numbers')
         self._playback.run.breakpoints.delete(which)
-        return "all breakpoints are deleted" if which == "all" else f"breakpoint {which} is deleted"
+        return "deleted all breakpoints" if which == "all" else f"deleted breakpoint {which}"
 
     def _continue(self, argument: str = "") -> str:
         run = self._playback.run
         if argument:
-            raise BadInput("write continue, with nothing after it")
+            raise BadInput("continue takes no arguments")
         if not run.breakpoints.all:
-            raise BadInput('there is no breakpoint to run to: type "help break"')
+            raise BadInput('no breakpoints set; see "help break"')
         self._playback.refuse_if_held()
         run.paused = False
         run.seeking = True

@@ -107,7 +107,9 @@ class ConsoleControl:
 
     def _wait(self, time: str) -> str:
         if not time[:1].isdigit():
-            raise BadInput('write a time, as in "wait 2s"; "break when CONDITION" and "continue" wait for a condition')
+            raise BadInput(
+                'expected a duration, as in "wait 2s"; for a condition, use "break when CONDITION" and "continue"'
+            )
         return self.answer(f"go +{time}")
 
     def action_console(self, text: str = "") -> None:

@@ -88,7 +88,7 @@ class FollowControl:
         run = self._playback.run
         done = run.do(in_view(run.session, text, self._selection.service))
         if done.request_id is None:
-            raise BadInput(f'"{done.text}" has no answer, so there is nothing to follow')
+            raise BadInput(f'"{done.text}" produces no response, so there is nothing to follow')
         return run.session.answers.requests[done.request_id].service or self._selection.service
 
     def _act(self, text: str, service: str) -> str:
@@ -207,7 +207,7 @@ class FollowControl:
         if following is None or following.follower is None:
             began = given_at(run, run.monitor.episode.acted_at)
             if not began:
-                raise CannotNow("Nothing has happened yet that could be replayed.")
+                raise CannotNow("There is nothing to replay yet.")
             services = sorted(reacting(run, run.watched, began), key=lambda name: name != selected)
             self._replay(began, services or [selected], run.paused)
         elif following.service in ("", selected):

@@ -58,7 +58,7 @@ class NodeMenu:
         yield "kill", f"Kill {name}" if node.up else f"Restart {name}"
         if node.up:
             yield "freeze", f"Resume node {name}" if node.paused else f"Pause node {name}"
-        yield "links", "Cut a link, or slow it down"
+        yield "links", "Cut a link or slow it down"
         yield "partition", f"Partition the network, or isolate {name}"
         for action in ("elect", "voter", "shrink"):
             with suppress(CannotNow):
@@ -77,6 +77,6 @@ class NodeMenu:
             return f"Elect {name} as the leader of {title}"
         if action == "voter":
             has_vote = name in run.session.state(service).voters
-            return f"Voter: take away its vote in {title}" if has_vote else f"Voter: give it a vote in {title}"
+            return f"Voter: remove it from {title}'s voters" if has_vote else f"Voter: add it to {title}'s voters"
         is_added = isinstance(command := parse(line), Ask) and verb_of(command.request) == "add node"
         return f"Add node {name} to {title}" if is_added else f"Remove node {name} from {title}"

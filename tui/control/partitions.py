@@ -53,7 +53,7 @@ class Partitions:
             sides.present = topology
             sides.clear()
         if topology.cuts or len(groups_of(topology)) > 3:
-            sides.warning = "Some earlier cuts are not drawn here. h heals them."
+            sides.warning = "Some cut links are not shown. Press h to heal them."
         if self._touring.opened("partition") and sides.present is None:
             sides.across = leader_minority(session, leader or servers[0])
         cut = partial(sides.command, session)

@@ -164,7 +164,7 @@ class Playback:
     def refuse_if_held(self) -> None:
         """Raises CannotNow while a lesson holds time still."""
         if self.run.story and self.run.story.holds():
-            raise CannotNow("The lesson holds time still. Its last line says what to press.")
+            raise CannotNow("Paused by the lesson. See its last line for the next key.")
 
     def action_step(self) -> None:
         """Run to the next change in the selected service, pause, and say what it was."""

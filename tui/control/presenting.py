@@ -58,14 +58,14 @@ class Presenting:
 
     def _toggle(self) -> None:
         if not self._playback.run.can_go_back:
-            raise CannotNow("A lesson stops by itself, at each page.")
+            raise CannotNow("Lessons already pause at each page.")
         self.turn(not self.is_on)
         if self.is_on:
             on = self._key("pause")
             back = self._key("jump_back")
-            self._voice.say(f"Time now stops at each outcome. {on}: go on. {back}: one outcome back.")
+            self._voice.say(f"Pausing at each outcome. {on}: continue. {back}: previous outcome.")
         else:
-            self._voice.say("Time no longer stops at outcomes.")
+            self._voice.say("No longer pausing at each outcome.")
 
     def turn(self, is_on: bool) -> None:
         """Switch the mode without a word."""

@@ -134,14 +134,14 @@ class Selection:
         names = [each.name for each in self._playback.run.session.spec.services]
         if len(names) < 2:
             self.is_on_node = False
-            self._voice.warn(f"{names[0]} is the only service of this cluster")
+            self._voice.warn(f"{names[0]} is the only service in this cluster")
         else:
             self.pick_service(names[(names.index(self.service) + distance) % len(names)])
 
     def action_routine(self) -> None:
         """Show or hide routine in the event log."""
         self.routine = not self.routine
-        self._voice.say(f"The event log now {'shows' if self.routine else 'hides'} routine, such as commit indexes.")
+        self._voice.say(f"The event log now {'shows' if self.routine else 'hides'} routine events, such as commits.")
         self._voice.paint()
 
     def action_everything(self) -> None:

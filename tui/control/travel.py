@@ -62,7 +62,7 @@ class Travel:
 
     def _refuse_in_a_lesson(self) -> None:
         if not self._run.can_go_back:
-            raise CannotNow("a lesson goes back by pages: b for the one before, R to repeat this one")
+            raise CannotNow("lessons rewind by page; press b for the previous page or R to repeat this one")
 
     def go_to_moment(self, at: int, branch: Branch | None = None, action: Line | None = None) -> str:
         """Show the instant `at` (us) of this branch or another one, just before the `action` if one is given.
@@ -79,10 +79,10 @@ class Travel:
         branches = self._run.branches
         instant = f"{at / 1e6:.2f} s"
         if len(branches.all) > 1:
-            instant += f" of the branch {branches.current.name}"
+            instant += f" on branch {branches.current.name}"
         if at < self._run.end or action is not None:
             before = f', just before "{action.text.removesuffix(".")}"' if action is not None else ""
-            self._voice.say(text := f"Back at {instant}{before}. Space plays it again.")
+            self._voice.say(text := f"Back at {instant}{before}. Space replays from here.")
             return text
         self._voice.say("")  # The header has the time, and tells of a jump until it has arrived.
         return f"{'now at' if self._run.rushing_to is None else 'going to'} {instant}"
@@ -106,14 +106,14 @@ class Travel:
         self._run.branches.current.seen = Chronicle()  # Leaving the run has noted what the old code did.
         self._run.paused &= was_paused
         self._playback.go_or_stand()
-        self._voice.say(f"{os.path.basename(file.path)} was loaded again: this is the same run with the new code")
+        self._voice.say(f"{os.path.basename(file.path)} was reloaded; this is the same run with the new code")
 
     # ------------------------------------------------------------ keys
 
     def go_back(self, at: int) -> None:
         """Show an earlier moment."""
         if at >= self._run.now:
-            raise CannotNow("This is the first moment of the run.")
+            raise CannotNow("Already at the start of the run.")
         self.go_to_moment(at)
 
     def go_forth(self) -> None:
@@ -121,7 +121,7 @@ class Travel:
         known = [each.at for each in self._run.story.left] if isinstance(self._run.story, Remembered) else []
         later = [at for at in (*known, self._run.end) if at > self._run.now]
         if not later:
-            raise CannotNow("This is the latest moment of the run.")
+            raise CannotNow("Already at the latest point in the run.")
         self.go_to_moment(min(later))
 
     def go_to_mark_before(self) -> None:
@@ -143,11 +143,11 @@ class Travel:
 
     def _jump(self, way: str, unit: str) -> str:
         if unit not in UNITS:
-            raise BadInput(f"write go {way} {'|'.join(UNITS)}")
+            raise BadInput(f"usage: go {way} {'|'.join(UNITS)}")
         self._refuse_in_a_lesson()
         run = self._run
         self.unit = unit
-        nothing = f"No {unit} is known {'after' if way == 'next' else 'before'} this moment."
+        nothing = f"No {unit} found {'after' if way == 'next' else 'before'} this moment."
         if (way, unit) == ("previous", "fault"):
             if acted_at := given_at(run, run.monitor.episode.acted_at):
                 return self.go_to_moment(acted_at - 1, action=action_at(run, acted_at))
@@ -194,7 +194,7 @@ class Travel:
             return None
         argument = argument.strip().strip('"') if argument.lstrip().startswith('"') else argument.strip()
         if bool(argument) != (" " in form.form) and not form.form.startswith(f"{verb} ["):
-            raise BadInput(f'write {form.form}, as in "{form.example}"')
+            raise BadInput(f'usage: {form.form}, as in "{form.example}"')
         self._run.note_branch()
         return self.verbs[verb](argument)
 
@@ -205,7 +205,7 @@ class Travel:
         as_decided = "--as-decided" in text.split()
         service = self._selection.service
         remake = partial(run.branches.with_settings, run.session, settings or [""], as_decided, service)
-        return self._jobs.work_out("playing the run with that setting", remake, partial(self.go_to_moment, run.now))
+        return self._jobs.work_out("replaying the run with that setting", remake, partial(self.go_to_moment, run.now))
 
     def _go(self, place: str) -> str:
         run = self._run
@@ -219,7 +219,7 @@ class Travel:
         if place in PLACES:
             commands = [each.at for each in run.session.interventions if not is_socket_line(each.text)]
             if place == "before" and not any(commands):
-                raise BadInput("no command has been given between the start and this moment")
+                raise BadInput("no commands were run before this point")
             return self.go_to_moment(0 if place == "start" else run.end if place == "end" else commands[-1] - 1)
         if place[0].isalpha():
             raise BadInput(no_such("bookmark", place, (*PLACES, *bookmarks), (*PLACES, *bookmarks)))
@@ -231,7 +231,7 @@ class Travel:
 
     def _mark(self, name: str) -> str:
         self._run.branches.bookmarks[_name(name)] = self._run.branches.current, self._run.now
-        return f"go {name} comes back to this moment"
+        return f"go {name} returns to this moment"
 
     def _switch(self, name: str) -> str:
         """To the same instant, so that switching to and fro compares the two."""
@@ -244,7 +244,7 @@ class Travel:
 
     def _prune(self, name: str) -> str:
         self._run.branches.delete(name)
-        return f"the branch {name} is gone"
+        return f"deleted branch {name}"
 
 
 def outcome_words(run: LiveRun, lines: Sequence[Line], at: int | None) -> str:
@@ -258,5 +258,7 @@ def outcome_words(run: LiveRun, lines: Sequence[Line], at: int | None) -> str:
 
 def _name(text: str) -> str:
     if not NAME.fullmatch(text) or len(text) > LONGEST_NAME or text in PLACES:
-        raise BadInput(f"a name is one word of {LONGEST_NAME} letters and digits at most, and not {', '.join(PLACES)}")
+        raise BadInput(
+            f"a name must be one word of up to {LONGEST_NAME} letters and digits, other than {', '.join(PLACES)}"
+        )
     return text

@@ -139,7 +139,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     scenario = run.branches.scenario
     script = run.branches.current.script
     if scenario is None or script is None:
-        return [_Entry(0, "This branch has left the scenario. The cluster is yours.", True)]
+        return [_Entry(0, "This branch has diverged from the scenario. You have control.", True)]
     ended = [at for at in script.ended_at if at <= run.now] if run.now else []
     if waits_to_start(run):  # A scenario opens a microsecond before its first action, when the wait is as good as over.
         ended += _wait_that_ends(script, run.now + 1)
@@ -176,7 +176,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
                 entries += [_outcome(picture, each) for each in own if each in worst]
     if way_back := _way_to_result(picture):
         entries.append(_Entry(0, way_back, True))
-    return entries or [_Entry(0, "The scenario has no more steps. The cluster is yours.", True)]
+    return entries or [_Entry(0, "The scenario has no more steps. You have control.", True)]
 
 
 def _wait_that_ends(script: Script, at: int) -> list[int]:
@@ -241,17 +241,17 @@ def _background(scenario: Scenario) -> list[str]:
     if rates := {each.rate if each.kind == "open" else 0 for each in works}:
         busy = [name for name in spec.clients if any(name in (each.clients or spec.clients) for each in works)]
         who = "each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
-        how_many = f"{max(rates):g} requests a second" if len(rates) == 1 and all(rates) else "requests"
+        how_many = f"{max(rates):g} requests per second" if len(rates) == 1 and all(rates) else "requests"
         if spec.load.traffic and all(rates):
-            how_many = f"a share of {spec.load.traffic:,} requests a second"
+            how_many = f"a share of {spec.load.traffic:,} requests per second"
         is_alike = len(works) == len(spec.services) > 1 and len({each.clients for each in works}) == 1
         start = min(each.start for each in works)
         ends = [each.until for each in works]
         until = f", until {lasting(max(ends))} at the latest" if all(ends) else ""  # The steps may end before.
         when = (f" from {lasting(start)} on" if start else "") + until
-        found.append(f"The plan: {who} {how_many}{' to each service' if is_alike else ''}{when}.")
+        found.append(f"Workload: {who} {how_many}{' to each service' if is_alike else ''}{when}.")
     if scenario.chaos is not None:
-        found.append(f"Random faults strike for {lasting(scenario.chaos.duration)}.")
+        found.append(f"Random faults are injected for {lasting(scenario.chaos.duration)}.")
     return found
 
 
@@ -268,7 +268,7 @@ def _next_step(picture: Picture) -> str:
         return way_back
     step = picture.run.next_step()
     if step is None:
-        return "The scenario has no more steps. The cluster is yours."
+        return "The scenario has no more steps. You have control."
     if step.due is None:
         return f"Next: {step.words}"
     return f"In {max(0, step.due - picture.run.now) / 1e6:.2f} s: {step.words}"

@@ -32,9 +32,9 @@ WIDEST_CELL = 78
 BETWEEN_FACTS = "; "
 
 MEANINGS = {
-    "failed": "in the table: requests that got an error, or no answer in time",
-    "stale": "in the table: reads that missed a write which had been acknowledged",
-    "lost": "in the table: writes that were acknowledged, and are gone",
+    "failed": "in the table: requests that returned an error or timed out",
+    "stale": "in the table: reads that missed an acknowledged write",
+    "lost": "in the table: acknowledged writes that were lost",
 }
 
 
@@ -85,10 +85,10 @@ def columns_of(width: int, services: Sequence[str]) -> list[Column]:
 
 def _draw_headings(row: Canvas, picture: Picture, columns: Sequence[Column], shown: int) -> None:
     colors = row.colors
-    headings: tuple[str, ...] = ("what each action cost", "cost of actions")
+    headings: tuple[str, ...] = ("impact of each action", "impact of actions", "impact")
     if 0 < shown < len(picture.costs()):
         latest = f"last {shown} actions" if shown > 1 else "last action"
-        headings = (f"cost of the {latest}", f"cost of {latest}", latest)
+        headings = (f"impact of the {latest}", f"impact: {latest}", latest)
     row.text(0, 0, "─" * row.width, colors.line)
     row.text(0, 0, f" {first_fit(headings, columns[0].x - 2)} ", colors.bright, bold=True)
     for service, x, width in columns:
@@ -117,7 +117,7 @@ def _draw_cell(cell: Canvas, facts: Sequence[Fact], is_selected: bool) -> None:
 
     colors = cell.colors
     if is_selected:
-        cell.sign(0, 0, cell.look.glyphs.pointer, colors.bright, "the cell of the table that the diagram opens on")
+        cell.sign(0, 0, cell.look.glyphs.pointer, colors.bright, "the table cell selected for the sequence diagram")
     x = 1
     for fact, text in zip(facts, fitted_facts(facts, cell.width - 2), strict=False):
         if x > 1:

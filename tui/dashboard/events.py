@@ -110,7 +110,7 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
     place = picture.view.events
     shown = place.shown
     has_tags = len(picture.run.log.services) > 1
-    whose = f"events of {picture.called(shown.service)}" if shown.service else "events"
+    whose = f"events in {picture.called(shown.service)}" if shown.service else "events"
     title = f'events with "{shown.filter}"' if shown.filter else whose
     draw_box(canvas, title, "" if place.is_following else canvas.colors.gold, view.focus == "events")
     names = {service: ShortNames(picture.run, service) for service in picture.run.log.services}
@@ -118,7 +118,7 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
         text = names[row.line.service].in_text(row.text) if row.line.service in names else row.text
         _draw_row(canvas.part(1, y, canvas.width - 3, 1), picture, replace(row, text=text), _tag(row.line, has_tags))
     if not shown.lines:
-        nothing = "No recent event matches." if shown.filter else "Nothing unusual has happened lately."
+        nothing = "No recent events match." if shown.filter else "No notable recent events."
         canvas.part(2, 1, canvas.width - 4, 1).fitted(0, 0, nothing)
     if view.keys and view.focus == "events":
         draw_hint(canvas, canvas.height - 1, *_hints(place, view.keys))
@@ -129,7 +129,7 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
 
 def _hints(place: EventPlace, keys: Mapping[str, str]) -> Iterator[str]:
     if not place.is_following:
-        yield from ("End: back to the newest", f"{keys['why']}: why")
+        yield from ("End: jump to latest", f"{keys['why']}: why")
         return
     if place.shown.service:
         yield f"{keys['everything']}: all services"

@@ -45,13 +45,13 @@ def _cost(picture: Picture, followed: Followed) -> str:
     rows = [row for row in picture.costs() if row.time.stop > followed.steps[0].at]
     facts = [fact for row in rows for fact in row.cells.get(followed.service, ())]
     news = [fact for fact in facts if fact.weight] or facts[:1]
-    return f"The cost: {'; '.join(fact.wordings[0] for fact in news)}." if news else ""
+    return f"Impact: {'; '.join(fact.wordings[0] for fact in news)}." if news else ""
 
 
 def _row(row: Canvas, step: Step, text: str, indent: int, is_first: bool, is_newest: bool) -> None:
     colors = row.colors
     if is_first and is_newest:
-        row.sign(0, 0, row.look.glyphs.playing.strip(), colors.gold, "the newest step of what is followed")
+        row.sign(0, 0, row.look.glyphs.playing.strip(), colors.gold, "the latest step in the walkthrough")
     elif is_first:
         row.text(0, 0, "·" if step.tone == "plain" else SIGNS[step.tone], tone_color(row, step.tone))
     if is_first:
@@ -71,7 +71,7 @@ def _hints(picture: Picture, followed: Followed) -> list[str]:
     if followed.is_over and run.following is not None and run.following.next_services:
         return [f"{keys['pause']}: on to {run.monitor.title(run.following.next_services[0])}", *back]
     if followed.is_over:
-        return [f"{keys['pause']}: {'back to the present' if returns else 'go on'}", *back]
+        return [f"{keys['pause']}: {'back to the present' if returns else 'continue'}", *back]
     is_coming = run.paused or (run.following is not None and run.following.sets_the_pace)
     onward = [f"{keys['pause']}: next step"] if is_coming else []
     node = picture.view.node

@@ -151,7 +151,7 @@ class Form:
     def _refuse_more_than_machines(self) -> None:
         machines = self._machines
         if machines not in NODES:
-            raise BadInput(f"a cluster has {NODES.least} to {NODES.most} nodes, not {machines}")
+            raise BadInput(f"a cluster must have {NODES.least} to {NODES.most} nodes, not {machines}")
         for field in self.fields:
             if field.variable.one_per_machine and not 1 <= int(value := self.value(field)) <= machines:
                 wanted = f"{value} {field.variable.label} on {counted(machines, 'node')}"
@@ -204,9 +204,7 @@ def draw_form(canvas: Canvas, form: Form) -> None:
     field = form.fields[form.selected]
     words = field.variable.help
     if form.is_overruled(field):
-        words = (
-            f"* A step of this scenario has its own {field.variable.flag}, which stays. This number is for the rest."
-        )
+        words = f"* A scenario step sets its own {field.variable.flag}. This value applies everywhere else."
     for y, line in enumerate(wrapped(words, below.width, 2)):
         below.text(0, y, line, colors.text)
     if form.refusal:
@@ -222,12 +220,12 @@ def draw_form(canvas: Canvas, form: Form) -> None:
 
 def _draw_actions(row: Canvas, form: Form) -> None:
     if not form.has_faults:
-        action = "Enter: play the scenario again." if form.is_scenario else "Enter: start the cluster again."
+        action = "Enter: rerun the scenario." if form.is_scenario else "Enter: restart the cluster."
     else:
-        action = "Enter: replay your faults, and compare." if form.changes else "Change a setting to compare."
+        action = "Enter: replay your faults and compare." if form.changes else "Change a setting to compare."
     x = row.text(0, 0, action, row.colors.gold, bold=True)
     row.target(0, 0, x, "key", "enter")
-    end = row.fitted(x + 1, 0, f"{AFRESH}: start afresh." if form.has_faults else "This run is kept.")
+    end = row.fitted(x + 1, 0, f"{AFRESH}: start over." if form.has_faults else "This run is kept.")
     if form.has_faults:
         row.target(x + 1, 0, end - x - 1, "key", AFRESH)
 

@@ -13,15 +13,15 @@ from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 from playground.session.zones import zone_names
 
-NODES = Variable("nodes", "nodes", "Every node runs a server of each system.")
-ZONES = Variable("zones", "zones", 'The nodes take turns, and replicas are spread over the zones. Try "kill zone a".')
+NODES = Variable("nodes", "nodes", "Every node runs one server for each system.")
+ZONES = Variable("zones", "zones", 'Nodes (round-robin) and replicas are spread across zones. Try "kill zone a".')
 LATENCY = Variable(
     "network.latency",
     "latency",
-    "A message takes so long from one node to another.",
+    "One-way network latency between nodes.",
     choices=("1ms..3ms", "5ms..10ms", "20ms..40ms", "50ms..99ms"),
 )
-LOAD = Variable("load", "load (times usual)", "The clients send so many times their usual requests.")
+LOAD = Variable("load", "load multiplier", "Multiplies the normal client request rate.")
 
 Value = int | str
 

@@ -116,7 +116,7 @@ def _draw_line(canvas: Canvas, line: _Line) -> None:
     # At the start, and not in the middle, where it would read as the caption of a machine between the ends.
     canvas.text(left + 1 + min(2, (right - left - 1 - len(label)) // 2), y, label, color, bold=True)
     canvas.target(left, y, right - left + 1, "broken link", link.written)
-    canvas.explain(f"─{corners[1]}", color, "a broken link between two nodes; a click heals it")
+    canvas.explain(f"─{corners[1]}", color, "a broken link between two nodes; click to heal it")
     if y == BORDER:
         for x in (left, right):
             canvas.text(x, BELOW, "│", color)

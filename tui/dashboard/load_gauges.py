@@ -9,7 +9,7 @@ GETTING_FULL = 75
 """The utilization from which a server has a gauge, in percent. About there, waits begin to grow quickly."""
 CELLS = 4
 LABEL = "busy "
-MEANING = "the work asked of a server in the last second; above 100%, its queue grows"
+MEANING = "server load over the last second, relative to capacity; above 100%, the queue grows"
 
 
 def getting_full(load: PresentLoad | None) -> dict[str, int]:

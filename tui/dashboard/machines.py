@@ -123,7 +123,7 @@ def _groups(picture: Picture, width: int, troubled: Collection[str]) -> list[Gro
         groups = [Group(topology.sides[0], note=f"load {load:g}x")]
     shared = "reach both sides" if width >= WORDY else "reach both"
     if len(topology.sides) > 2:
-        shared = "cross walls"
+        shared = "span sides"
     if topology.shared:
         groups.append(Group(Side((), topology.shared), note=shared))
     if topology.stranded:
@@ -260,7 +260,7 @@ def _zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) -> No
 
 
 def _pointer(canvas: Canvas, place: range) -> None:
-    canvas.sign(place.start - 1, NAMES, canvas.look.glyphs.pointer, canvas.colors.bright, "the node that keys act on")
+    canvas.sign(place.start - 1, NAMES, canvas.look.glyphs.pointer, canvas.colors.bright, "the selected node")
     canvas.text(place.stop, NAMES, "◂", canvas.colors.bright, bold=True)
 
 

@@ -110,9 +110,9 @@ def _line(run: LiveRun, given: Intervention) -> Line:
     nodes = (command.client,) if command.client else ()
     match _typed_verb(given):
         case "add consumer":
-            return line(f"Added the consumer {command.client}.", nodes)
+            return line(f"Added consumer {command.client}.", nodes)
         case "remove consumer":
-            return line(f"Told the consumer {command.client} to leave its group.", nodes)
+            return line(f"Asked consumer {command.client} to leave its group.", nodes)
         case _:
             titled = replace(command, service=command.service and run.monitor.title(command.service))
             return line(caption(titled, naming), nodes, kind=LineKind.REQUEST)

@@ -343,10 +343,10 @@ def tone_color(canvas: Canvas, tone: Tone) -> str:
 
 
 MEANINGS = {
-    "✓": "the system has done what it can about the faults, and serves its clients",
-    "…": "the system is still at work",
-    "!": "something is wrong, or some clients wait",
-    "✕": "the system serves nobody, or has lost or falsified data",
+    "✓": "the system is serving clients and has finished reacting to any faults",
+    "…": "the system is still reacting to a change",
+    "!": "the system is degraded, or some clients are waiting",
+    "✕": "the system is unavailable, has lost data or has returned incorrect data",
 }
 
 

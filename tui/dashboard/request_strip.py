@@ -46,7 +46,7 @@ def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now
         if not is_past:
             color = mix(row.ground, color, TO_COME)
             meaning = f"{meaning}, after the moment shown"
-        row.explain(sign, color, f"in the strip of requests: {meaning}")
+        row.explain(sign, color, f"request timeline: {meaning}")
         x = _draw_signs(row, x, quality, len(list(same)), color)
     return set(slices)
 
@@ -100,11 +100,11 @@ def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:
         _mark_action(strip, at * strip.width // span)
     marks = [(at, "!", "data was lost or stale", row.colors.vermilion) for at in losses]
     if (parting := run.branches.diverges_at) is not None:
-        marks.append((parting, "≠", "from here on, this is not the saved run", row.colors.gold))
+        marks.append((parting, "≠", "the run diverges from the saved run here", row.colors.gold))
     if has_focus or seen.until > run.now:
         marks.append((run.now, row.look.glyphs.head, "the moment shown", row.colors.bright))
     for at, sign, meaning, color in marks:
-        strip.sign(at * strip.width // span, 0, sign, color, f"in the strip of requests: {meaning}")
+        strip.sign(at * strip.width // span, 0, sign, color, f"request timeline: {meaning}")
     strip.target(0, 0, strip.width, "instant", str(span))
 
 
@@ -116,4 +116,4 @@ def _mark_action(strip: Canvas, x: int) -> None:
     covered = cell.page.styles[cell.top][cell.left].color
     if covered is not None:  # The mark keeps the colour of what it covers.
         cell.ground = cell.look.tint(cell.ground, covered.name, DOWN_GROUND)
-    cell.sign(0, 0, ACTION, cell.colors.bright, "in the strip of requests: an action of the table follows")
+    cell.sign(0, 0, ACTION, cell.colors.bright, "request timeline: an action listed in the table")

@@ -178,7 +178,7 @@ def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choic
         rest = [name for name in servers if name != bridge]
         left, right = (" ".join(half) for half in (rest[: len(rest) // 2], rest[len(rest) // 2 :]))
         found.append(Choice("b", f"Bridge: cut {left} from {right}, but not from {bridge}", f"cut {left} -- {right}"))
-    found.append(Choice(ONE_LINK, f"Cut a link of {selected}", ""))
+    found.append(Choice(ONE_LINK, f"Cut one of {selected}'s links", ""))
     if zone := zone_in(zoning_with_clients(session.spec), selected):
         found.append(isolate_zone(zone))
     return tuple(found)
@@ -195,13 +195,13 @@ def draw_sides(canvas: Canvas, sides: Sides) -> None:
         _side(canvas.part(left + 2, 1, right - left - 3, 5), sides, side, sides.label(side.servers))
         for y in range(1, 5 if sides.apart else 6) if place else ():
             canvas.text(left - 1, y, "╳╳", colors.vermilion if sides.is_partition else colors.faint, True)
-    which, count = ("other", "three") if sides.beyond is None else ("next", "two")
-    hints = f"A digit or a click moves a node to the {which} side.", "A digit moves a node."
+    count = "three" if sides.beyond is None else "two"
+    hints = "Click a node or type its number to switch sides.", "1-9: move a node."
     x = canvas.fitted(2, 6, hints[canvas.width < len(hints[0]) + len("t: three sides") + 5], colors.text) + 1
     end = canvas.text(canvas.text(x, 6, THIRD_SIDE, colors.gold, bold=True), 6, f": {count} sides", colors.text)
     canvas.target(x, 6, end - x, "key", THIRD_SIDE)
     if sides.is_changed:
-        words = "Enter: cut the network here." if sides.is_partition else "Enter: heal the network."
+        words = "Enter: apply this partition." if sides.is_partition else "Enter: heal the network."
         canvas.text(2, 7, words, colors.gold, bold=True)
         canvas.target(2, 7, len(words), "key", "enter")
     canvas.fitted(2, 8, sides.warning, colors.vermilion)
@@ -216,7 +216,7 @@ def _edges(parts: list[Side], width: int) -> list[int]:
 
 
 def _apart(row: Canvas, sides: Sides) -> None:
-    x = row.text(0, 0, "Reaching every side: " if sides.apart else "", row.colors.text)
+    x = row.text(0, 0, "Can reach all sides: " if sides.apart else "", row.colors.text)
     for name in (name for name in sides.clients if name in sides.apart):
         x = row.text(row.chip(x, 0, name) + 1, 0, sides.digits.get(name, ""), row.colors.gold, bold=True) + 2
 

@@ -60,12 +60,14 @@ def election(now: Situation) -> Sight | None:
     leader = now.state.leader
     if not leader and now.state.status.episode:
         return Sight(
-            f"{now.title} has lost its leader. Without its heartbeats the timers run out, and a node calls a vote."
+            f"{now.title} has lost its leader. When a follower's timer runs out (election timeout), it asks for votes."
         )
     if not leader:
         return None
     if leader != now.old_leader:
-        return Sight(f"{leader} has won the votes of a majority, and is the new leader of {now.title}.", is_final=True)
+        return Sight(
+            f"{leader} has won votes from a majority (a quorum) and is the new {now.title} leader.", is_final=True
+        )
     return Sight(f"{leader} still leads {now.title}, so no election is needed.", is_final=now.waited >= NOTICED)
 
 
@@ -76,10 +78,12 @@ def fail_over(now: Situation) -> Sight | None:
     if not dead:
         return None
     if state.has_stuck_shards and state.status.episode:
-        return Sight(f"The broker copies each partition to several nodes. Writes that need {dead} wait for a timeout.")
+        return Sight(
+            f"Each partition has copies (replicas) on several nodes. Writes that need {dead} wait for a timeout."
+        )
     if state.has_stuck_shards or not all(state.shard_leaders.values()):
         return None
-    sentence = f"The broker goes on without {dead}. Other nodes lead all partitions, and clients retry there."
+    sentence = f"The broker continues without {dead}. Other nodes lead all partitions (failover), and clients retry."
     return Sight(sentence, is_final=not now.has_shards_down)
 
 
@@ -90,11 +94,15 @@ def moving_keys(now: Situation) -> Sight | None:
     if not dead:
         return None
     if status.episode == "rebalance":
-        return Sight("Arcs change their owner, and the bars grow as other nodes take over the copies.")
+        return Sight("Arcs (token ranges) change owners, and the bars grow as other nodes receive the replicas.")
     if status.episode:
-        return Sight(f"The ring keeps each key on several nodes. It waits a while: {listed(dead, 3)} may come back.")
+        return Sight(
+            f"The ring keeps each key on several nodes. It delays moving data because {listed(dead, 3)} may return."
+        )
     if status.health is Health.OK:
-        return Sight(f"Other nodes have taken over the keys of {listed(dead, 3)}. The other keys have stayed.", True)
+        return Sight(
+            f"Other nodes have taken over the keys from {listed(dead, 3)} (rebalancing). No other keys moved.", True
+        )
     return None
 
 
@@ -106,12 +114,15 @@ def cut_link(now: Situation) -> Sight | None:
         return None
     apart = _apart(state)
     if not apart:
-        sentence = f"{now.title} does not miss this link: its leader {leader} still reaches the others."
+        sentence = f"{now.title} is unaffected because its leader, {leader}, can still reach the other nodes."
         return Sight(sentence, is_final=now.waited >= FELT)
     if _are_behind(state, apart) and now.waited >= FELT:
-        lags = they(apart, "falls", "fall", 3)
-        return Sight(f"In {now.title}, {lags} behind. The leader {leader} still reaches a majority, and goes on.", True)
-    return Sight(f"{now.title}'s leader {leader} cannot talk to {listed(apart, 3)}. Watch the logs.")
+        lags = they(apart, "is falling", "are falling", 3)
+        return Sight(
+            f"In {now.title}, {lags} behind (replication lag). Leader {leader} still has a quorum and keeps working.",
+            True,
+        )
+    return Sight(f"{now.title} leader {leader} cannot reach {listed(apart, 3)}. Watch the logs.")
 
 
 def partition(now: Situation) -> Sight | None:
@@ -121,24 +132,24 @@ def partition(now: Situation) -> Sight | None:
     if len(state.servers.sides(state.voters)) < 2:
         return None
     if not leader and state.status.episode:
-        return Sight(f"{now.title} has no leader on the side with the majority, so that side elects one.")
+        return Sight(f"{now.title} has no leader on the majority side, so that side is electing one.")
     if not leader:
         return None
     apart = _apart(state)
     if _are_behind(state, apart) and now.waited >= FELT:
         if now.stale_read is not None and not any(state.members[name].leads for name in apart):
             return _trade_off(now, now.stale_read)
-        lags = they(apart, "falls", "fall", 3)
-        sentence = f"In {now.title}, only the side with the majority commits writes. {lags} behind."
+        lags = they(apart, "is falling", "are falling", 3)
+        sentence = f"In {now.title}, only the majority side commits writes. {lags} behind."
         return Sight(sentence, is_final=now.waited >= READ)
-    return Sight(f"{leader} leads {now.title} on the side with the majority. Watch the logs of both sides.")
+    return Sight(f"{leader} leads {now.title} on the majority side. Watch the logs on both sides.")
 
 
 def _trade_off(now: Situation, read: StaleRead) -> Sight:
     """The two ways to meet a partition: refuse, or answer with what one has."""
-    how = "answers with an old value" if read.is_plain else "answers, but misses a write"
+    how = "returns old data" if read.is_plain else "responds but misses a write"
     example = visible(f"{read.client} read {read.key} and got {read.answer}, {read.instead}")
-    sentence = f"{now.title}'s minority refuses. The ring {how}: {example}."
+    sentence = f"{now.title}'s minority rejects requests. The ring {how} (a stale read): {example}."
     return Sight(sentence, is_final=read.is_plain or now.waited >= READ)
 
 
@@ -149,11 +160,11 @@ def full_leader(now: Situation) -> Sight | None:
     if not leader or load is None:
         return None
     if leader not in load.full:
-        return Sight("A server that is getting full shows a gauge above its tile.")
-    sentence = f"{now.title}'s leader {leader} is full: it gets every request."
+        return Sight("As a server nears its capacity, a gauge above the tile shows how busy it is (utilization).")
+    sentence = f"{now.title} leader {leader} gets every request and cannot keep up (saturated)."
     coping = [title for title, other in now.loads.items() if other.window.peak < FULL]
     if coping:
-        sentence += f" There is still room in {listed(coping)}."
+        sentence += f" There is spare capacity in {listed(coping)}."
     return Sight(sentence, is_final=now.waited >= QUEUED)
 
 

@@ -98,7 +98,7 @@ def _point(canvas: Canvas, thing: tuple[str, str]) -> None:
             for x in cells[1:]:
                 canvas.text(x, target.y, "═", canvas.colors.gold, bold=True)
             head = "►" if cells[0] < target.x else "◄"
-            canvas.sign(cells[0], target.y, head, canvas.colors.gold, "what the tour or the lesson speaks of")
+            canvas.sign(cells[0], target.y, head, canvas.colors.gold, "the current focus of the tour or lesson")
             return
 
 

@@ -84,7 +84,7 @@ def _width(picture: Picture, groups: list[Names], is_tight: bool = False) -> int
 def _machines(canvas: Canvas, x: int, picture: Picture, names: Names, is_tight: bool) -> int:
     for name in names:
         if name == picture.view.node:
-            canvas.sign(x, 0, canvas.look.glyphs.pointer, canvas.colors.bright, "the node that keys act on")
+            canvas.sign(x, 0, canvas.look.glyphs.pointer, canvas.colors.bright, "the selected node")
         before, after = _padding(picture, name, is_tight)
         if picture.machines[name].hue is None and not before:
             x = canvas.name(x + 1, 0, name)

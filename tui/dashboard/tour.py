@@ -60,19 +60,19 @@ STEPS = (
     Step(
         1,
         "kill",
-        "kill {node}, which leads Raft",
+        "kill {node}, the Raft leader",
         ask="Each tile is one system, and all three run on the nodes above. What if a node dies?",
         sight=sights.election,
         dims=True,
     ),
-    Step(2, "pause", "go on to the broker", sight=sights.fail_over, part=SHARDED, dims=True),
-    Step(3, "pause", "go on to the ring", sight=sights.moving_keys, part=GROWING, dims=True),
+    Step(2, "pause", "continue to the broker", sight=sights.fail_over, part=SHARDED, dims=True),
+    Step(3, "pause", "continue to the ring", sight=sights.moving_keys, part=GROWING, dims=True),
     Step(3, "restart", "restart {node}", part=GROWING, is_repair=True),
     Step(
         4,
         "links",
-        "cut a link of {node}",
-        ask="The network can fail too. What if just two nodes cannot talk to each other?",
+        "cut one of {node}'s links",
+        ask="The network can fail too. What if just two nodes cannot reach each other?",
         sight=sights.cut_link,
     ),
     Step(4, "heal", "heal the link", is_repair=True),
@@ -80,24 +80,26 @@ STEPS = (
         5,
         "partition",
         "partition the network",
-        ask="A network partition splits the nodes into sides that cannot talk to each other.",
+        ask="A network partition splits the nodes into groups that cannot reach each other.",
         sight=sights.partition,
     ),
     Step(5, "heal", "heal the network", is_repair=True),
-    Step(6, "what_if", "choose a question", ask="What if a setting were different? Your faults can be played again."),
+    Step(
+        6, "what_if", "choose a question", ask="What if a setting were different? Replay the same faults to find out."
+    ),
     Step(
         7,
         "more_load",
         "raise the load",
-        ask="A server can do only so much in a second. What if the clients ask for more?",
+        ask="Every server has a limited capacity. What if the clients send more requests than it can handle?",
         sight=sights.full_leader,
     ),
     Step(7, "less_load", "lower the load", is_repair=True),
     Step(
         8,
         "library",
-        "take the first hour of lessons",
-        ask="That was the tour. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {overview} "
+        "start the introductory lessons",
+        ask="Tour complete. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {overview} "
         "shows the report, {save} saves the run, and {help} lists the keys.",
     ),
 )
@@ -108,8 +110,8 @@ WITHOUT_LOAD = (*(step for step in STEPS[:-1] if step.action not in ON_LOAD), ST
 
 IN_WINDOW = {
     "links": "Choose the other node, and then cut the link.",
-    "partition": "Enter: cut it there.",
-    "what_if": "Ask a question, and read the answer.",
+    "partition": "Enter: apply the partition.",
+    "what_if": "Choose a question to see its answer.",
 }
 """How to go on in the window that an action opens."""
 
@@ -264,7 +266,7 @@ class Tour:
             is_busy = any(run.monitor.status(name).episode for name in run.watched)
             is_busy |= any(load.troubled for load in _loads(run).values())
             return Sight(
-                "The tiles show how the systems recover, and the table what that costs.",
+                "The tiles show the systems recovering. The table shows the impact of each action.",
                 is_final=waited >= NOTICED and not is_busy,
             )
         service = self.service(run)
@@ -283,7 +285,7 @@ class Tour:
         if sight is not None:
             return sight
         is_over = waited >= NOTICED and not run.monitor.status(service).episode
-        return Sight(f"The tile of {title} shows what comes of this.", is_final=is_over)
+        return Sight(f"Watch {title}'s tile to see the effect.", is_final=is_over)
 
     # ------------------------------------------------------------ what it shows
 
@@ -314,14 +316,14 @@ class Tour:
         if run.following is not None:
             return f"{keys['pause']}: next step. {keys['out']}: back to the tour."
         if run.is_past:
-            return f"This is the past. {keys['pause']}: let time run." if run.paused else "This is the past."
+            return f"Viewing the past. {keys['pause']}: resume." if run.paused else "Viewing the past."
         if self.phase is Phase.WATCHING:
-            return f"{keys['pause']}: let time run." if run.paused else "Just watch."
+            return f"{keys['pause']}: resume." if run.paused else "Keep watching."
         if step.action == "kill" and not subject:
             return f"Raft has no leader now. {keys['calm']}: end all faults. {keys[step.action]}: kill another node."
         press = f"{keys[step.action]}: {step.does.format(node=subject or selected)}."
         if self.is_at_result and self._shown.action == "kill" and not self._has_strayed:
-            press += f" {keys['diagram']}: diagram of who said what."
+            press += f" {keys['diagram']}: sequence diagram."
         if step.action == "restart" and not self._has_strayed:
             press += f" {keys['repeat']}: replay it step by step."
         if step.action == "less_load":

@@ -23,7 +23,7 @@ MARGIN = 3
 MOST_ROWS = 4
 """For a question or a sentence."""
 
-RUNS = ("as it is", "what if")
+RUNS = ("original", "what if")
 BEFORE = 8
 """The strips begin before the fault, by this part of the time that they show after it."""
 

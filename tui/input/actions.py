@@ -37,7 +37,7 @@ def add_machine(session: Session) -> NewMachine:
     name = free_name(session)
     ordered = welcomes(session, name)
     if not ordered or not ordered[0].creates_node:
-        raise CannotNow("No service of this cluster can take in a new node.")
+        raise CannotNow("No service in this cluster supports adding nodes.")
     commands = tuple(line for each in ordered for line in each.key_commands or each.commands)
     _possible(session, commands[0])
     remark = " ".join(each.sentence for each in ordered[1:] if each.commands)
@@ -80,11 +80,11 @@ def remove_consumer(session: Session, name: str = "") -> str:
 def change_load(session: Session, up: bool) -> str:
     """Raise or lower the load to the next of `LOADS`."""
     if not busy_clients(session.spec):
-        raise CannotNow("The clients of this cluster send no requests by themselves, so there is no load to change.")
+        raise CannotNow("This cluster has no background workload, so there is no load to change.")
     now = load_of(session.world, session.spec)
     further = [each for each in LOADS if each > now] if up else [each for each in reversed(LOADS) if each < now]
     if not further:
-        raise CannotNow(f'The load is at its {"highest" if up else "lowest"} step; "load FACTOR" sets any other.')
+        raise CannotNow(f'The load is at its {"highest" if up else "lowest"} step. Use "load FACTOR" for other values.')
     return write(SetLoad(further[0]))
 
 

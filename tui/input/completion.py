@@ -24,20 +24,23 @@ PLACES = ("start", "end", "before")
 """Moments that `go` knows by name."""
 
 TRAVEL = (
-    Form("go", "go TIME|-TIME|+TIME|start|end|before|BOOKMARK", "show that moment", "go 2.5s"),
-    Form("go", f"go next|previous {'|'.join(UNITS)}", "jump there; < and > do it again", "go previous fault"),
-    Form("follow", "follow COMMAND", "give it, and stop at each step that follows", "follow kill leader"),
-    Form("why", "why QUESTION|FIELD|#N|NODE|violation", "explain how it came about", "why role(n1)"),
+    Form("go", "go TIME|-TIME|+TIME|start|end|before|BOOKMARK", "jump to a point in time", "go 2.5s"),
+    Form("go", f"go next|previous {'|'.join(UNITS)}", "jump to an event; < and > repeat the jump", "go previous fault"),
+    Form("follow", "follow COMMAND", "run a command and pause at each resulting step", "follow kill leader"),
+    Form("why", "why QUESTION|FIELD|#N|NODE|violation", "explain what caused a state or event", "why role(n1)"),
     Form(
-        "setting", "setting KEY=VALUE ... [--as-decided]", "do it all again, in a new branch", "setting disk.sync=5ms"
+        "setting",
+        "setting KEY=VALUE ... [--as-decided]",
+        "replay with new settings in a new branch",
+        "setting disk.sync=5ms",
     ),
-    Form("compare", "compare BRANCH|RUN", "show it beside this branch", "compare main"),
-    Form("mark", "mark NAME", "put a bookmark on this moment", "mark here"),
-    Form("switch", "switch BRANCH", "show the same instant of another branch", "switch main"),
-    Form("rename", "rename NAME", "name this branch", "rename no-crash"),
-    Form("prune", "prune BRANCH", "forget a branch", "prune b1"),
-    Form("save", "save [FILE]", "write this branch so far as a script, or as TOML for FILE.toml", "save mine.chaos"),
-    Form("export", "export FILE", "write a page that plays all branches in a browser", "export run.html"),
+    Form("compare", "compare BRANCH|RUN", "compare this branch with another branch or run", "compare main"),
+    Form("mark", "mark NAME", "bookmark this moment", "mark here"),
+    Form("switch", "switch BRANCH", "switch to another branch at the same point in time", "switch main"),
+    Form("rename", "rename NAME", "rename this branch", "rename no-crash"),
+    Form("prune", "prune BRANCH", "delete a branch", "prune b1"),
+    Form("save", "save [FILE]", "save this branch as a script, or as TOML for FILE.toml", "save mine.chaos"),
+    Form("export", "export FILE", "export a web page that replays all branches", "export run.html"),
     Form("share", "share", "copy a command that opens this moment elsewhere", "share"),
 )
 """Commands of the screen. They do nothing to the cluster, so they are not part of its language."""
@@ -46,20 +49,20 @@ TRAVEL = (
 TIME_TRAVEL = ("go", "mark", "setting", "switch", "rename", "prune")
 """The console's verbs that are of no use where a run cannot go back."""
 
-WAIT = Form("wait", "wait TIME", "let that time pass, and pause", "wait 2s")
+WAIT = Form("wait", "wait TIME", "run for the given time, then pause", "wait 2s")
 
 INSTRUMENTS = (
-    Form("break", "break when CONDITION", "pause when it becomes true", "break when not up(n1)"),
-    Form("break", "break when QUESTION changes", "pause at each new answer", "break when role(n1) changes"),
-    Form("break", "break on violation", "pause when an invariant is broken", "break on violation"),
+    Form("break", "break when CONDITION", "pause when the condition becomes true", "break when not up(n1)"),
+    Form("break", "break when QUESTION changes", "pause whenever the value changes", "break when role(n1) changes"),
+    Form("break", "break on violation", "pause when an invariant is violated", "break on violation"),
     Form("break", "break", "list the breakpoints", "break"),
     Form("unbreak", "unbreak NUMBER|all", "delete a breakpoint", "unbreak 1"),
     Form("continue", "continue", "run at full speed to the next breakpoint", "continue"),
     Form("load", "load FILE|SCENARIO", "open a saved session, a recording or a scenario", "load mine.toml"),
-    Form("status", "status", "say how each service is doing", "status"),
-    Form("help", "help [COMMAND]", "explain a command, or list them", "help cut"),
-    Form("quit", "quit", "leave the playground", "quit"),
-    Form("exit", "exit", "leave the playground", "exit"),
+    Form("status", "status", "show the status of each service", "status"),
+    Form("help", "help [COMMAND]", "explain a command, or list all commands", "help cut"),
+    Form("quit", "quit", "quit the playground", "quit"),
+    Form("exit", "exit", "quit the playground", "exit"),
 )
 """More commands of the screen."""
 

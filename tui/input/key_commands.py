@@ -37,11 +37,11 @@ ONE_LINK = "o"
 """The key of the choice that cuts a single link, in the window for partitions."""
 
 SYSTEM_KEYS = {
-    "elect": "no service here can be asked for another leader",
-    "grow": "no service here lets nodes join, and no lesson is open to go on in: "
+    "elect": "no service here supports leadership transfer",
+    "grow": "no service here supports adding nodes, and no lessons are open; "
     + hint("`playground learn` lists them", "the library lists them"),
-    "voter": "no service here can change its voters while it runs",
-    "shrink": "no service here lets nodes leave",
+    "voter": "no service here supports changing voters at runtime",
+    "shrink": "no service here supports removing nodes",
 }
 """Keys whose meaning depends on the system (`Display.actions`), and what is said if no system has one."""
 
@@ -93,13 +93,13 @@ def link_choices(source: str, target: str) -> tuple[Choice, ...]:
     both = f"{source} -- {target}"
     one_way = f"{source} -> {target}"
     return (
-        Choice("c", "Cut it: nothing passes", f"cut {both}"),
+        Choice("c", "Cut it in both directions", f"cut {both}"),
         Choice("o", f"Cut it one way: from {source} to {target}", f"cut {one_way}"),
         Choice("i", f"Cut it the other way: from {target} to {source}", f"cut {target} -> {source}"),
-        Choice("s", "Make it slow: 20 ms more each way", f"slow {both} 20ms"),
-        Choice("v", "Make it very slow: 200 ms more each way", f"slow {both} 200ms"),
-        Choice("d", "Make it lossy: 20% of the packets vanish", f"lose {both} 20%"),
-        Choice("2", "Deliver half of the packets twice", f"duplicate {both} 50%"),
+        Choice("s", "Make it slow: add 20 ms each way", f"slow {both} 20ms"),
+        Choice("v", "Make it very slow: add 200 ms each way", f"slow {both} 200ms"),
+        Choice("d", "Make it lossy: drop 20% of packets", f"lose {both} 20%"),
+        Choice("2", "Duplicate 50% of packets", f"duplicate {both} 50%"),
         Choice("h", "Heal it", f"heal {both}"),
     )
 
@@ -151,4 +151,4 @@ def _trouble(world: World, source: str, target: str) -> str:
     back = world.network.blocked(target, source)
     if there != back:
         return f"   {source} -> {target} is cut" if there else f"   {target} -> {source} is cut"
-    return "   nothing passes" if there else ""
+    return "   cut both ways" if there else ""

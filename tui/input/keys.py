@@ -59,18 +59,18 @@ def _digit_key(number: int) -> Key:
 # ---------------------------------------------------------------- the table of keys
 
 TWELVE: tuple[Key, ...] = (
-    Key("forth", "right", "arrows", "Select", "Pick a node; with Shift, a tile."),
-    Key("kill", "x", "x", "Kill", "Kill that node, or restart it."),
-    Key("partition", "p", "p", "Partition", "Cut the network into sides, or cut one link.", opens=True),
-    Key("heal", "H", "H", "Heal", "Heal every link of the network."),
+    Key("forth", "right", "arrows", "Select", "Select a node, or a tile with Shift."),
+    Key("kill", "x", "x", "Kill", "Kill or restart the selected node."),
+    Key("partition", "p", "p", "Partition", "Partition the network or cut one link.", opens=True),
+    Key("heal", "H", "H", "Heal", "Heal all network links."),
     Key("grow", "n", "n", "Add node", "Add a node to the cluster."),
-    Key("add_consumer", "m", "m", "Add consumer", "Add a reader to the broker's group."),
-    Key("pause", "space", "space", "Pause", "Pause time, or resume."),
-    Key("jump_back", "less_than_sign", "<", "Back", "Go back to before the last fault or repair."),
-    Key("zoom", "F,enter", "enter", "Zoom", "Look closer at what you selected."),
+    Key("add_consumer", "m", "m", "Add consumer", "Add a consumer to the consumer group."),
+    Key("pause", "space", "space", "Pause", "Pause or resume the simulation."),
+    Key("jump_back", "less_than_sign", "<", "Back", "Rewind to before the last fault or repair."),
+    Key("zoom", "F,enter", "enter", "Zoom", "Zoom in on the selected tile or node."),
     Key("library", "L", "L", "Library", "Open a lesson or a scenario.", opens=True),
     Key("follow_write", "f", "f", "Follow write", "Watch one write, step by step."),
-    Key("help", "question_mark,f1", "?", "Help", "Explain the keys and the signs.", opens=True),
+    Key("help", "question_mark,f1", "?", "Help", "Explain the keys and symbols.", opens=True),
 )  # fmt: skip
 """The twelve most important keys, with which every list of all keys begins."""
 
@@ -78,88 +78,88 @@ KEYS: tuple[Key, ...] = (
     *TWELVE,
     # Looking into the run
     Key("console", "colon,c", ":", "Console",
-        "Type a command. Tab completes, up and down show the history.", opens=True),
+        "Type a command. Tab completes it; Up and Down browse the history.", opens=True),
     Key("node_menu", "asterisk", "*", "Node menu",
-        "List what can be done to the selected node (right click).", opens=True),
-    Key("why", "w", "w", "Why", "Explain the role of the selected node, or the selected event.", opens=True),
+        "List the actions for the selected node (also right-click).", opens=True),
+    Key("why", "w", "w", "Why", "Explain the selected event or the selected node's role.", opens=True),
     Key("violation", "exclamation_mark", "!", "Check",
-        "Run all checks now, and explain the first that fails.", opens=True),
-    Key("events", "E", "E", "Events", "Show the event log in place of the tiles, or go back."),
+        "Run all checks now and explain the first failure.", opens=True),
+    Key("events", "E", "E", "Events", "Toggle between the tiles and the event log."),
     Key("filter", "slash", "/", "Filter events",
-        "Show only those of some nodes, services, rules or words.", opens=True),
+        "Filter the event log by node, service, rule or text.", opens=True),
     Key("routine", "D", "D", "Routine events", "Show or hide routine events, such as each new commit index."),
     Key("everything", "a", "a", "Show all", "Show or hide internal state, and other services' messages and events."),
-    Key("overview", "o", "o", "Overview", "Show the report of the run so far."),
-    Key("diagram", "d", "d", "Diagram", "Show who said what to whom, for the marked cell of the table.", opens=True),
-    Key("inspect", "I", "I", "Inspect", "Pause, and zoom into the selected node to act on its messages and timers."),
-    Key("follow_read", "G", "G", "Follow read", "Read the followed write back, and stop at each step."),
+    Key("overview", "o", "o", "Overview", "Show the report for the run so far."),
+    Key("diagram", "d", "d", "Diagram", "Show a sequence diagram for the selected table cell.", opens=True),
+    Key("inspect", "I", "I", "Inspect", "Pause and inspect the selected node to control its messages and timers."),
+    Key("follow_read", "G", "G", "Follow read", "Read back the write you followed, pausing at each step."),
     # Changing the cluster
-    Key("freeze", "z", "z", "Pause node", "Freeze the selected node's process (its clock runs on), or resume it."),
-    Key("links", "l", "l", "Cut a link", "Cut, slow down, disturb or heal a link of the selected node.", opens=True),
-    Key("calm", "C", "C", "End all faults", 'Mend links, disks, nodes and drifting clocks, like the command "calm".'),
-    Key("elect", "e", "e", "Elect", "Ask the leader to hand over to the selected node."),
-    Key("voter", "J", "J", "Voter", "Let the selected node join the voters, or leave them if it has a vote."),
-    Key("shrink", "N", "N", "Remove node", "Remove the selected node from the ring, or add it again."),
-    Key("remove_consumer", "M", "M", "Remove consumer", "Let the selected consumer, or the last one, leave its group."),
-    Key("more_load", "u", "u", "More load", "Raise the rate at which the clients send requests."),
-    Key("less_load", "U", "U", "Less load", "Lower the rate at which the clients send requests."),
+    Key("freeze", "z", "z", "Pause node", "Pause or resume the selected node's process. Its clock keeps running."),
+    Key("links", "l", "l", "Cut a link", "Cut, degrade or heal one of the selected node's links.", opens=True),
+    Key("calm", "C", "C", "End all faults", 'Repair links, disks, nodes and clock drift (the "calm" command).'),
+    Key("elect", "e", "e", "Elect", "Request a leadership transfer to the selected node."),
+    Key("voter", "J", "J", "Voter", "Add or remove the selected node as a voting member."),
+    Key("shrink", "N", "N", "Remove node", "Remove the selected node from the ring, or add it back."),
+    Key("remove_consumer", "M", "M", "Remove consumer", "Remove the selected (or last) consumer from its group."),
+    Key("more_load", "u", "u", "More load", "Increase the client request rate."),
+    Key("less_load", "U", "U", "Less load", "Decrease the client request rate."),
     # Time
     Key("faster", "plus,equals_sign", "+", "Faster", "Speed up virtual time."),
     Key("slower", "minus", "-", "Slower", "Slow down virtual time."),
-    Key("automatic_pace", "A", "A", "Automatic speed", "Let time slow down for elections and rebalances by itself."),
+    Key("automatic_pace", "A", "A", "Automatic speed", "Slow down automatically during elections and rebalances."),
     Key("step", "full_stop", ".", "Step", "Run to the selected system's next change."),
-    Key("step_back", "comma", ",", "Step back", "Undo its last change, or one step of a walk."),
+    Key("step_back", "comma", ",", "Step back", "Go back one change, or one step in a walkthrough."),
     Key("jump_forth", "greater_than_sign", ">", "Forward", 'Go to the next fault or repair, or repeat "go next".'),
-    Key("repeat", "R", "R", "Replay", "Show again what your last action caused, step by step."),
-    Key("present", "P", "P", "Present", "For a lecture: stop at each outcome, and go back by outcome."),
-    Key("branches", "b", "b", "Branches", "List the branches: a command in the past starts one.", opens=True),
-    Key("compare", "V", "V", "Compare", "Show this branch beside the one that it came from.", opens=True),
+    Key("repeat", "R", "R", "Replay", "Replay the effects of your last action, step by step."),
+    Key("present", "P", "P", "Present", "Presentation mode: pause at each outcome, and rewind one outcome at a time."),
+    Key("branches", "b", "b", "Branches", "List branches. A command entered after rewinding starts one.", opens=True),
+    Key("compare", "V", "V", "Compare", "Compare this branch with its parent, side by side.", opens=True),
     Key("breakpoints", "B", "B", "Breakpoints", "List, set and delete breakpoints.", opens=True),
-    Key("run_on", "r", "r", "Run on", "Run at full speed to the next breakpoint."),
+    Key("run_on", "r", "r", "Continue", "Run at full speed to the next breakpoint."),
     # Other runs and tiles
     Key("what_if", "W", "W", "What if",
-        "Replay your faults under other settings: size, replication, timeouts.", opens=True),
+        "Replay your faults with different settings, such as cluster size, replication or timeouts.", opens=True),
     Key("home", "h", "h", "Home", "Go to the default dashboard, or back to an earlier run.", opens=True),
-    Key("choose_tiles", "O", "O", "Tiles", "Choose the systems that have a tile on the dashboard.", opens=True),
+    Key("choose_tiles", "O", "O", "Tiles", "Choose which systems appear on the dashboard.", opens=True),
     # Selecting
-    Key("service", "v,shift+right", "v", "Next tile", "Select the next service, also one that has no tile yet."),
+    Key("service", "v,shift+right", "v", "Next tile", "Select the next service, even if it has no tile yet."),
     Key("previous_service", "shift+left", "shift+left", "Previous tile",
         "Select the previous service.", is_listed=False),
-    Key("back", "left", "left", "Previous", "Select the previous node; on the timeline, the previous event."),
+    Key("back", "left", "left", "Previous", "Select the previous node, or the previous event on the timeline."),
     Key("select_next", "tab,j,down", "tab", "Next node", "Select the next node (also j)."),
     Key("select_previous", "shift+tab,k,up", "shift+tab", "Previous node", "Select the previous node (also k)."),
     *(_digit_key(number) for number in range(1, 10)),
-    Key("next_item", "K", "K", "Next key", "Select the next key, partition or znode of a picture."),
-    Key("next_pane", "right_square_bracket", "]", "Next part", "Move the focus on: tiles, story, timeline, node."),
-    Key("previous_pane", "left_square_bracket", "[", "Previous part", "Move the focus back."),
-    Key("out", "escape", "esc", "Out", "Go back from a menu, a zoom, a mode or the tour.", is_listed=False),
+    Key("next_item", "K", "K", "Next key", "Select the next key, partition or znode in a tile."),
+    Key("next_pane", "right_square_bracket", "]", "Next pane", "Focus the next pane: tiles, events, timeline or node."),
+    Key("previous_pane", "left_square_bracket", "[", "Previous pane", "Focus the previous pane."),
+    Key("out", "escape", "esc", "Out", "Exit the current menu, zoomed view, mode or tour.", is_listed=False),
     # Lessons and the tour
     Key("lesson_hint", "i", "i", "Hint", "In a lesson: show a hint for the goal."),
     Key("lesson_solution", "g", "g", "Solution", "In a lesson: show the solution."),
-    Key("tutor", "t", "t", "Tour", "Start or leave the tour, or hide and show a lesson."),
+    Key("tutor", "t", "t", "Tour", "Start or leave the tour, or show or hide the lesson."),
     # The application
-    Key("theme", "T", "T", "Theme", "Switch between dark, light and high contrast."),
-    Key("copy", "y", "y", "Copy", "Copy the focused part, or the selected event, to the clipboard."),
-    Key("screenshot", "s", "s", "Screenshot", "Save a picture of the screen (SVG)."),
-    Key("save", "S", "S", "Save", hint("Save this run as a script in this folder, and as a recording.",
+    Key("theme", "T", "T", "Theme", "Switch between the dark, light and high-contrast themes."),
+    Key("copy", "y", "y", "Copy", "Copy the focused pane or selected event to the clipboard."),
+    Key("screenshot", "s", "s", "Screenshot", "Save a screenshot as an SVG file."),
+    Key("save", "S", "S", "Save", hint("Save this run as a script in the current directory, and as a recording.",
         "Download this run and its script. Drop a file on the page to open it again.")),
     Key("palette", "ctrl+p", "ctrl+p", "Palette", "Search all actions by name.", opens=True, is_listed=False),
     Key("app.suspend_process", "ctrl+z", "ctrl+z", "Suspend",
-        hint("Go to the shell; `fg` comes back.", "This works only in a terminal.")),
-    Key("leave", "q,ctrl+q", "q", "Quit", "Leave the playground."),
+        hint("Suspend to the shell. Run `fg` to return.", "This works only in a terminal.")),
+    Key("leave", "q,ctrl+q", "q", "Quit", "Quit the playground."),
 )  # fmt: skip
 """Every key of the dashboard."""
 
 LESSON_KEYS: tuple[Key, ...] = (
-    Key("onward", "enter", "enter", "Go on", "Go on like n, or type an answer."),
+    Key("onward", "enter", "enter", "Continue", "Continue (same as n), or type an answer."),
     Key("branches", "b", "b", "Back", 'Go back one scene. "page 3" in the console goes to an earlier page.'),
-    Key("repeat", "R", "R", "Repeat", "Repeat the page, with the cluster as the lesson expects it."),
-    Key("commands", "X", "X", "Commands", "Show what runs next as commands, or as sentences again."),
+    Key("repeat", "R", "R", "Repeat", "Repeat the page, resetting the cluster to its expected state."),
+    Key("commands", "X", "X", "Commands", "Show upcoming steps as commands or as descriptions."),
     Key("read(1)", "pagedown", "pgdn", "More", "Show the page's next scene (also space)."),
     Key("read(-1)", "pageup", "pgup", "Up", "Show the page's previous scene."),
     Key("read(-9999)", "home", "home", "Top", "Show the page's first scene."),
     Key("read(9999)", "end", "end", "End", "Show the page's last scene."),
-    Key("practice", "Q", "Q", "Practice", "Answer questions on fresh cases of the lesson's system.", opens=True),
+    Key("practice", "Q", "Q", "Practice", "Answer practice questions about this lesson's system.", opens=True),
     Key("deeper", "Y", "Y", "Deeper", "At the end of a lesson: open the deeper lesson that builds on it."),
     Key("hunt", "Z", "Z", "Puzzle", "At the end of a lesson: open its bug hunt."),
 )
@@ -170,7 +170,7 @@ BY_ACTION = {key.action: key for key in KEYS}
 # ---------------------------------------------------------------- what the help and the footer show
 
 FIRST_PAGE = {
-    "Break and mend": {
+    "Break and repair": {
         "kill": "Kill or restart the node",
         "freeze": "Pause or resume the node",
         "links": "Cut or slow down a link",
@@ -181,10 +181,10 @@ FIRST_PAGE = {
         "add_consumer": "Add a consumer",
     },
     "Understand": {
-        "diagram": "Diagram: who said what",
+        "diagram": "Sequence diagram",
         "why": "Why did that happen?",
         "repeat": "Replay it step by step",
-        "overview": "Overview: the run's report",
+        "overview": "Report for the run so far",
         "what_if": "What if: other settings",
         "follow_write": "Follow one write",
         "zoom": "Zoom into a tile or node",
@@ -196,9 +196,9 @@ FIRST_PAGE = {
         "slower": "Slower",
         "step": "Step to the next change",
         "step_back": "Step back",
-        "jump_back": "Back to before the fault",
+        "jump_back": "Rewind to before the fault",
     },
-    "Get around": {
+    "Navigate": {
         "forth": "Select a node",
         "service": "Select the next tile",
         "console": "Console: type a command",
@@ -255,8 +255,8 @@ def _key_of(action: str) -> Key:
         return BY_ACTION[action]
     advice = nearest(action, BY_ACTION)
     if not advice:
-        advice = "; there are " + ", ".join(BY_ACTION)
-    raise BadInput(f'there is no action "{action}"{advice}')
+        advice = "; valid actions: " + ", ".join(BY_ACTION)
+    raise BadInput(f'unknown action "{action}"{advice}')
 
 
 def _with_keys(key: Key, text: str) -> Key:
@@ -275,7 +275,7 @@ def _actions_by_key(keys: Iterable[Key]) -> dict[str, str]:
         for name in key.keys.split(","):
             owner = actions.setdefault(name, key.action)
             if owner != key.action:
-                raise BadInput(f'"{name}" is the key of both {owner} and {key.action}; give one of them another')
+                raise BadInput(f'"{name}" is bound to both {owner} and {key.action}; rebind one of them')
     return actions
 
 
@@ -294,6 +294,6 @@ def _textual_name(name: str) -> str:
     known = ["comma", *(key.value for key in Keys)]
     is_character = len(name) == 1 and name.isprintable()
     if name not in known and not is_character:
-        raise BadInput(f'there is no key "{name}"{nearest(name, known)}')
+        raise BadInput(f'unknown key "{name}"{nearest(name, known)}')
     bindings = Binding.make_bindings([(name, "")])
     return next(iter(bindings)).key

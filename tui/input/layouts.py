@@ -27,4 +27,4 @@ def _is_full_width(character: str) -> bool:
 def why_nothing(character: str, help_key: str) -> str:
     """Why this character has done nothing."""
     layout = "" if character.isascii() else " Switch the keyboard to a Latin layout."
-    return f'"{character}" is no key here.{layout} Press {help_key} for help.'
+    return f'"{character}" is not bound.{layout} Press {help_key} for help.'

@@ -36,7 +36,7 @@ class Breakpoint(Struct):
         if before == self.last:
             return ""
         if self.condition is None:
-            return "an invariant is broken"
+            return "an invariant is violated"
         if self.on_change:
             return f"{write_condition(self.condition)} changes from {before or 'nothing'} to {self.last}"
         return explain(self.condition, session) if self.last == tell(True) else ""
@@ -75,7 +75,7 @@ class Breakpoints:
         """Delete the breakpoint of this number, or `all`. Raises BadInput."""
         numbers = [str(number) for number in self.all]
         if which not in (*numbers, "all"):
-            raise BadInput(f'there is no breakpoint "{which}"; there are {", ".join(numbers) or "none"}')
+            raise BadInput(f'unknown breakpoint "{which}"; valid breakpoints: {", ".join(numbers) or "none"}')
         self.all = {number: point for number, point in self.all.items() if which not in (str(number), "all")}
 
     def start_over(self, session: Session, violations: int) -> None:
@@ -100,7 +100,7 @@ def _parsed(text: str, session: Session) -> Breakpoint:
         return Breakpoint(None)
     first, _, rest = text.partition(" ")
     if first != "when" or not rest:
-        raise BadInput('write "break when CONDITION", "break when QUESTION changes" or "break on violation"')
+        raise BadInput('expected "break when CONDITION", "break when QUESTION changes" or "break on violation"')
     asked = " " * len("break when ") + rest.removesuffix(" changes")  # Mistakes are reported with their column.
     names = names_of(session.spec).and_nodes(session.world.names)
     return Breakpoint(parse_condition(asked, names=names), rest.endswith(" changes"))

@@ -87,11 +87,11 @@ def _alike(old: Effect, new: Effect) -> str:
     watched = lasting(new.length)
     if old.outage and new.outage and (old.outage.is_open or new.outage.is_open):
         if old.outage.is_open and new.outage.is_open:
-            return f"No difference in {watched}: in both runs, the outage has not ended."
+            return f"No difference in {watched}: the outage is ongoing in both runs."
         return f"Too soon to tell: after {watched}, the outage has ended in only one of the runs."
     requests = min(each.figures.requests for each in (old, new))
     if requests < FEWEST_REQUESTS:
-        return f"Too little to tell: clients sent {counted(requests, 'request')} in {watched}."
+        return f"Not enough data: clients sent {counted(requests, 'request')} in {watched}."
     if old.outage and new.outage:
         times = dict.fromkeys((_time(old.outage), _time(new.outage)))
         return f"No clear difference: in both runs, the outage lasts {' or '.join(times)}."
@@ -117,7 +117,7 @@ def _harm(old: Effect, new: Effect) -> Iterator[Difference]:
                     f"{amounts[0]}, {old.figures.failed:,} failed",
                     f"{amounts[1]}, {new.figures.failed:,} failed",
                 )
-            yield Difference(Topic.HARM, _so_many(before, after, noun, harm), after > before, amounts)
+            yield Difference(Topic.HARM, _count_change(before, after, f"{harm} {noun}s"), after > before, amounts)
 
 
 def _trades_stale_reads(old: Effect, new: Effect) -> bool:
@@ -132,15 +132,14 @@ def _trades_stale_reads(old: Effect, new: Effect) -> bool:
 
 def _waiting(old: Effect, new: Effect) -> Iterator[Difference]:
     if _trades_stale_reads(old, new):
-        subject = counted(new.figures.failed, "request") if new.figures.failed else "no request"
-        clause = f"{subject} {'fail' if new.figures.failed > 1 else 'fails'} instead of {old.figures.failed or 'none'}"
+        clause = _count_change(old.figures.failed, new.figures.failed, "failed requests")
         yield Difference(Topic.WAITING, clause, new.figures.failed > old.figures.failed)
     if _last_differently(old.outage, new.outage, LEAST_OUTAGE):
         yield _outage(old, new)
-    counts = ((_unserved(old), _unserved(new), "left unserved"), (old.figures.slow, new.figures.slow, "slow"))
+    counts = ((_unserved(old), _unserved(new), "unserved"), (old.figures.slow, new.figures.slow, "slow"))
     for before, after, state in counts:
         if _differ(before, after, LEAST_COUNT):
-            yield Difference(Topic.WAITING, _so_many(before, after, "request", state), after > before)
+            yield Difference(Topic.WAITING, _count_change(before, after, f"{state} requests"), after > before)
 
 
 def _outage(old: Effect, new: Effect) -> Difference:
@@ -153,13 +152,13 @@ def _outage(old: Effect, new: Effect) -> Difference:
 
 def _throughput(old: LoadWindow, new: LoadWindow) -> Difference:
     if abs(new.served - old.served) <= LEAST_THROUGHPUT * old.served:
-        served = "about as many requests are served"
+        served = "throughput is about the same"
         is_worse = new.peak > old.peak
     else:
         is_worse = new.served < old.served
-        rates = f"{new.served:,.0f} a second instead of {old.served:,.0f}"
-        served = f"{'fewer' if is_worse else 'more'} requests are served: {rates}"
-    clause = f"{served}. The busiest server is at {new.peak:,.0f}% instead of {old.peak:,.0f}%"
+        rates = f"{new.served:,.0f} req/s instead of {old.served:,.0f}"
+        served = f"throughput is {'lower' if is_worse else 'higher'}: {rates}"
+    clause = f"{served}. The highest utilization is {new.peak:,.0f}% instead of {old.peak:,.0f}%"
     before, after = (f"{load.served:,.0f} of {load.asked:,.0f} served" for load in (old, new))
     return Difference(Topic.WAITING, clause, is_worse, (before, after))
 
@@ -170,11 +169,11 @@ def _reading(old: Effect, new: Effect) -> Iterator[Difference]:
     if not _last_differently(before, after, LEAST_UNREAD):
         return
     if after is not None:
-        instead = _time(before) if before else "being read at once"
-        clause = f"records lie unread for {_time(after)} instead of {instead}"
+        instead = _time(before) if before else "keeping up"
+        clause = f"consumers lag for {_time(after)} instead of {instead}"
         yield Difference(Topic.READING, clause, after.length > _length(before))
     elif before is not None:
-        clause = f"records are read at once instead of lying unread for {_time(before)}"
+        clause = f"consumers keep up instead of lagging for {_time(before)}"
         yield Difference(Topic.READING, clause, is_worse=False)
 
 
@@ -182,7 +181,7 @@ def _latency(old: Effect, new: Effect) -> Iterator[Difference]:
     before = old.figures.latency_p50
     after = new.figures.latency_p50
     if before and after and _differ(before, after, LEAST_LATENCY):
-        clause = f"a typical request takes {lasting(after)} instead of {lasting(before)}"
+        clause = f"median latency is {lasting(after)} instead of {lasting(before)}"
         yield Difference(Topic.LATENCY, clause, after > before, (f"{lasting(before)} each", f"{lasting(after)} each"))
 
 
@@ -192,8 +191,8 @@ def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:
     if count.kind == FULLEST:
         if before and after:
             other = "in both runs" if before == after else f"instead of {before}%"
-            clause = f"the fullest node holds {after}% {count.noun} {other}"
-            yield Difference(Topic.RECOVERY, clause, after > before, (f"fullest {before}%", f"fullest {after}%"))
+            clause = f"the largest node holds {after}% {count.noun} {other}"
+            yield Difference(Topic.RECOVERY, clause, after > before, (f"largest {before}%", f"largest {after}%"))
     elif _differ(before, after, 1 if count.kind == STOPPED else LEAST_COUNT):
         subject = f"{after or 'no'} {count.noun} {count.verb}"
         clause = (
@@ -235,7 +234,7 @@ def _down(effect: Effect) -> str:
     return what_is_down(outage, effect.figures.shard_noun) if outage else "down"
 
 
-def _so_many(before: int, after: int, noun: str, state: str) -> str:
-    """`3 reads are stale instead of none`."""
-    subject = counted(after, noun) if after else f"no {noun}"
-    return f"{subject} {'are' if after > 1 else 'is'} {state} instead of {before or 'none'}"
+def _count_change(before: int, after: int, subject: str) -> str:
+    """Describe how a count differs between the runs, as in `stale reads rise from 0 to 3`."""
+    verb = "rise" if after > before else "drop"
+    return f"{subject} {verb} from {before:,} to {after:,}"

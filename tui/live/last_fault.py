@@ -17,7 +17,7 @@ from playground.session.spec import Spec
 from playground.status.words import listed
 from tui.systems.questions import FaultKind, LastFault
 
-STOPS = {faults.Kill: "killed", faults.PowerLoss: "switched off", faults.ShutDown: "shut down", faults.Pause: "paused"}
+STOPS = {faults.Kill: "killed", faults.PowerLoss: "powered off", faults.ShutDown: "shut down", faults.Pause: "paused"}
 CUTS = (faults.Partition, faults.Cut)
 ON_LINKS: dict[type, str] = {
     faults.Cut: "cut",
@@ -64,7 +64,7 @@ def _of_request(command: Ask, at: int) -> LastFault | None:
     if (row := request_of(type(command.request))) is None:
         return None
     if row.verb in OF_CONSUMERS:
-        return LastFault(FaultKind.CONSUMER, at, f"the consumer {command.client} {OF_CONSUMERS[row.verb]}")
+        return LastFault(FaultKind.CONSUMER, at, f"consumer {command.client} {OF_CONSUMERS[row.verb]}")
     if row.makes_node or row.verb == "remove node":
         verb = "added" if row.makes_node else "removed"
         return LastFault(FaultKind.NODE, at, f"{listed(names_in(nodes_of(command.request)))} was {verb}")
@@ -89,7 +89,7 @@ def _of_parts(given: Intervention, parts: list[Part], in_force: list[Part], serv
         return LastFault(FaultKind.PARTITION, given.at, words, minority)
     if kind in ON_LINKS:
         return LastFault(FaultKind.LINK, given.at, f"several links were {ON_LINKS[kind]}", hit)
-    return LastFault(FaultKind.OTHER, given.at, f'"{given.text}" was done')
+    return LastFault(FaultKind.OTHER, given.at, f'"{given.text}" was run')
 
 
 def _is_cut_off(name: str, servers: list[str], parts: list[Part]) -> bool:

@@ -216,7 +216,7 @@ class LessonRun(LiveRun):
     def _acting(self) -> Iterator[None]:
         player = self.taught.player
         if self.closed or player.scene is not self.scene:
-            raise CannotNow("the lesson has gone on to another cluster")
+            raise CannotNow("the lesson has moved to another cluster")
         is_page_held = self.is_page_held
         player.is_before_goal |= is_page_held
         with self.one_action(), self.taught.experiment.acting():

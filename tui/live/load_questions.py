@@ -50,7 +50,7 @@ def _more_nodes(run: LiveRun, service: str) -> Iterator[Question]:
     size = len(spec.nodes)
     more = size + MORE_NODES
     has_grown = len(run.session.world.nodes) > size + len(spec.clients)
-    verb = "had begun with" if has_grown else "had"
+    verb = "had started with" if has_grown else "had"
     yield Question(
         words=f"{run.monitor.title(service)} {verb} {more} nodes instead of {size}",
         settings=(f"nodes={more}",),
@@ -69,7 +69,7 @@ def _no_retries(run: LiveRun, service: str) -> Iterator[Question]:
         setting = f"{service}.client.busy_retries=0"
     if retries:
         yield Question(
-            words=f"{run.monitor.title(service)}'s clients did not retry at a full server",
+            words=f"{run.monitor.title(service)}'s clients did not retry on overload",
             settings=(setting,),
             values=(counted(retries, "retry", "retries"), "no retry"),
             service=service,

@@ -194,7 +194,7 @@ class Pacer:
             self._owes_hold = False
             self._holding = HOLD
         if self._holding > 0:
-            self.tempo = Tempo(0.0, "short pause to read")
+            self.tempo = Tempo(0.0, "pausing briefly")
             return self.tempo
         statuses = {name: self._status(name) for name in watched}
         self._listen([name for name in watched if statuses[name].episode], len(watched) == 1)

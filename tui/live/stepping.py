@@ -45,7 +45,7 @@ def _turn_sentence(run: LiveRun, turn: Turn) -> str:
     words = run.log.displays[turn.service].words
     clauses = []
     if type(turn.event) is Received:
-        clauses.append(f'gets "{words(turn.event.message)}" from {turn.event.source}')
+        clauses.append(f'receives "{words(turn.event.message)}" from {turn.event.source}')
     if sent := [each for each in turn.effects if type(each) is Send]:
         what = words(sent[0].message)
         targets = dict.fromkeys(each.target for each in sent if words(each.message) == what)

@@ -32,7 +32,7 @@ USUAL_SPAN = 2_000_000
 STEPS = {**dict.fromkeys(("up", "k", "left", "h"), -1), **dict.fromkeys(("down", "j", "right", "l"), 1)}
 TRACING = "tracing the run"
 HELP = (
-    "Each node has a column, and time goes down. An arrow is a message, drawn where it arrives. Routine is folded.",
+    "Columns are nodes and time runs downward. Arrows show messages as they arrive. Routine traffic is folded.",
     "↑ ↓: select a row. w: why did it happen? Enter: go to its moment, or unfold it. Tab: more details.",
     "+ -: unfold or fold all. /: filter, as in n3 -Ping. PgUp, PgDn: earlier, later. v: next system.",
 )
@@ -152,12 +152,12 @@ class Causes(Sheet):
     def _details(self) -> Iterator[str]:
         row = self.rows.selected
         if row is None:
-            yield "Nothing fits the filter." if self._only else "No message was sent in this time."
+            yield "Nothing matches the filter." if self._only else "No messages were sent in this interval."
             return
         first, *rest = [*details_of(row)] or [""]
         yield from filter(None, (first, self._clocks(row), *rest))
         if self.answer is None and self.diagram.since == self.controls.run.now:
-            yield "No time has passed since. Let the run go on to see the reaction."
+            yield "No time has passed yet. Resume the run to see the effect."
 
     def _clocks(self, row: Row) -> str:
         """The logical clocks of the row's turn; for a message, of the turn that sent it."""

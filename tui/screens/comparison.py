@@ -185,7 +185,7 @@ class BothRuns(Sheet):
         header.right(0, f"tiles at {self.instant} ", header.colors.text)
 
     def _go(self, at: int, service: str = "") -> None:
-        self.work_out("playing both runs", lambda: glimpses(self.sides, at, service or self.service), self._show)
+        self.work_out("simulating both runs", lambda: glimpses(self.sides, at, service or self.service), self._show)
 
     @property
     def instant(self) -> str:
@@ -222,7 +222,7 @@ class BothRuns(Sheet):
             following = dict(zip(names, (*names[1:], names[0]), strict=True))
             self._go(self.at, following.get(self.service, names[0]))
         elif key == "d":
-            self.work_out("playing both runs", self._at_parting, self._show)
+            self.work_out("simulating both runs", self._at_parting, self._show)
         elif key in places:
             self._go(max(0, min(end, places[key])))
 
@@ -297,4 +297,4 @@ class Comparison(BothRuns):
 
     def keys(self) -> dict[str, str]:
         moves = {"← →": duration(self.stride), "+ -": "Stride", "d": "Divergence", "v": "Service"}
-        return moves | ({"enter": "Go on in B"} if self.other_branch else {}) | {"esc": "Out"}
+        return moves | ({"enter": "Switch to B"} if self.other_branch else {}) | {"esc": "Out"}

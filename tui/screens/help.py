@@ -32,7 +32,8 @@ Explained = tuple[str, Style, str]
 """A sign as it is on the screen, its style there, and its meaning."""
 
 # The searches that list what the first page leaves out.
-SIGNS = "signs"
+SYMBOLS = "symbols"
+SIGNS = "signs"  # A synonym that users may type.
 ALL_KEYS = "keys"
 
 COLUMN = 35
@@ -54,7 +55,7 @@ class Help(Finder):
     """Enter or a click carries out a line."""
 
     def __init__(self, controls: Controls) -> None:
-        about = f"Esc leaves a window, a zoom or the tour. {controls.key_names['leave']} quits."
+        about = f"Esc exits a dialog, a zoomed view or the tour. {controls.key_names['leave']} quits."
         super().__init__(controls.screen, "help", about)
         self._controls = controls
         self._part = controls.view.about()
@@ -63,7 +64,7 @@ class Help(Finder):
         conclusion = controls.view.still().conclusion
         has_failed = conclusion is not None and conclusion.has_violation
         if controls.run.verdict.violation or has_failed:
-            self._first = (Key("violation", "", "", "Why?", "Explain the check that has failed."),)
+            self._first = (Key("violation", "", "", "Why?", "Explain the failed check."),)
         self._legend = legend_of(controls.screen)
         if controls.config.glyphs == "ascii":
             self._legend = [("".join(map(in_ascii, sign)), style, meaning) for sign, style, meaning in self._legend]
@@ -74,9 +75,9 @@ class Help(Finder):
             return [*self._of_keys(self._first), *map(Entry, self._first_page())]
         if words == ALL_KEYS:
             return self._of_keys(key for key in self._controls.keys if key.is_listed)
-        if words == SIGNS:
+        if words in (SYMBOLS, SIGNS):
             about = _heading(f"On the screen: {self._part.title}"), Content(self._part.text)
-            return [*map(Entry, (*about, _heading("\nSigns on the screen"))), *self._signs("")]
+            return [*map(Entry, (*about, _heading("\nSymbols on the screen"))), *self._signs("")]
         found = [each for each in self._everything() if has_all(words, f"{each.key} {each.title} {each.help}")]
         found.sort(key=lambda each: (each.key != words, not has_all(words, each.title)))
         return [*map(self._entry, found), *self._signs(words)]
@@ -103,7 +104,7 @@ class Help(Finder):
     def hints(self) -> str:
         if self.words or self.query_one(Lines).max_scroll_y:
             return super().hints()
-        return f"[@click=screen.move(1)]Down: all keys[/]  [@click=screen.page(1)]PgDn: signs[/]  {CLOSE}"
+        return f"[@click=screen.move(1)]Down: all keys[/]  [@click=screen.page(1)]PgDn: symbols[/]  {CLOSE}"
 
     def action_move(self, by: int) -> None:
         """The mark cannot choose between two columns, so it goes on in the list of all keys."""
@@ -116,8 +117,8 @@ class Help(Finder):
         """The signs follow the first page."""
         lines = self.query_one(Lines)
         if not self.words and pages > 0 and lines.scroll_y >= lines.max_scroll_y:
-            self.search(SIGNS)
-        elif self.words == SIGNS and pages < 0 and not lines.scroll_y:
+            self.search(SYMBOLS)
+        elif self.words in (SYMBOLS, SIGNS) and pages < 0 and not lines.scroll_y:
             self.search("")
         else:
             super().action_page(pages)
@@ -143,15 +144,15 @@ class Help(Finder):
         app = self._controls.screen.app
         yield from (self._named(key) for key in controls.keys if key.is_listed)
         for name in controls.run.monitor.services:
-            yield Named(
-                f"Look at {name}", f"Select the tile of {name}.", partial(controls.selection.pick_service, name)
-            )
+            yield Named(f"Look at {name}", f"Select the {name} tile.", partial(controls.selection.pick_service, name))
         for name in machines_of(controls.run.session):
-            yield Named(f"Select {name}", f"Let keys act on {name}.", partial(controls.selection.select, name))
+            yield Named(
+                f"Select {name}", f"Make {name} the target of node actions.", partial(controls.selection.select, name)
+            )
         for pace in map(Pace, LADDER):
             yield Named(pace.words(), f"Set the speed: {pace.short()}.", partial(controls.playback.set_pace, pace))
         for theme in app.available_themes:
-            yield Named("Theme", f"Change the colours to {theme}.", partial(setattr, app, "theme", theme))
+            yield Named("Theme", f"Switch to the {theme} theme.", partial(setattr, app, "theme", theme))
         for form in console_forms():
             if controls.run.can_go_back or form.verb not in TIME_TRAVEL:
                 type_in = partial(controls.console.action_console, form.example)

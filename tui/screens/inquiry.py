@@ -67,7 +67,7 @@ class Inquiry:
                 return question(Answers(*about))
             except NothingFails:
                 if result is not None and result.harm and not harm:
-                    raise NothingFails("only the final checks fail, so no moment of this run shows why") from None
+                    raise NothingFails("only the final checks fail, so there is no single event to explain") from None
                 if harm:  # The screen shows it, which may look like a check that fails.
                     raise NothingFails(f"{harm}, but no check forbids that in this run") from None
                 raise
@@ -133,7 +133,7 @@ class Inquiry:
         if has_roles and held is not None and held.role and held.since < acted_at:
             role = held.role.replace("_", "-")
             heading = f"{state} {node}'s role in {title} has not changed {since_action}."
-            heading += f" It has been {role} since {held.since / 1e6:.3f} s, and this is why."
+            heading += f" It has been {role} since {held.since / 1e6:.3f} s."
             return lambda answers: _with_heading(heading, answers.why(f"role({node}, {service})"))
         if has_roles:
             return lambda answers: answers.why(f"role({node}, {service})")
@@ -188,8 +188,8 @@ class Inquiry:
         run = self._controls.run
         run.note_branch()
         if name == run.branches.current.name:
-            how = ': go back and give a command, or change a setting in "What if"' if run.can_go_back else ""
-            raise BadInput(f"this needs another branch{how or ', and this run cannot have one'}")
+            how = ': rewind and run a command, or change a setting in "What if"' if run.can_go_back else ""
+            raise BadInput(f"comparing requires another branch{how or ', and this run cannot have one'}")
         shown = self.shown_services()
         return self._ask("comparing the two runs", lambda answers: answers.comparison(name, shown))
 

@@ -31,9 +31,9 @@ from tui.screens.main import MainScreen
 from tui.widgets.keybar import Button
 
 OTHER_MEANINGS = {key.action: (key.label, key.help) for key in LESSON_KEYS} | {
-    "grow": ("Go on", "Go on to the next scene. During a run, hurry. At a goal, add a node."),
+    "grow": ("Continue", "Go to the next scene. During a run, fast-forward. At a goal, add a node."),
     "tutor": ("Lesson", "Switch between the lesson and the cluster."),
-    "step_back": ("Step back", "In a walk through a run, show the step before."),
+    "step_back": ("Step back", "Show the previous step of a walkthrough."),
     "leave": ("Leave", "Leave the lesson."),
 }
 """By action: its label and its help in a lesson."""

@@ -141,7 +141,7 @@ class Library(Sheet):
             inner.text(x, 1, " type a word, such as election, Kafka or lock")
         self._list = Size(canvas.width, canvas.height - 4)
         if not items:
-            inner.text(2, 3, "Nothing has all of these words.", colors.text)
+            inner.text(2, 3, "Nothing matches all of these words.", colors.text)
             return
         place = self._places[self._at]
         rows = self._list.height
@@ -151,7 +151,7 @@ class Library(Sheet):
                 _draw_item(canvas.part(1, y, canvas.width - 2, 1), row, row is self.selected)
             elif row is not None:
                 inner.fitted(inner.text(2, y, row.title, colors.gold, bold=True) + 2, y, row.known_as)
-        draw_hint(canvas, canvas.height - 1, "a second click opens")
+        draw_hint(canvas, canvas.height - 1, "click twice to open")
 
     def _description(self, canvas: Canvas) -> None:
         item = self.selected

@@ -283,7 +283,7 @@ class MainScreen(SteadyScreen[None]):
             self.controls.voice.warn(why_nothing(typed, self.controls.key_names["help"]))
         elif typed.isupper() and meant.islower():
             self.app.clear_notifications()
-            self.notify("Is Caps Lock on? Then P, N, M and F do other things than p, n, m and f.")
+            self.notify("Is Caps Lock on? Keys are case-sensitive: P, N, M and F differ from p, n, m and f.")
         return event if meant == typed else events.Key(key, meant[0])
 
     async def intercepts(self, event: events.Key) -> bool:

@@ -82,9 +82,9 @@ class Restarting:
         run = self._controls.run
         spec = run.session.spec
         if self._tools.irreplaceable:
-            raise CannotNow(f"The numbers cannot change here: {self._tools.irreplaceable}.")
+            raise CannotNow(f"Settings cannot be changed here: {self._tools.irreplaceable}.")
         if is_hosted(spec) or programs_of(spec):
-            raise CannotNow('This cluster runs your own code. To change its numbers, use "playground play --set".')
+            raise CannotNow('This cluster runs your own code. To change its settings, use "playground play --set".')
         run.note_branch()
         present = self._present()
         fault = last_fault(run.branches.current.interventions, spec)
@@ -145,7 +145,7 @@ class Restarting:
             self._controls.screen.app.push_screen(window)
             return ""
 
-        self._voice.attempt(lambda: self._controls.jobs.work_out("playing both runs", work, show))
+        self._voice.attempt(lambda: self._controls.jobs.work_out("simulating both runs", work, show))
 
     def _watch(self, answer: Answer) -> None:
         from tui.screens.watching import Watching, first_glimpses
@@ -155,7 +155,7 @@ class Restarting:
             return ""
 
         work = partial(first_glimpses, answer, self._controls.run.session.seed)
-        self._voice.attempt(lambda: self._controls.jobs.work_out("playing both runs", work, show))
+        self._voice.attempt(lambda: self._controls.jobs.work_out("simulating both runs", work, show))
 
     def _start_afresh(self, what_if: WhatIf) -> None:
         pace = self._controls.run.pace
@@ -181,7 +181,7 @@ class Restarting:
         """Returns how to get the present run back."""
         if self._tools.irreplaceable:
             return ""
-        words = f'"Home" in help ({self._controls.key_names["help"]}) leads to the run before.'
+        words = f'"Home" in help ({self._controls.key_names["help"]}) returns to the previous run.'
         try:  # In a page, each restart would be a download.
             path = None if IN_BROWSER else keep_branches(self._controls.run)
         except BadInput as trouble:
@@ -194,7 +194,7 @@ class Restarting:
         """Open a menu of the default cluster and the earlier runs."""
         earlier: Sequence[Shown] = cast(Any, self._controls.screen.app).earlier
         if not self._tools.has_library:
-            self._voice.warn(f"The cluster cannot change here: {self._tools.irreplaceable}.")
+            self._voice.warn(f"The cluster cannot be replaced here: {self._tools.irreplaceable}.")
             return
         runs = {str(number): each for number, each in enumerate(reversed(earlier), 1)}
         choices = (Choice(key, f"Back to {each}", "") for key, each in runs.items())

@@ -134,14 +134,14 @@ class Serving:
         if not live.ports.peers:
             return ""
         if live.paused and left is None:
-            return "Paused, but real clients are not: they wait until their own timeouts run out."
+            return "Paused, but real clients are not: they wait until their own timeouts expire."
         if live.paused:
-            when = f"runs out in {left / SECOND:.1f} s" if left else "has run out"
+            when = f"expires in {left / SECOND:.1f} s" if left else "has expired"
             return f"Paused, but real clients are not: the first session timeout {when}."
         if live.pace.speed < 1:
             return f"Time runs at {live.pace.speed:g}x, but not for real clients: they may time out."
         if live.server.time.speed < 1 - TOLERATED:
-            return f"Time has lately run at {live.server.time.speed:.1f}x: a client's timeout now is the host's fault."
+            return f"The host is only reaching {live.server.time.speed:.1f}x speed, which may cause client timeouts."
         return ""
 
     # ------------------------------------------------------------ time
@@ -149,7 +149,7 @@ class Serving:
     def _refuse_to_hurry(self, pace: Pace) -> None:
         """Faster than real time, the servers would expire the sessions of clients that are in good time."""
         if self._run is self.live and self.live.ports.peers and pace.speed > 1:
-            raise CannotNow("real clients are connected, so time cannot run faster than theirs")
+            raise CannotNow("real clients are connected, so the simulation cannot run faster than real time")
 
     def _follow(self, run: LiveRun) -> None:
         """The live run keeps its own view of which branch is the current one."""

@@ -28,7 +28,7 @@ COURSE = Path("/course")
 OWN = Heading("This course", "from your teacher")
 FIRST = Heading("First lessons", "what a distributed system is")
 QUESTIONS = Heading("Examples", "short chaos scripts, one question each")
-EXAM = Heading("Testing yourself", "as in an exam")
+EXAM = Heading("Test yourself", "exam-style questions")
 TOGETHER = Heading("Side by side", "several systems, one fault")
 GOES_WRONG = Heading("The second hour", "what goes wrong")
 SYSTEMS = {**HEADINGS, "two_phase": Heading("Two-phase commit", "all or nothing")}
@@ -74,7 +74,7 @@ class Item(NamedTuple):
         return f"{self.folder}/{self.name}{SUFFIX}" if self.folder else self.name
 
 
-ABOUT_PRACTICE = "Questions as in an exam, on a fresh case each time. The real algorithm gives the answer."
+ABOUT_PRACTICE = "Exam-style questions with a new case each time. Answers come from the real algorithm."
 ALL_PRACTICE = Item(
     name="",
     title="Practise all the rules on fresh cases",

@@ -106,7 +106,7 @@ class Tools:
         is_overruled = self._controls.config.theme not in ("", app.theme)
         text = f"Theme: {app.theme}."
         if is_overruled:
-            text += " Your settings choose another one at the next start."
+            text += " Your configured theme will apply at the next start."
         self._voice.say(text)
 
     def action_leave(self) -> None:
@@ -115,7 +115,7 @@ class Tools:
 
     def _quit(self, argument: str) -> str:
         if argument:
-            raise BadInput('quit and exit take nothing after them; to stop a node, type "kill n1"')
+            raise BadInput('quit and exit take no arguments; to stop a node, type "kill n1"')
         self._screen.app.exit(0)
         return ""
 
@@ -137,7 +137,7 @@ class Tools:
             how = hint('"playground open FILE" opens a run in another terminal', "drop the file on the page")
             raise BadInput(f"{self.irreplaceable}; {how}")
         if not argument:
-            raise BadInput('write load FILE, as in "load mine.toml"')
+            raise BadInput('usage: load FILE, as in "load mine.toml"')
         return self._controls.jobs.work_out(
             "loading",
             lambda: playable(argument.strip('"')),
@@ -157,7 +157,7 @@ class Tools:
         run.settle()
         if self.irreplaceable or (path := keep_branches(run)) is None:
             return ""
-        words = f"The run before is in {hint(str(path), f'your download {path.name}.')}"
+        words = f"The previous run is in {hint(str(path), f'your download {path.name}.')}"
         saved(path, words)
         return words
 
@@ -208,7 +208,7 @@ class Tools:
 
     def _screenshot(self) -> None:
         path = keep_picture(self._screen.app.export_screenshot(title="cluster playground"), self._recording)
-        self._voice.say(saved(path, f"picture saved: {path}"), "$text-success")
+        self._voice.say(saved(path, f"screenshot saved: {path}"), "$text-success")
 
     def action_save(self) -> None:
         self._voice.attempt(lambda: self._voice.say(self.saving.save(), "$text-success"))
@@ -227,7 +227,7 @@ class Tools:
             output.write(html.encode())
             return saved(path, f"saved: open {as_argument(path)} in a browser")
 
-        return self._controls.jobs.work_out("making the page", partial(page, runs, "A session on the screen"), write)
+        return self._controls.jobs.work_out("exporting the page", partial(page, runs, "A session on the screen"), write)
 
     # ------------------------------------------------------------ the clipboard
 
@@ -247,12 +247,12 @@ class Tools:
         def copy(origin: Origin) -> str:
             return shared(self._screen.app, as_line(run, origin))
 
-        return self._controls.jobs.work_out("making the line", partial(origin_of, run, whole=False), copy)
+        return self._controls.jobs.work_out("preparing to share", partial(origin_of, run, whole=False), copy)
 
 
 def _new_file(verb: str, path: str) -> Output:
     if os.path.lexists(path):
-        raise BadInput(f"{path} exists already; choose another name")
+        raise BadInput(f"{path} already exists; choose another name")
     return Output(verb, path)
 
 

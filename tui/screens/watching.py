@@ -81,4 +81,4 @@ class Watching(BothRuns):
         return self.controls.view.viewpoint.tiles
 
     def keys(self) -> dict[str, str]:
-        return {"← →": "Earlier, later", "v": "Next system", "enter": "Go on in the new run", "esc": "Close"}
+        return {"← →": "Earlier, later", "v": "Next system", "enter": "Switch to new run", "esc": "Close"}

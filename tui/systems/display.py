@@ -113,7 +113,7 @@ class Display:
     """Draws the service at any size: as a tile, enlarged, and beside a lesson. The screen adds the border, the health
     and the sentence. Signs that it explains to the canvas appear in help, and the canvas's targets can be clicked.
     """
-    help: str = "The nodes with the messages between them, and the fields of each node's view."
+    help: str = "Shows the nodes, the messages between them, and the fields of each node's view."
     """What help says about the enlarged picture."""
     messages: Mapping[type[Record], Label] = field(default_factory=dict)
     inspect: Callable[[Record], Inspection] = _inspect

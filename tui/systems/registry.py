@@ -39,7 +39,7 @@ HEADINGS = {
     "synod": Heading("Paxos for one value", "the synod"),
     "paxos": Heading("Multi-Paxos", "a replicated log"),
     "primary_backup": Heading("Primary-backup", "replication without consensus"),
-    "redis_server": Heading("Redis", "an append-only file, replicas and fail-over"),
+    "redis_server": Heading("Redis", "an append-only file, replicas and failover"),
     "balancer": Heading("Load balancer", "policies, retries and overload"),
     "maelstrom": Heading("Your own nodes", "the workloads of Jepsen's Maelstrom"),
 }

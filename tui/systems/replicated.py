@@ -34,9 +34,9 @@ def heir(world: World, service: str, node: str, clients: tuple[str, ...]) -> str
         raise CannotNow(f"{node} is a client: only a server can lead")
     leaders = in_role(world, service, "leader")
     if not leaders:
-        raise CannotNow("no leader to hand over: wait for an election")
+        raise CannotNow("no leader to transfer from: wait for an election")
     if leaders[0] == node:
-        raise CannotNow(f"{node} leads already")
+        raise CannotNow(f"{node} is already the leader")
     return node
 
 
@@ -48,6 +48,6 @@ def change_voters(world: World, service: str, node: str, clients: tuple[str, ...
     if not in_role(world, service, "leader"):
         raise CannotNow("only a leader can change the voters: wait for an election")
     if voters == (node,):
-        raise CannotNow(f"{node} is the last voter, and must stay")
+        raise CannotNow(f"{node} is the last voter and cannot be removed")
     wanted = [each for each in voters if each != node] if node in voters else [*voters, node]
     return f"{service}: members {' '.join(wanted)}"

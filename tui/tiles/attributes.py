@@ -58,7 +58,7 @@ def draw_attributes(canvas: Canvas, scene: Scene, attributes: Sequence[Attribute
         _draw_block(canvas.part(0, place * pitch, canvas.width, pitch), scene, block, left)
     if hidden := len(attributes) - len(chosen):
         canvas.right(0, f"+{hidden}")
-        canvas.explain(f"+{hidden}", canvas.colors.dim, "so many attributes have no room in the table")
+        canvas.explain(f"+{hidden}", canvas.colors.dim, "the number of attributes that do not fit in the table")
 
 
 def _blocks(attributes: Sequence[Attribute], room: int) -> list[list[Placed]]:
@@ -93,7 +93,7 @@ def _draw_value(cell: Canvas, server: str, column: Attribute) -> None:
     colors = cell.colors
     if not isinstance(value, str):
         cell.bar(0, 0, min(BAR, cell.width), value, colors.vermilion if value < NEARLY_OUT else cell.color_of(server))
-        cell.explain(cell.look.glyphs.bar_full, cell.color_of(server), "in the table: what is left of a timer")
+        cell.explain(cell.look.glyphs.bar_full, cell.color_of(server), "in the table: the time remaining on a timer")
     elif server in column.replaced:
         words = _changed_part(value, column.replaced[server], cell.width)
         style = ink(colors.gold, mix(cell.ground, colors.gold, 0.18), bold=True, underline=True)

@@ -64,7 +64,7 @@ class BrokenLinks:
                 words = "cut"
             else:
                 sign = "╳"
-                meaning = "no message crosses here"
+                meaning = "no messages cross here"
                 words = "cut"
             label = f" {words} " if has_words and len(links) <= FEW else ""
             cell = _free_cell(start, end, 1 + len(label), taken, canvas.width)

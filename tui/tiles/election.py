@@ -113,18 +113,18 @@ def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[s
     """A sentence for each campaign, then one for each reason for a refusal."""
     colors = flow.canvas.colors
     for name, goal, tally, *_ in campaigns[:2]:
-        needed = "most of the old voters and most of the new" if tally.is_joint else f"{tally.needed} of {tally.voters}"
-        flow.line(2).say(f"{name} asks for {goal}, and needs {needed}.", colors.text)
+        needed = "a majority of both the old and new voters" if tally.is_joint else f"{tally.needed} of {tally.voters}"
+        flow.line(2).say(f"{name} is requesting {goal} and needs {needed}.", colors.text)
     voters: dict[Refusal, list[str]] = {}
     for voter, refusal in sorted(refusals.items()):
         voters.setdefault(refusal, []).append(voter)
     for refusal, names in voters.items():
-        verb = "refuses"
+        verb = "rejects"
         reason = refusal.reason
         if names[1:]:  # "It" would be taken for the candidate.
-            verb = "refuse"
+            verb = "reject"
             reason = re.sub("^its ", "each one's ", re.sub("^it ", "each ", reason))
         if all(each.name != refusal.candidate for each in campaigns):
-            verb = "refused"
+            verb = "rejected"
         flow.line(2).say(f"{listed(names, len(names))} {verb} {refusal.candidate}:", colors.vermilion)
         flow.say(f"{reason}.", colors.text)

@@ -196,7 +196,7 @@ class LogGrid:
         own = [cell for cell in self._cells if cell.at <= log.last]
         for cell in own:
             if cell.follows_gap:
-                row.sign(cell.x - len(GAP) - 1, 0, GAP, row.colors.dim, "log entries that are left out")
+                row.sign(cell.x - len(GAP) - 1, 0, GAP, row.colors.dim, "log entries not shown")
             self._draw_cell(row.part(cell.x, 0, cell.width, 1), name, log, cell.at)
             if cell.at == log.known and self._has_commits:
                 meaning = f"in a log: the node knows that the entries up to here are {self._logs.terms.final}"
@@ -260,7 +260,7 @@ class LogGrid:
         if entry is None and index <= log.compacted:
             cell.sign(0, 0, glyphs.compacted * cell.width, colors.faint, "a log entry in a snapshot")
         elif entry is None:
-            cell.sign(0, 0, glyphs.missing * cell.width, colors.faint, "a hole in a log")
+            cell.sign(0, 0, glyphs.missing * cell.width, colors.faint, "a gap in a log")
         else:
             x = 0
             if name in self._conflicts(index):
@@ -285,7 +285,7 @@ class LogGrid:
             style = ink(pen, color, italic=True)
             meaning = "not on disk yet"
         elif entry.is_final is None:
-            meaning = f"perhaps {terms.final}: no node runs to tell"
+            meaning = f"possibly {terms.final} (no nodes are running)"
             if any(index <= each.compacted for each in self._logs.copies.values()):
                 meaning = "older than another node's snapshot"
             meaning = meaning if terms.final else "in the log"
@@ -303,7 +303,7 @@ class LogGrid:
             text = self._with_command(name, index, entry)
             text = (text + " " * (cell.width - len(ends) - cell_len(text))).join(ends)
         cell.put(0, 0, text, style)
-        cell.explain(text, style, f"a log entry, by its {terms.term}, that is {meaning}")
+        cell.explain(text, style, f"a log entry (labelled with its {terms.term}) that is {meaning}")
 
     def _is_shared(self, canvas: Canvas, index: int) -> bool:
         """Whether every server that is up has the final entry at this index. One that is down would keep all bright."""

@@ -125,7 +125,7 @@ def _draw_bar(bar: Canvas, length: Length, longest: int) -> None:
     x = bar.text(0, 0, glyphs.block * (held - unsure), color)
     x = bar.text(x, 0, glyphs.open_block * unsure, bar.colors.gold)
     bar.text(x, 0, glyphs.missing * min(whole - held, cells(length.missing)), bar.colors.faint)
-    bar.explain(glyphs.block, color, "a node's copy of the log, by its length")
+    bar.explain(glyphs.block, color, "the length of a node's log")
     if unsure:
         bar.explain(glyphs.open_block, bar.colors.gold, "log entries that may still be lost")
 

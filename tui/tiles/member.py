@@ -16,7 +16,7 @@ from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
 
-WALL = "a partition: no message between servers crosses it"
+WALL = "a network partition, which blocks messages between servers"
 
 NEARLY_OUT = 0.2
 """Below this share, a timer is drawn as a warning."""
@@ -119,7 +119,7 @@ def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = Non
         return Member(name, "paused", ill=True)
     meaning = "a candidate in an election"
     if tally is not None and tally.is_pre_vote:
-        meaning = "a node that asks for pre-votes: it begins an election only if enough others miss the leader too"
+        meaning = "a pre-candidate, which starts an election only if enough other nodes have also lost the leader"
     return Member(name, caption, canvas.look.glyphs.roles[Role.CANDIDATE], meaning, loud=True, tally=tally)
 
 
@@ -178,14 +178,14 @@ def draw_dim_chip(canvas: Canvas, x: int, y: int, name: str) -> int:
 
 def mark_acting(canvas: Canvas, x: int, y: int) -> int:
     """Point at the name that follows, and return its column."""
-    return canvas.sign(x, y, "»", canvas.colors.gold, "a machine that the newest step or the caption is about")
+    return canvas.sign(x, y, "»", canvas.colors.gold, "a node involved in the latest step or caption")
 
 
 def draw_timer(canvas: Canvas, x: int, y: int, width: int, member: Member) -> int:
     """Draw what is left of the member's election timer, and return the column after it."""
     left = member.timer or 0.0
     glyphs = canvas.look.glyphs
-    meaning = "an election timer: heartbeats refill it, and when it runs out the node calls an election"
+    meaning = "an election timer: heartbeats reset it, and the node starts an election when it expires"
     canvas.explain(glyphs.bar_full, canvas.color_of(member.name), meaning)
     return canvas.bar(x, y, width, left, canvas.colors.vermilion if left < NEARLY_OUT else canvas.color_of(member.name))
 

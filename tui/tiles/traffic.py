@@ -26,16 +26,16 @@ LONGEST_LABEL = 14
 MEANINGS = {
     Kind.BEAT: "a heartbeat", Kind.APPEND: "new data for a follower",
     Kind.ACK: "an acknowledgement",
-    Kind.VOTE_REQUEST: "a request for a vote", Kind.VOTE: "a vote", Kind.NO_VOTE: "a refused vote",
-    Kind.PREPARE: "a request for a promise", Kind.PROMISE: "a promise", Kind.ACCEPT: "a proposed value",
+    Kind.VOTE_REQUEST: "a vote request", Kind.VOTE: "a vote", Kind.NO_VOTE: "a rejected vote request",
+    Kind.PREPARE: "a prepare request", Kind.PROMISE: "a promise", Kind.ACCEPT: "a proposed value",
     Kind.ACCEPTED: "an acceptance", Kind.NOTIFICATION: "a vote", Kind.SNAPSHOT: "a snapshot",
-    Kind.CLIENT: "a client's request", Kind.ANSWER: "an answer to a client", Kind.STORE: "a write to a replica",
+    Kind.CLIENT: "a client request", Kind.ANSWER: "a response to a client", Kind.STORE: "a write to a replica",
     Kind.STORED: "a replica's acknowledgement", Kind.HINT: "a write to be kept as a hint", Kind.FETCH: "a read",
-    Kind.FETCHED: "the answer to a read", Kind.COMPARE: "a comparison of data", Kind.KEYS: "a batch of keys",
-    Kind.TABLE: "the table of members", Kind.PRODUCE: "a producer's batch", Kind.PRODUCED: "the answer to a producer",
-    Kind.RECORDS: "a batch of fetched records", Kind.PULL: "a follower's fetch", Kind.GROUP: "a message of a group",
-    Kind.EPOCH: "the agreement on a new epoch", Kind.SYNC: "what a follower needs to catch up",
-    Kind.SEGMENT: "a connection's own acknowledgement", Kind.OTHER: "a message",
+    Kind.FETCHED: "a read response", Kind.COMPARE: "a replica comparison", Kind.KEYS: "a batch of keys",
+    Kind.TABLE: "a membership table", Kind.PRODUCE: "a producer's batch", Kind.PRODUCED: "a produce response",
+    Kind.RECORDS: "a batch of fetched records", Kind.PULL: "a follower's fetch", Kind.GROUP: "a consumer group message",
+    Kind.EPOCH: "the agreement on a new epoch", Kind.SYNC: "catch-up data for a follower",
+    Kind.SEGMENT: "a transport-level acknowledgement", Kind.OTHER: "a message",
 }  # fmt: skip
 
 ELECTION_SIGNS = {Kind.VOTE_REQUEST: "?", Kind.PREPARE: "?", Kind.VOTE: "✓", Kind.PROMISE: "✓", Kind.NO_VOTE: "✕"}
@@ -118,7 +118,7 @@ class Traffic:
             self._take(*spot, width)
             draw_carrier(canvas, *spot, label, arrow_of(start, end), flight)
         elif spot := self._spot(canvas, ahead, 1):
-            canvas.sign(*spot, arrow_of(start, end), canvas.colors.bright, "a message of the followed request")
+            canvas.sign(*spot, arrow_of(start, end), canvas.colors.bright, "a message for the request being followed")
 
     def _beside(self, canvas: Canvas, point: Point, width: int, detours: Sequence[Cell]) -> Cell | None:
         """A free place near a way that is too short for a label."""
@@ -210,12 +210,12 @@ def draw_message(canvas: Canvas, x: int, y: int, flight: Flight, scene: Scene) -
         canvas.sign(x, y, sign, colors.faint if is_dimmed else colors.vermilion, "a message that was lost")
         return
     sign = ELECTION_SIGNS.get(flight.kind) or glyphs.kinds[flight.kind]
-    meaning = MEANINGS.get(flight.kind, f'a message of the kind "{flight.kind.value}"')
+    meaning = MEANINGS.get(flight.kind, f'a message of type "{flight.kind.value}"')
     if (scene.is_calm or is_dimmed or flight.kind is Kind.REFUSAL) and flight.kind not in ELECTION_SIGNS:
         sign = DOT
         meaning = MEANINGS[Kind.OTHER]
     color = colors.faint if is_dimmed else canvas.color_of(flight.source)
-    canvas.sign(x, y, sign, color, f"{meaning} on its way, in the sender's colour")
+    canvas.sign(x, y, sign, color, f"{meaning} in flight, in the sender's colour")
     if flight.number:
         canvas.target(x, y, 1, "message", str(flight.number))
 
@@ -224,7 +224,7 @@ def draw_carrier(canvas: Canvas, x: int, y: int, label: str, arrow: str, flight:
     """A message of the followed request: its label and an arrow, three cells wider than the label."""
     style = ink(canvas.colors.ink, canvas.colors.gold if flight.quote else canvas.colors.bright, bold=True)
     end = canvas.put(x, y, f"{arrow} {label} " if arrow == "←" else f" {label} {arrow}", style)
-    canvas.explain(arrow, style, "a message of the followed request")
+    canvas.explain(arrow, style, "a message for the request being followed")
     canvas.target(x, y, end - x, "message", str(flight.number))
 
 
@@ -245,6 +245,8 @@ def draw_lane(canvas: Canvas, scene: Scene, places: Mapping[str, int], is_uprigh
         if label is None:
             draw_message(canvas, x, y, flight, scene)
         elif is_upright:
-            canvas.sign(x, y, "↓" if end > start else "↑", canvas.colors.bright, "a message of the followed request")
+            canvas.sign(
+                x, y, "↓" if end > start else "↑", canvas.colors.bright, "a message for the request being followed"
+            )
         else:
             draw_carrier(canvas, canvas.start_of(x, cell_len(label) + 3), y, label, "→" if end > start else "←", flight)

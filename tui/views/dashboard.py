@@ -426,7 +426,7 @@ class DashboardView:
         """Select the next item, such as a key, of the selected tile, or else of the first that has any."""
         view = self.viewpoint
         if not any(self._next_item(service, 1) for service in (view.service, *view.tiles)):
-            self._voice.warn("No tile shows keys that could be selected.")
+            self._voice.warn("No tiles have selectable keys.")
 
     def _next_item(self, service: str, distance: int) -> bool:
         """Returns False if the service's tile is out of sight, or has no items."""
@@ -453,7 +453,7 @@ class DashboardView:
             Choice(str(place), f"{'Hide' if name in self.viewpoint.tiles else 'Show'} {name}", name)
             for place, name in enumerate(self._services[:9], 1)
         )
-        self._controls.menus.open("tiles", (*choices, Choice("u", "The usual tiles", "")), self._toggle_tile)
+        self._controls.menus.open("tiles", (*choices, Choice("u", "The default tiles", "")), self._toggle_tile)
 
     def _toggle_tile(self, choice: Choice) -> None:
         shown = self.viewpoint.tiles

@@ -15,42 +15,41 @@ ABOUTS = {
         About(
             TILES,
             "dashboard",
-            "Each tile is one system, and all of them run on the nodes in the strip above. The thick border marks "
-            "the selected tile. The table says what each action cost each system, and a click selects one of its "
-            "cells for the diagram. A right click on a node lists what can be done to it. Drag from one node to "
-            "another to cut or slow down their link, and click its line to heal it.",
+            "Each tile is one system, and all of them run on the nodes shown at the top. A thick border marks the "
+            "selected tile. The table shows the impact of each action on each system. Click a cell to select it for "
+            "the sequence diagram. Right-click a node to list its actions. Drag from one node to another to cut or "
+            "slow down their link, and click the link to heal it.",
         ),
         About(
             layout.STORY,
             "what happened",
-            "What was done to the cluster, and how the services reacted. Up and down select a sentence, and Enter "
-            "goes to its moment.",
+            "Lists the actions applied to the cluster and how the services reacted. Press Up or Down to select an "
+            "event, and Enter to jump to it.",
         ),
         About(
             TIME,
             "timeline",
-            "Each tile's strip shows its requests over the whole run, with a mark before each action in the table. "
-            "Here, left and right go to the previous and "
-            "the next event. A click goes to that moment.",
+            "Each tile's timeline shows its requests over the whole run, with a marker before each action in the "
+            "table. Press Left or Right for the previous or next event, or click to jump to a point in time.",
         ),
         About(
             layout.NODE,
             "inspector",
-            "The selected node in the selected service. Up and down select a row. Enter or a click unfolds it, or "
-            "offers to deliver, delay or drop a message and to fire a timer. While time stands, a star marks what the "
-            "node's last turn changed.",
+            "Shows the selected node's state in the selected service. Press Up or Down to select a row. Press Enter "
+            "or click to expand a row, to deliver, delay or drop a message, or to fire a timer. While the simulation "
+            "is paused, a star marks the values changed by the node's last event.",
         ),
         About(
             layout.CHARTS,
             "the run so far",
-            'What "playground run" would report if the run ended now: the faults, what each system did after them, '
-            "and the figures of the whole run. A system without a tile is left out until you select it.",
+            'Shows what "playground run" would report if the run ended now: the faults, each system\'s response, and '
+            "the metrics for the whole run. Systems without a tile are omitted until you select them.",
         ),
         About(
             layout.EVENTS,
             "events",
-            "What the nodes of the selected service did and why, and all faults. Up and down select a line and "
-            "show it whole, and End follows again. The filter takes nodes, services, rules and words.",
+            "Lists all faults, and what the selected service's nodes did and why. Press Up or Down to select and "
+            "expand a line, or End to follow new events. You can filter by node, service, rule or text.",
         ),
     )
 }

@@ -113,7 +113,7 @@ class Inspector:
                 choices = _choices(entry.commands)
                 controls.menus.open(str(entry.words), choices, lambda choice: controls.playback.act(choice.command))
                 return
-        controls.voice.warn("That message is no longer under way. Pause first, then click one.")
+        controls.voice.warn("That message is no longer in flight. Pause first, then click one.")
 
     def action_step(self) -> None:
         """Run until the machine has had another turn."""
@@ -123,7 +123,7 @@ class Inspector:
             raise SkipAction
         is_running = run.session.world.machine(*machine) is not None
         had_turn = is_running and step_to_next(run, lambda: run.log.last_turns.get(machine))
-        self._controls.voice.say("" if had_turn else f"{machine[0]} has had no turn.")
+        self._controls.voice.say("" if had_turn else f"{machine[0]} has not handled any events.")
         self._controls.playback.go_or_stand()
 
     def action_why(self) -> None:

@@ -45,7 +45,7 @@ class TypingLine(Input):
 # ---------------------------------------------------------------- the filter of the event log
 
 
-PLACEHOLDER = "/ nodes, services, a rule, words or -word; enter keeps it, esc forgets it"
+PLACEHOLDER = "/ nodes, services, a rule, words or -word; Enter applies, Esc clears"
 
 
 class FilterLine(TypingLine):

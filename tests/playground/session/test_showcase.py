@@ -197,7 +197,7 @@ def test_keys_without_a_meaning_say_why():
         actions.change_load(Session(side_by_side(), 1), up=True)
     with pytest.raises(BadInput, match="no workload"):
         Session(Spec(), 1).do("load 2")
-    with pytest.raises(CannotNow, match="can take in a new node"):
+    with pytest.raises(CannotNow, match="supports adding nodes"):
         actions.add_machine(Session(Spec(), 1))
     with pytest.raises(CannotNow, match='no command "add consumer"'):
         actions.add_consumer(Session(Spec(), 1))

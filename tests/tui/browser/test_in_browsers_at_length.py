@@ -65,7 +65,7 @@ def test_the_tour_stops_when_raft_has_a_new_leader(page):
     page.open()
     page.until(r"(?s)Tour, 1 of.*x: kill")
     page.press("x")
-    page.until(r"(?s)Tour, 1 of.*has won.*Space: go on")
+    page.until(r"(?s)Tour, 1 of.*has won.*Space: continue")
 
 
 def test_a_reload_comes_back_to_the_lesson_and_its_answers(page):
@@ -145,7 +145,7 @@ def test_a_question_can_be_cancelled(page, site, can_switch_stacks):
 @pytest.mark.parametrize(
     ("fragment", "refusal"),
     [
-        ("scenario=<b>/app/tui/app.py", 'there is no scenario "<b>/app/tui/app.py"'),
+        ("scenario=<b>/app/tui/app.py", 'unknown scenario "<b>/app/tui/app.py"'),
         ("lesson=first-look&lang=../..", 'there is no language "../.."'),
         ("scenario=redis-lock-two-holders", "a browser has no processes"),
     ],

@@ -26,7 +26,8 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
         await press(pilot, "x")
         screen = shown(app)
         assert len(re.findall("[╰┗] requests ", screen)) == tiles
-        assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", "leader", "reader"))
+        consumers = "consumer" if size[0] > 80 else "reader"
+        assert all(words in screen for words in (" Hash ring ", " Raft ", " Broker ", "leader", consumers))
         footer = screen.splitlines()[-1]
         assert all(words in footer for words in ("x Restart", "p Partition", "d Diagram", "? Help", "q Quit"))
 
@@ -50,19 +51,19 @@ async def test_the_tour_stops_time_at_each_outcome_and_always_names_the_way_on_a
         await press(pilot, "space")
         line, run = app.main.controls.touring.line, app.main.run
         steps = (
-            ("x", "x: kill"), ("space", "Space: go on"), ("space", "Space: go on"), ("x", "x: restart"),
+            ("x", "x: kill"), ("space", "Space: continue"), ("space", "Space: continue"), ("x", "x: restart"),
             ("l", "l: cut"), ("5", "Choose the"),
             ("c", "Choose the"), ("H", "H: heal"), ("p", "p: partition"), ("enter", "Enter:"), ("H", "H: heal"),
-            ("W", "W: choose"), ("escape", "Ask a question"), ("u", "u: raise"), ("W", "W: try more nodes"),
-            ("escape", "Ask a question"), ("U", "U: lower"), ("L", "L: take the first hour"),
+            ("W", "W: choose"), ("escape", "Choose a question"), ("u", "u: raise"), ("W", "W: try more nodes"),
+            ("escape", "Choose a question"), ("U", "U: lower"), ("L", "L: start the introductory"),
         )  # fmt: skip
-        stops = ("Space: go on", "x: restart", "H: heal", "U: lower")
+        stops = ("Space: continue", "x: restart", "H: heal", "U: lower")
         for key, asked in steps:
-            while "Just watch." in line.plain:
+            while "Keep watching." in line.plain:
                 assert (run.paused, "t: leave the tour" in shown(app)) == (False, True)
                 await let_pass(app, pilot, SECOND // 2)
             assert (asked in line.plain, "t: leave the tour" in line.plain) == (True, True), line.plain
-            assert run.paused == (asked in stops or "is full" in line.plain)
+            assert run.paused == (asked in stops or "(saturated)" in line.plain)
             await press(pilot, key)
         verbs = [each.split()[0] for each in texts(app)]
         assert verbs == ["kill", "restart", "cut", "heal", "partition", "heal", "load", "load"]
@@ -105,7 +106,7 @@ async def test_the_user_chooses_tiles_a_consumer_to_kill_the_load_and_a_key():
         await click(pilot, view.parts["tile-2"], "node", "c2")
         await press(pilot, "x", "u", "M")
         assert texts(app)[:2] == ["kill c2", "load 3"]
-        assert "c2 is down, so it cannot say goodbye" in shown(app)
+        assert "c2 is down, so it cannot leave the group" in shown(app)
         await press(pilot, "v", "K")
         assert app.main.selection.service == "ring"
         assert f"◉ {app.main.selection.chosen['ring']} " in shown(app)

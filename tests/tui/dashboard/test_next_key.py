@@ -38,7 +38,7 @@ async def test_one_link_is_a_choice_among_the_partitions():
     async with opened() as (app, pilot):
         await press(pilot, "p", "o", "enter", "p")
         assert texts(app) == ["cut n1 -- n2"]
-        assert "Some earlier cuts are not drawn here. h heals them." in shown(app)
+        assert "Some cut links are not shown. Press h to heal them." in shown(app)
 
 
 @pytest.mark.parametrize("fault", ["partition n4 n5 | rest", "cut n4 n5 -- n1 n2 n3", "isolate n4 n5"])
@@ -47,7 +47,7 @@ async def test_the_window_begins_with_the_sides_that_exist_and_moves_only_what_i
         app.main.run.do(fault)
         await press(pilot, "p")
         assert [side.servers for side in app.screen.sides.parts] == [side.servers for side in topology(app).sides]
-        assert "Reaching every side:  c1" in shown(app)
+        assert "Can reach all sides:  c1" in shown(app)
         await press(pilot, "5", "enter")
         assert [side.servers for side in topology(app).sides] == [("n1", "n2", "n3", "n5"), ("n4",)]
         assert (topology(app).shared, topology(app).cuts) == (("c1",), ())

@@ -66,7 +66,7 @@ async def test_a_scenario_stops_on_its_result_again_after_going_back():
     app.main.run.patience = inf
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "R")
-        assert "Nothing has happened yet" in shown(app)
+        assert "nothing to replay yet" in shown(app)
         await press(pilot, "space")
         end = await to_the_next_stop(app, pilot)
         answer(app, "go -100ms")

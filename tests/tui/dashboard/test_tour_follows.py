@@ -21,6 +21,7 @@ class Toured(Watched):
         super().__init__(run=run)
         self.session, self.tour = self.run.session, Tour("raft", {key.action: key.shown for key in KEYS})
         self.run.watched = self.view.tiles
+        self.sentences = set()
         self.leader = self.session.leader("raft")
         self.followers = self.session.state("raft").in_role("follower")
 
@@ -38,7 +39,9 @@ class Toured(Watched):
 
     @property
     def said(self):
-        return self.tour.text(self.run)
+        text = self.tour.text(self.run)
+        self.sentences.add(text)
+        return text
 
     @property
     def way_on(self):
@@ -84,21 +87,21 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
             assert (f"Writes that need {dead} wait" in said) == any(dead in each.in_sync_replicas for each in records)
 
         board.tour.go_on(board.run)
-        assert f"goes on without {dead}" in board.result(while_failing_over)
+        assert f"continues without {dead}" in board.result(while_failing_over)
         assert all(each.leader not in ("", dead) for each in board.session.state("broker").partitions)
 
         progress = []
 
         def while_moving(said):
             ring = board.session.state("ring")
-            if "It waits" in said:
+            if "It delays" in said:
                 assert (dead in ring.ring.names, bool(ring.ring.coming)) == (True, False)
             if ring.ring.coming:
-                assert "Arcs change their owner" in said
+                assert "change owners" in said
                 progress.append(ring.copies[0])
 
         board.tour.go_on(board.run)
-        assert f"taken over the keys of {dead}" in board.result(while_moving)
+        assert f"taken over the keys from {dead}" in board.result(while_moving)
         assert dead not in board.session.state("ring").ring.names
         assert progress[0] < progress[-1]
 
@@ -108,10 +111,10 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         assert dead in board.session.state("ring").ring.names
 
         leader = board.leading
-        assert board.way_on == f"l: cut a link of {leader}."
+        assert board.way_on == f"l: cut one of {leader}'s links."
         apart = board.session.state("raft").in_role("follower")[other_end]
         board.user(f"cut {leader} -- {apart}")
-        assert f"{apart} falls behind. The leader {leader} still" in board.result()
+        assert f"{apart} is falling behind (replication lag). Leader {leader} still" in board.result()
         assert board.raft(apart).log.last_index < board.raft(leader).commit_index
         board.user("heal")
         board.result()
@@ -122,8 +125,8 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         began = board.run.now
         said = board.result()
         read = board.run.monitor.services["ring"].harm.example_since(began)
-        assert "Raft's minority refuses. The ring answers" in said
-        assert ("with an old value" in said) == read.is_plain
+        assert "Raft's minority rejects requests. The ring" in said
+        assert ("returns old data" in said) == read.is_plain
         assert all(f"{read.client} read {read.key}" in text for text in (said, board.text("ring")))
         assert all(board.raft(name).role != "leader" for name in minority)
         assert board.leading not in minority
@@ -137,22 +140,26 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         assert board.way_on == "u: raise the load."
         board.user("load 3")
         said = board.result()
-        assert f"Raft's leader {board.leading} is full" in said
-        assert "still room in the ring and the broker" in said
-        assert f"{board.leading} is full" in board.text("raft")
+        assert f"Raft leader {board.leading} gets every request and cannot keep up" in said
+        assert "spare capacity in the ring and the broker" in said
+        assert f"{board.leading} is saturated" in board.text("raft")
         assert board.way_on.startswith("W: ")
         board.user("load 1")
         board.result()
-        assert "full" not in board.text("raft")
+        assert "saturat" not in board.text("raft")
         assert board.tour.is_at_last_step
         assert all(words in board.said for words in ("Arrows select", "Enter zooms", "< goes back", "S saves"))
+
+        for term in ("replicas", "failover", "token ranges", "rebalancing", "a stale read", "saturated"):
+            steps = {text.partition(":")[0] for text in board.sentences if f"({term})" in text}
+            assert len(steps) == 1, f"Exactly one step must introduce {term}."
 
 
 @pytest.mark.slow
 @only("raft")
 def test_without_a_stale_read_the_tour_speaks_of_none_and_goes_on(board):
     board.user("kill n5", "restart n5", "cut n1 -- n2", "heal", "partition n1 n2 | rest")
-    assert "only the side with the majority commits" in board.result()
+    assert "only the majority side commits" in board.result()
     assert board.way_on.startswith("H: heal")
 
 
@@ -176,8 +183,8 @@ def test_a_result_is_taken_back_once_it_is_no_longer_true(board):
 def test_the_tour_promises_no_election_that_cannot_come_and_still_goes_on(board, fault):
     board.do(fault)
     board.user(f"kill {board.leader}")
-    assert "The tile of Raft shows" in board.result()
-    assert board.way_on.startswith("Space: go on")
+    assert "Watch Raft's tile" in board.result()
+    assert board.way_on.startswith("Space: continue")
 
 
 def test_without_a_leader_the_first_step_names_a_way_to_get_one(board):

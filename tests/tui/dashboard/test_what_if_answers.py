@@ -79,14 +79,14 @@ def effect(outage=0, is_open=False, unread=(), served=100, latency=9 * MS, **fig
     [
         (effect(200), effect(1200), "Down for 1.2 s instead of 200 ms."),
         (effect(200), effect(6000, is_open=True), "Down for at least 6.0 s instead of 200 ms."),
-        (effect(900), effect(lost_writes=1), "1 acknowledged write is lost instead of none, but no outage"),
-        (effect(), effect(latency=4 * MS), "A typical request takes 4 ms instead of 9 ms."),
-        (effect(unread=[Unread("g", "p0", 0, 800 * MS, False)]), effect(), "Records are read at once instead of lying"),
+        (effect(900), effect(lost_writes=1), "Lost acknowledged writes rise from 0 to 1, but no outage"),
+        (effect(), effect(latency=4 * MS), "Median latency is 4 ms instead of 9 ms."),
+        (effect(unread=[Unread("g", "p0", 0, 800 * MS, False)]), effect(), "Consumers keep up instead of lagging"),
         (effect(210), effect(240), "No clear difference: in both runs, the outage lasts 210 ms or 240 ms."),
         (effect(), effect(slow=2), "No clear difference in 6 s: both runs serve every request."),
-        (effect(6000, is_open=True), effect(3000, is_open=True), "No difference in 6 s: in both runs, the outage"),
+        (effect(6000, is_open=True), effect(3000, is_open=True), "No difference in 6 s: the outage is ongoing"),
         (effect(5000), effect(2000, is_open=True), "Too soon to tell"),
-        (effect(served=2), effect(served=2), "Too little to tell"),
+        (effect(served=2), effect(served=2), "Not enough data"),
     ],
 )
 def test_the_sentence_claims_only_what_the_figures_show(old, new, words):
@@ -164,7 +164,8 @@ def test_after_stale_reads_a_strict_quorum_comes_first_and_trades_those_of_the_t
     old, new = (effect.figures for effect in found.effects)
     assert found.question.settings == ("ring.sloppy_quorum=false",)
     assert old.stale_reads == run.monitor.services["ring"].harm.stale > new.stale_reads == 0
-    assert found.sentence.startswith(f"No read is stale instead of {old.stale_reads}, but {new.failed} requests fail")
+    failures = f"failed requests rise from {old.failed} to {new.failed}"
+    assert found.sentence == f"Stale reads drop from {old.stale_reads} to 0, but {failures}."
 
 
 def counted_on_screen(recording, service, effect):

@@ -37,7 +37,7 @@ async def test_a_system_without_a_display_is_shown_by_what_its_machines_say() ->
     async with opened() as (app, pilot):
         await press(pilot, "e")
         assert "current term 1" in shown(app)
-        assert app.main.status.plain == "no service here can be asked for another leader"
+        assert app.main.status.plain == "no service here supports leadership transfer"
 
 
 async def test_a_system_gives_a_key_its_own_meaning() -> None:

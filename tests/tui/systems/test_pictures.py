@@ -165,7 +165,7 @@ def test_each_voter_shows_its_term_and_its_vote(board):
     winner = next(name for name in running if raft(board, name).role == "candidate")
     text = text_of(board, "raft")
     assert f"votes for {winner}" not in text  # The candidate has not counted it yet.
-    assert f"{winner} asks for votes in term 2, and needs 3 of 5." in text
+    assert f"{winner} is requesting votes in term 2 and needs 3 of 5." in text
     step_until(board, lambda: any(name != winner for name in raft(board, winner).votes))
     assert text_of(board, "raft").count(f"votes for {winner}") == 1
     step_until(board, lambda: raft(board, winner).role == "leader")
@@ -181,14 +181,14 @@ def test_a_refused_vote_says_why(board):
     step_until(board, lambda: False in raft(board, lonely).votes.values())
     text = " ".join(text_of(board, "raft").split())
     assert f"no: follows {leader}" in text
-    assert re.search(rf"refuses {lonely}: it has heard|refuse {lonely}: each has heard", text)
+    assert re.search(rf"rejects {lonely}: it recently heard|reject {lonely}: each recently heard", text)
 
 
 def test_only_a_refused_vote_counts_as_a_refusal_in_an_election():
     stale = raft_rules.STALE_CANDIDATE.words(term=3)
     assert _refusal(raft_rules.STALE_TERM.words(leader="n1", old_term=2, term=3), REASONS) is None
     refused = raft_rules.REFUSE_VOTE.words(candidate="n1", term=2, reason=stale)
-    assert _refusal(refused, REASONS) == ("n1", "in term 3", "it was in term 3 already", "")
+    assert _refusal(refused, REASONS) == ("n1", "in term 3", "it was already in term 3", "")
 
 
 @pytest.mark.slow

@@ -46,7 +46,7 @@ def test_finished_jobs_are_statistics():
 
 def test_the_demand_follows_the_load_and_ends_with_its_client():
     with played("balancer-scale-out") as board:
-        for command, words in (("load 2", "about 300 requests a second"), ("kill c1", "")):
+        for command, words in (("load 2", "about 300 requests per second"), ("kill c1", "")):
             board.do(command, then=10_000)
             assert demand(Board().take(board.run, board.view).scene("balancer")) == words
 
@@ -58,5 +58,5 @@ def test_a_balancer_says_what_limits_its_retries():
 
 
 def test_a_limited_queue_counts_the_jobs_that_it_refused():
-    assert "room for 1, refused 1" in picture("members n2", "get x", "get y", queue_limit=1, retries=0)
-    assert "room for" not in picture()
+    assert "limit 1, rejected 1" in picture("members n2", "get x", "get y", queue_limit=1, retries=0)
+    assert "limit" not in picture()

@@ -75,7 +75,7 @@ class PageApp(PlaygroundApp):
         tell_page("copy", text=text)
 
     def action_suspend_process(self) -> None:
-        self.notify("A browser has no shell to go to.")
+        self.notify("Suspending is not available in a browser.")
 
     def attempt(self, action: Callable[[], str]) -> None:
         """Do what the page asks for, in the screen's turn, and show what that says or why it cannot be done."""

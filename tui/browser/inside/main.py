@@ -90,7 +90,7 @@ class Tab:
         if name.endswith(".py"):
             exercise = app.main.lesson.player.exercise if app.sitting else None  # type: ignore[attr-defined]
             if exercise is None:
-                raise BadInput(f"{visible(name)} is Python, which only a lesson's page with an exercise takes")
+                raise BadInput(f"{visible(name)} is a Python file; open a lesson's exercise page to use it")
             Path(exercise.file).write_bytes(content)
             return f"Press Enter to try {visible(name)}."
         Path(name).write_bytes(content)

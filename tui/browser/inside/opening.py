@@ -45,7 +45,7 @@ def _own_file(name: str, suffix: str, usual: Collection[str], kind: str) -> Path
 
     own = {each.stem: each for each in COURSE.glob(f"*{suffix}")}
     if name not in own and name not in usual:
-        raise BadInput(f'there is no {kind} "{brief(name)}"{nearest(name, [*own, *usual])}')
+        raise BadInput(f'unknown {kind} "{brief(name)}"{nearest(name, [*own, *usual])}')
     return own.get(name)
 
 

@@ -9,8 +9,8 @@ from tui.systems.display import Display, Label
 
 DISPLAY = Display(
     name="balancer",
-    help="The queue of each worker. Below, for each service: the latency of its latest successful requests, the jobs "
-    "of its busiest worker over the mean, and the requests that it gave up.",
+    help="Shows each worker's queue. The table lists each service's latency for recent successful requests, its "
+    "imbalance (the busiest worker's jobs divided by the mean), and its failed requests.",
     picture=draw_tile,
     messages={
         Request: Label(Kind.CLIENT, lambda it: "members" if isinstance(it.command, Pool) else f"get {it.command.key}"),

@@ -38,7 +38,7 @@ def demand(scene: Scene) -> str:
         has_ended = 0 < client.spec.until <= now
         if client.spec.start <= now and not has_ended:
             rate += client.rate
-    return f"about {counted(round(rate), 'request')} a second" if rate else ""
+    return f"about {counted(round(rate), 'request')} per second" if rate else ""
 
 
 def retry_limit(scene: Scene, node: str) -> str:
@@ -65,7 +65,7 @@ def draw_jobs(row: Canvas, scene: Scene, node: str, remark: str, settings: Balan
         end -= DONE_WIDTH
         row.text(end, 0, f"{worker.served} done".rjust(DONE_WIDTH), colors.text)
     if settings.queue_limit:
-        limit = f" room for {settings.queue_limit}, refused {worker.shed}"
+        limit = f" limit {settings.queue_limit}, rejected {worker.shed}"
         end -= len(limit)
         row.text(end, 0, limit, colors.text)
     x = REMARK_WIDTH + COUNT_WIDTH
@@ -81,7 +81,7 @@ def draw_jobs(row: Canvas, scene: Scene, node: str, remark: str, settings: Balan
             break
         x = row.text(x, 0, mark, color)
     row.explain("▮", row.color_of(node), "jobs in a worker's queue")
-    row.explain("✕", colors.vermilion, "a job that its balancer no longer waits for")
+    row.explain("✕", colors.vermilion, "a job that the balancer has abandoned")
 
 
 def _is_awaited(scene: Scene, sender: str, job: Job) -> bool:

@@ -26,7 +26,7 @@ from tui.tiles.replicas import DETAILED
 from tui.tiles.traffic import draw_lane
 
 SCORES = ("", "median ms", "p99 ms", "max/mean", "failed", "policy")
-SOURCE = "Times and failures at the balancer, since its start:"
+SOURCE = "Latency and failures at the balancer since startup:"
 SCALE = 10
 """The jobs of a full bar, until a queue is longer."""
 
@@ -167,7 +167,7 @@ def _balancers(canvas: Canvas, scene: Scene, pool: PoolFrame) -> None:
         canvas.fitted(x, 0, words if x + len(words) <= canvas.width else pool.policy, canvas.colors.text)
     else:
         has_choice = sum(each.role is not Role.SPARE for each in pool.queues) > 1
-        words = POLICY_WORDS[_settings(scene.spec).policy] if has_choice else "passes each request on"
+        words = POLICY_WORDS[_settings(scene.spec).policy] if has_choice else "forwards each request"
         if len(pool.balancers) == 1 and (limit := retry_limit(scene, pool.balancers[0])):
             words += f"; {limit}"
         canvas.fitted(x, 0, words, canvas.colors.text)
@@ -211,5 +211,5 @@ def _scores(canvas: Canvas, pool: PoolFrame) -> None:
     for y, (name, p50, p99, uneven, failed, policy) in enumerate((SCORES, *pool.scores), 1):
         text = f"{clip(name, names):<{names}}{p50:>10}{p99:>8}{uneven:>10}{failed:>7}  {policy}"
         canvas.fitted(0, y, text, canvas.colors.text if name else "", bold=name == pool.service)
-    canvas.explain("median, p99", canvas.colors.dim, f"of each balancer's latest answers, at most {RECENT}")
-    canvas.explain("max/mean", canvas.colors.dim, "the jobs of the busiest worker, divided by the mean")
+    canvas.explain("median, p99", canvas.colors.dim, f"latency of each balancer's latest responses (up to {RECENT})")
+    canvas.explain("max/mean", canvas.colors.dim, "the busiest worker's job count divided by the mean")

@@ -46,10 +46,10 @@ def short_names(state: BrokerState) -> dict[str, str]:
 
 DISPLAY = Display(
     name="broker",
-    help="Producers write to a topic, which is split into logs, its partitions. Each row is one: its leader, the "
-    "followers that copy it, and the consumer that reads it. A safe write (acks=all) waits for all followers that "
-    "count as in sync. A row that is stuck says why. A name before a pointer has just been replaced. "
-    "Up and down, or a click, show a partition's copies. Consumers read them up to the high watermark.",
+    help="Producers write to a topic, which is split into logs called partitions. Each row shows a partition's "
+    "leader, followers and consumer. A safe write (acks=all) waits for all in-sync replicas (the ISR). A stalled "
+    "partition shows the reason. An arrow points from a previous leader or consumer to its replacement. Click a "
+    "partition or press Up or Down to see its replicas. Consumers can read up to the high watermark.",
     picture=draw_tile,
     messages=MESSAGES,
     outcome=outcome,

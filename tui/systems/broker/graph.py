@@ -45,12 +45,12 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     elif known is None or known.is_fenced:
         member = Member(name, "fenced" if known else "starting", ill=known is not None)
     elif known.is_shutting_down:
-        member = Member(name, "hands over", loud=True)
+        member = Member(name, "draining", loud=True)
     if any(each.node == name for each in state.leaders):
         caption = "old controller" if state.leader and name != state.leader else "controller"
         if name != state.leader and state.servers.runs(name):
             caption = "no quorum"
         sign = canvas.look.glyphs.landed
-        meaning = "the controller, which chooses the partitions' leaders"
+        meaning = "the controller, which elects partition leaders"
         return Member(name, caption, sign, meaning, loud=True, ill=name != state.leader)
     return member._replace(remark="campaigns", tone="waiting") if broker.raft.role == "candidate" else member

@@ -16,14 +16,14 @@ from tui.systems.broker.replica_signs import ARRIVING, AWAITED, IN_SYNC, LEADS, 
 from tui.systems.broker.row import PROMISED, UNREAD
 
 BY_MEANING = {
-    AWAITED: "away, still in sync",
-    STRAY: "newest leader lacks it",
+    AWAITED: "away, still in ISR",
+    STRAY: "not on newest leader",
     IN_SYNC: "in sync",
     OUT_OF_SYNC: "out of sync",
     ARRIVING: "arriving",
     LEAVING: "leaving",
     UNREAD: "unread",
-    PROMISED: "changes hands",
+    PROMISED: "reassigning",
     REMOVED: "removed",
     STORED: "stored",
     LEADS: "leader",

@@ -102,4 +102,4 @@ def _draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Part
                 canvas.put(x, y, f" {log[offset]} ", style)
             x += width
             if offset + 1 == watermark:
-                canvas.sign(x - 1, y, "┃", colors.bright, "the high watermark, as this replica knows it")
+                canvas.sign(x - 1, y, "┃", colors.bright, "this replica's high watermark")

@@ -92,7 +92,7 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False, 
         x, 0, counted(len(group.readers), "consumer") if is_calm else words, colors.text if is_calm else colors.gold
     )
     if unread:
-        x = row.fitted(x, 0, f", {counted(unread, 'partition')} without a reader", colors.gold)
+        x = row.fitted(x, 0, f", {counted(unread, 'partition')} unassigned", colors.gold)
     if group.state is not None:
         known = group.state
         count = f"{'generation' if known.group.consumer is None else 'epoch'} {known.group.generation}"
@@ -150,11 +150,11 @@ def _cells(reader: Reader, plan: ConsumerMember, epoch: int, has_one_topic: bool
     missing = [each for each in target if each not in reader.partitions]
     surplus = [each for each in reader.partitions if each not in target]
     if surplus:
-        step = f"{'gives up' if plan.revoking else 'must yield'} {_named(surplus, has_one_topic)}"
+        step = f"{'revoking' if plan.revoking else 'must revoke'} {_named(surplus, has_one_topic)}"
     elif missing:
         step = f"waits for {_named(missing, has_one_topic)}"
     else:
-        step = "" if plan.epoch in (epoch, AWAY) else "has not heard yet"
+        step = "" if plan.epoch in (epoch, AWAY) else "not yet notified"
     return (
         reader.name,
         "away" if plan.epoch == AWAY else f"epoch {plan.epoch}{', classic' if plan.protocols else ''}",

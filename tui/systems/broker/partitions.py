@@ -19,12 +19,12 @@ from tui.systems.broker.words import place
 
 NO_LEADER = ("no leader",)
 
-UNANSWERED = ("writes get no answer", "writes wait")
+UNANSWERED = ("writes are stalled", "writes wait")
 """For a partition that is down although its brokers lack nothing, as behind a slow link."""
 
 HELD_UP = {
     Reason.BEHIND_STUCK_WRITE: ("queued behind a stuck write", "writes queue up", "writes queue"),
-    Reason.LEADER_UNKNOWN: ("a client seeks the leader", "seeking leader", "writes wait"),
+    Reason.LEADER_UNKNOWN: ("client is finding leader", "finding leader", "writes wait"),
 }
 """For such a partition, if a producer's own state shows what holds its writes up."""
 
@@ -115,7 +115,7 @@ def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Pa
 
 def _trouble(state: BrokerState, record: PartitionRecord) -> tuple[str, ...]:
     if zombie := state.zombies.get(record.partition):
-        return f"{zombie} leads on, but is fenced", f"{zombie} leads on"
+        return f"{zombie} is fenced but leading", f"{zombie} is fenced"
     if _is_stuck(state, record):
         return _reason(state, record, why_down(state, record))
     if not state.acts_as_leader(record):  # A new leader hears of it a moment after the controller's decision.

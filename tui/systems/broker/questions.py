@@ -34,7 +34,7 @@ def _other_session_timeout(situation: Situation) -> Question:
     timeout = _settings(situation).broker_session_timeout
     other = LONG_SESSION if 2 * timeout < LONG_SESSION else timeout // 3
     return Question(
-        words=f"{situation.title} waited {lasting(other)} before it replaced a silent node",
+        words=f"{situation.title} waited {lasting(other)} to fence an unresponsive node",
         settings=(f"{situation.service.name}.broker_session_timeout={write_duration(other)}",),
         values=(lasting(timeout), lasting(other)),
     )
@@ -51,7 +51,7 @@ def _one_replica(situation: Situation) -> Question:
 
 def _one_in_sync(situation: Situation) -> Question:
     return Question(
-        words=f"{situation.title} took writes with only one replica left",
+        words=f"{situation.title} accepted writes with only one replica left",
         settings=(f"{situation.service.name}.min_insync_replicas=1",),
         values=(f"{_settings(situation).min_insync_replicas} in sync", "1 in sync"),
     )
@@ -72,14 +72,14 @@ def _other_rebalances(situation: Situation) -> Iterator[Question]:
     if client.group_protocol != "classic" or client.partition_assignment_strategy == "cooperative_sticky":
         return
     yield Question(
-        words="consumers gave up only the partitions that move",
+        words="consumers released only the partitions that move",
         settings=(f"{prefix}.partition_assignment_strategy=cooperative_sticky",),
         values=("eager", "cooperative"),
         count=STOPPED_PARTITIONS,
     )
     slow = client.revoke_time + 2 * SECOND
     yield Question(
-        words="a consumer took 2 s longer to give up its partitions",
+        words="a consumer took 2 s longer to release its partitions",
         settings=(f"{prefix}.revoke_time={write_duration(slow)}",),
         values=(lasting(client.revoke_time), lasting(slow)),
     )

@@ -169,7 +169,9 @@ def _record(
     elif is_safe:
         cell.sign(0, 0, glyphs.block, color, "a record below the high watermark, the limit of what consumers may read")
     else:
-        cell.sign(0, 0, glyphs.open_block, colors.gold, "a record above the high watermark: not for consumers yet")
+        cell.sign(
+            0, 0, glyphs.open_block, colors.gold, "a record above the high watermark, not yet visible to consumers"
+        )
 
 
 def _is_stray(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:
@@ -252,7 +254,7 @@ def _markers(canvas: Canvas, axis: Axis, markers: Sequence[Marker]) -> None:
                 taken |= dict.fromkeys([(x - 1, y), *cells, (x + len(text), y)], -1) | {(at, y): marker.offset}
                 taken.pop((at - 1 if x == at else at + 1, y), None)
                 break
-    canvas.explain("▲", canvas.colors.mint, "a place in the log: the next record to be replicated or read")
+    canvas.explain("▲", canvas.colors.mint, "a log offset: the next record to be replicated or read")
 
 
 def _spots(canvas: Canvas, axis: Axis, marker: Marker) -> Iterator[tuple[int, int, str, int]]:

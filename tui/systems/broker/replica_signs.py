@@ -8,11 +8,11 @@ from tui.drawing.theme import ink
 from tui.systems.broker.partitions import Partition
 
 LEADS = "the leader of a partition"
-IN_SYNC = "a follower that is in sync: it has every record that was acknowledged with acks=all"
-OUT_OF_SYNC = "a follower that does not count as in sync"
-AWAITED = "a follower that is down or out of reach, but still counts as in sync: safe writes wait for it"
-ARRIVING = "a replica that a reassignment adds"
-LEAVING = "a replica that a reassignment takes away"
+IN_SYNC = "an in-sync follower (in the ISR), which has every record acknowledged with acks=all"
+OUT_OF_SYNC = "an out-of-sync follower (not in the ISR)"
+AWAITED = "a follower that is down or unreachable but still in the ISR, so acks=all writes wait for it"
+ARRIVING = "a replica being added by a reassignment"
+LEAVING = "a replica being removed by a reassignment"
 
 
 def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:

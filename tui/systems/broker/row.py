@@ -31,10 +31,10 @@ LEAST_BAR = 3
 LONGEST_BAR = 16
 """Columns of the bar that shows how far a new replica has come."""
 
-DOWN = "a partition that is down: writes to it get no answer"
-UNREAD = "lag: records that the group has yet to read, or to read again"
-HANDED_OVER = "a partition has got a new leader or reader: the former one stands before it"
-PROMISED = "the partition is to get a new reader, once its owner has given it up"
+DOWN = "an unavailable partition: writes get no response"
+UNREAD = "consumer lag: records that the group still needs to read or reread"
+HANDED_OVER = "a change of leader or consumer, from old (left) to new (right)"
+PROMISED = "the partition will be reassigned once its current consumer releases it"
 
 
 class Columns(NamedTuple):
@@ -105,7 +105,7 @@ class Row:
             name = owner.name if owner else "free"
             yield News((f"{name} → {heir.name}", f"{name}→{heir.name}", f"→{heir.name}"), "gold", "→", PROMISED)
         elif self.reader and (former := former_reader(self._scene, self._group, partition.key, self.reader)):
-            yield _hand_over("reader", former, self.reader)
+            yield _hand_over("consumer", former, self.reader)
         if takers := [name for name in partition.record.adding if name not in partition.record.in_sync_replicas]:
             yield self._copying(takers)
 

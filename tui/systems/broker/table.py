@@ -121,7 +121,7 @@ class Table:
         end = reader - 1 if has_readers else width
         wanted = self._figures(has_readers) if width >= ROOMY or not has_readers else []
         if wanted and has_readers:
-            end = min(end, width - len(" reader"))
+            end = min(end, width - len(" consumer"))
         while wanted and end - sum(map(_width_of_figure, wanted)) - wire < READABLE_WIRE:
             wanted.pop()
         figures: dict[str, int] = {}
@@ -166,5 +166,5 @@ def _draw_heading(canvas: Canvas, columns: Columns) -> None:
         end = canvas.text(max(end + 1, columns.followers), 0, "followers")
     for name, right in columns.figures.items():
         canvas.text(right - len(name), 0, name)
-    if columns.reader < canvas.width and end + len(" reader") <= canvas.width:
-        canvas.right(0, "reader")
+    if columns.reader < canvas.width:
+        canvas.right(0, first_fit(("consumer", "reader"), canvas.width - end - 1))

@@ -21,7 +21,7 @@ MAX_NAMES = 2
 
 MAX_RECORDS = 3
 
-PLAIN_NAMES = {"AlterPartition": "in-sync change", "AlterPartitionReassignments": "reassignment"}
+PLAIN_NAMES = {"AlterPartition": "ISR change", "AlterPartitionReassignments": "reassignment"}
 """For the requests whose names in Kafka do not say what they do."""
 
 
@@ -128,9 +128,9 @@ def _session_words(message: Record) -> str:
         case kafka.CreateTopicsRequest(topic=topic) | kafka.DeleteTopicsRequest(topic=topic):
             return f"{'create' if isinstance(message, kafka.CreateTopicsRequest) else 'delete'} {topic}"
         case kafka.BrokerHeartbeatRequest(broker=broker):
-            return f"heartbeat of {broker}"
+            return f"heartbeat from {broker}"
         case kafka.HeartbeatRequest(group=group):
-            return f"heartbeat of {group}"
+            return f"heartbeat for {group}"
         case _:
             return ""
 
@@ -141,7 +141,7 @@ def _heartbeat_words(message: Record) -> str:
         case kafka.ConsumerGroupHeartbeatRequest(group=group, member_epoch=epoch) if epoch <= JOINING:
             return f"{'joins' if epoch == JOINING else 'leaves'} {group}"
         case kafka.ConsumerGroupHeartbeatRequest(group=group, owned=owned):
-            return f"heartbeat of {group}" if owned is None else f"owns {counted(len(owned), 'partition')}"
+            return f"heartbeat for {group}" if owned is None else f"owns {counted(len(owned), 'partition')}"
         case kafka.ConsumerGroupHeartbeatResponse(assignment=assignment) if assignment is not None:
             return f"may read {places(partitions_of(assignment)) if assignment else 'nothing'}"
         case kafka.ConsumerGroupHeartbeatResponse():

@@ -36,9 +36,9 @@ def result(request: Record, outcome: Record) -> str:
 
 DISPLAY = Display(
     name="keeper",
-    help="The nodes and the clients' sessions, and the tree of the selected node with its watches and locks. Below "
-    "are the logs: a column for each entry, and its epoch in the cells. Each epoch counts its entries anew, and the "
-    "zxid 2_5 is entry 5 of epoch 2. Up and down, or a click, choose a znode to be shown in full.",
+    help="Shows the nodes, the client sessions, and the selected node's tree with its watches and locks. In the logs "
+    "below, each column is an entry and each cell shows its epoch. Numbering restarts in each epoch, so zxid 2_5 "
+    "is entry 5 of epoch 2. Click a znode or press Up or Down to see its details.",
     picture=draw_tile,
     view=light_view,
     result=result,

@@ -138,7 +138,7 @@ def _panel(canvas: Canvas, scene: Scene, ensemble: Ensemble) -> None:
     wanted = len(sessions) + len(queues) + (len(scene.moment.servers) + 3 if height > 14 and scene.shows("logs") else 0)
     if ensemble.shown:
         zxid = zxid_words(ensemble.views[ensemble.shown].last_committed)
-        canvas.explain(zxid, canvas.colors.dim, "a zxid: a transaction's epoch and its number in that, in hexadecimal")
+        canvas.explain(zxid, canvas.colors.dim, "a zxid: a transaction's epoch and counter, in hexadecimal")
     if scene.shows("tree"):
         room = canvas.part(0, 0, width, max(height - wanted, height * 3 // 5))
         y = draw_tree(room, ensemble, chosen, is_plain=not scene.shows("table"))
@@ -180,7 +180,7 @@ def _session(row: Canvas, session: Session) -> None:
         return
     color = colors.dim if session.left is None else colors.mint if left > 0.3 else colors.vermilion
     x = row.bar(0, 0, max(3, min(10, row.width - 7)), left, color)
-    row.explain(row.look.glyphs.bar_full, color, "the time until a session expires, unless its client is heard")
+    row.explain(row.look.glyphs.bar_full, color, "the time until a session expires unless its client renews it")
     flow = Flow(row.part(x + 1, 0, row.width, 1))
     if session.state in ("", "connected") and session.server:
         flow.say(f"at {session.server}")
@@ -202,6 +202,6 @@ def _queue(row: Canvas, queue: Queue) -> None:
         if name in queue.has:
             x = row.chip(x, 0, name) + 1
         else:
-            x = row.name(row.sign(x, 0, "← ", row.colors.dim, "a client that waits"), 0, name) + 1
+            x = row.name(row.sign(x, 0, "← ", row.colors.dim, "a waiting client"), 0, name) + 1
     if queue.mistaken:
         row.fitted(x, 0, f"({they(queue.mistaken, 'only believes', 'only believe')} so)", row.colors.gold)

@@ -85,5 +85,5 @@ def _words(txn: object, room: int) -> str:
     assert isinstance(txn, Record), f"{txn} is no transaction."
     words = visible(txn_words(txn)).replace("session of ", "session ")
     if isinstance(txn, Txn) and isinstance(txn.body, ErrorTxn):
-        return first_fit(("refused write", "refused", "no-op"), room)
+        return first_fit(("rejected write", "rejected", "no-op"), room)
     return first_fit((words, words.replace("create ", "new ").replace("delete ", "del ")), room) or clip(words, room)

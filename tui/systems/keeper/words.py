@@ -20,7 +20,7 @@ def keeper_words(message: Record) -> str:
     if inner is None:
         return "channel: acknowledged"
     if isinstance(inner, Fragment):
-        return f"channel: {inner.size:,} bytes of something large"
+        return f"channel: {inner.size:,} bytes of a large message"
     if isinstance(inner, Disconnected):
         return f"connection {inner.cause}"
     return _zab_words(inner) or _forwarded_words(inner) or _client_words(inner)

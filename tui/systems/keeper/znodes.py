@@ -44,7 +44,7 @@ def draw_tree(canvas: Canvas, ensemble: Ensemble, chosen: str, is_plain: bool = 
     A plain tree gives each znode its whole path and two rows, if all have room.
     """
     if not ensemble.shown:
-        canvas.fitted(0, 0, "No server is running.")
+        canvas.fitted(0, 0, "No servers are running.")
         return 1
     tree = ensemble.trees[ensemble.shown]
     branches = list(islice(_branches(tree, ROOT, ""), MOST_ZNODES))
@@ -135,7 +135,7 @@ def _watchers(flow: Flow, clients: tuple[str, ...]) -> None:
     if clients:
         canvas = flow.canvas
         sign = flow.canvas.look.glyphs.kinds[Kind.WATCH_EVENT]
-        canvas.explain(sign, canvas.colors.gold, "a watch: its client is told when the znode changes")
+        canvas.explain(sign, canvas.colors.gold, "a watch: its client is notified when the znode changes")
         who = " ".join(clients) if len(clients) <= 3 else counted(len(clients), "client")
         if canvas.height > 1:
             flow.line()

@@ -24,9 +24,9 @@ def outcome(request: str, result: Record) -> tuple[str, bool] | None:
 
 DISPLAY = Display(
     name="maelstrom",
-    help="Your servers with their roles, terms and timers. A list called log is the grid: each cell holds its "
-    "entry's term, and a bar marks the commit index. The table has the other attributes; what has just changed is "
-    "underlined.",
+    help="Shows your servers with their roles, terms and timers. A list named log appears as a grid, where each cell "
+    "shows an entry's term and a bar marks the commit index. The table lists the other attributes, with recent "
+    "changes underlined.",
     picture=draw_tile,
     inspect=lambda view: Inspection(rows=_facts(view)),
     messages=dict.fromkeys((Message, Numbered), LABEL),

@@ -13,7 +13,7 @@ from tui.systems.own_servers import Changes, ShownCluster, ShownServer, draw_clu
 from tui.tiles.graph import clients_of
 from tui.tiles.member import Member
 
-FACTS = {"in": "messages in", "out": "messages out", "said": "printed last"}
+FACTS = {"in": "messages in", "out": "messages out", "said": "last output"}
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:

@@ -17,10 +17,10 @@ def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) ->
 
 DISPLAY = Display(
     name="paxos",
-    help="One node leads, and has the others accept a value for each slot of the log. Each card has the ballot "
-    "that a node has promised, and its election timer as a bar. When that runs out, the node asks for promises of a "
-    "higher ballot. A zoom adds the slots: each is a column, and a cell holds the ballot in which its value was "
-    "accepted. A dot is a hole.",
+    help="The leader proposes a value for each log slot, and the other nodes accept it. Each card shows a node's "
+    "promised ballot and a bar for its election timer. When the timer expires, the node requests promises for a "
+    "higher ballot. Zoom in to see the slots: each column is a slot, and each cell shows the ballot in which its "
+    "value was accepted. A dot marks a gap.",
     picture=draw_tile,
     messages=MESSAGES,
     actions={"elect": transfer, "voter": change_voters},

@@ -40,7 +40,7 @@ def _phase_words(message: Record) -> str:
         case log.Promise(ballot=ballot, accepted=accepted):
             return f"promise {ballot}" + (f", has {counted(len(accepted), 'value')}" if accepted else "")
         case log.Refused(ballot=ballot, promised=promised):
-            return f"refuses {ballot}: {promised}"
+            return f"rejects {ballot}: {promised}"
         case log.Accept(ballot=ballot, first_slot=first, values=values):
             return f"accept? {ballot} {_slots(first, first + len(values) - 1)}" + _value(values)
         case log.Accepted(ballot=ballot, first_slot=first, last_slot=last):

@@ -27,13 +27,13 @@ from tui.tiles.logs import Entry, Log, Logs, Terms
 from tui.tiles.member import Member, Tally, leaders
 
 REASONS: Reasons = {
-    rules.ANSWER_PRE_PREPARE: ("follows {leader}", "it has heard {leader} lately"),
-    rules.STICKINESS: ("follows {leader}", "it has heard {leader} lately"),
-    rules.MAY_STILL_LEAD: ("has a leader", "it has heard a leader lately"),
+    rules.ANSWER_PRE_PREPARE: ("follows {leader}", "it recently heard from {leader}"),
+    rules.STICKINESS: ("follows {leader}", "it recently heard from {leader}"),
+    rules.MAY_STILL_LEAD: ("has a leader", "it recently heard from a leader"),
     rules.JUST_PROMISED: ("has {promised}", "it has promised ballot {promised}"),
     rules.P1A: ("has {promised}", "it has promised ballot {promised}"),
     rules.REFUSE_LEADER: ("has {promised}", "it has promised ballot {promised}"),
-    rules.WIPED: ("", "it was wiped, and knows nothing of these slots"),
+    rules.WIPED: ("", "it was wiped and has no record of these slots"),
 }
 TERMS = Terms("slot", "ballot", "chosen", "not chosen")
 
@@ -164,7 +164,7 @@ def _tally(state: State) -> Tally:
 
 def _campaign(scene: Scene, state: State) -> Campaign:
     timer = scene.world.node(state.name).timers.get((scene.spec.name, "election"))
-    goal = "pre-votes for a new ballot" if state.preparation is None else f"promises of ballot {state.ballot}"
+    goal = "pre-votes for a new ballot" if state.preparation is None else f"promises for ballot {state.ballot}"
     return Campaign(state.name, goal, _tally(state), scene.world.now if timer is None else timer.set_at)
 
 

@@ -10,7 +10,7 @@ from tui.systems.primary_backup.tile import draw_tile
 
 DISPLAY = Display(
     name="primary_backup",
-    help="What each node holds. A primary also shows how far its backups are, and which of them it has given up.",
+    help="Shows the data on each node. A primary also shows its backups' progress and which backups it has dropped.",
     picture=draw_tile,
     messages={
         StateUpdate: Label(Kind.APPEND, lambda update: f"state {update.version}"),

@@ -83,7 +83,7 @@ def _store(row: Canvas, scene: Scene, views: Views, primaries: Mapping[str, Memb
     """
     stores = {each: {pair.key: visible(str(pair.value)) for pair in view.store.pairs} for each, view in views.items()}
     if name not in views:
-        row.fitted(0, 0, "its data is out of reach" if row.width > 24 else "")
+        row.fitted(0, 0, "its data is unavailable" if row.width > 24 else "")
     followed = scene.followed.key if scene.followed is not None else ""
     x = 0
 
@@ -110,4 +110,4 @@ def _store(row: Canvas, scene: Scene, views: Views, primaries: Mapping[str, Memb
 def _tell(flow: Flow, view: PrimaryBackupView) -> None:
     flow.line(2).say(f"{view.name} is primary in epoch {view.epoch}.")
     if given_up := [each.name for each in view.backups if each.given_up]:
-        flow.say(f"It has given up on {', '.join(given_up)}.", flow.canvas.colors.gold)
+        flow.say(f"It has dropped {', '.join(given_up)}.", flow.canvas.colors.gold)

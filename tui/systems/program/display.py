@@ -33,8 +33,9 @@ def direction(packet: Data | Datagram) -> Kind:
 
 DISPLAY = Display(
     name="program",
-    help="What each node runs, its open ports, its connections and its latest output. The event log has all of it. "
-    "A Raft shows its roles, terms and logs instead: a cell holds its entry's term. A bar marks the commit index.",
+    help="Shows each node's program, open ports, connections and latest output. The event log has the full output. A "
+    "Raft implementation shows roles, terms and logs instead: each cell shows an entry's term, and a bar marks "
+    "the commit index.",
     messages={
         Data: Label(direction, beginning),
         Datagram: Label(direction, beginning),

@@ -59,7 +59,7 @@ def _member(canvas: Canvas, name: str, role: str, claims: dict[str, str]) -> Mem
     if claims[name] != next(iter(claims.values())):
         return Member(name, f"led term {term}")
     crown = canvas.look.glyphs.roles[Role.LEADER]
-    meaning = "a program that has said it leads; no running one has named a later term"
+    meaning = "a program that reported being leader; no running program has reported a later term"
     return Member(name, "leader", crown, meaning, loud=True).numbered("term", term)
 
 

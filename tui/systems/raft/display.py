@@ -25,10 +25,10 @@ def alias(message: Record) -> str:
 
 DISPLAY = Display(
     name="raft",
-    help="One node leads, and copies its log to the followers. Each card has a node's term, and its election timer as "
-    "a bar. Heartbeats refill the bar; when it runs out, the node asks for votes to lead the next term. A zoom adds "
-    "each log's entries: a column is an index, and a cell holds its entry's term. ┃ marks the node's commit index, "
-    "and ≠ an entry that conflicts.",
+    help="The leader replicates its log to the followers. Each card shows a node's term and a bar for its election "
+    "timer. Heartbeats reset the timer; when it expires, the node requests votes for the next term. Zoom in to "
+    "see the log entries: each column is an index, and each cell shows the entry's term. ┃ marks the node's "
+    "commit index, and ≠ marks a conflicting entry.",
     picture=draw_tile,
     messages=MESSAGES,
     alias=alias,

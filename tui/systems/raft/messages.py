@@ -47,7 +47,7 @@ def raft_words(message: Record) -> str:
         case AppendEntries(prev_log_index=index, entries=entries):
             return _range("append", index + 1, index + len(entries)) if entries else f"beat({index})"
         case AppendEntriesResponse(term=term, success=False, match_index=0):
-            return f"refuses: T{term}"
+            return f"rejects: T{term}"
         case AppendEntriesResponse(success=success, match_index=index):
             return f"ack({index})" if success else f"refuses({index})"
         case RequestVote(term=term, pre_vote=pre_vote):
@@ -73,7 +73,7 @@ MESSAGES: dict[type[Record], Label] = {
     **dict.fromkeys((Connect, Connected, GoAway, OpenStream, Disconnected, ConnectionReset), Label(Kind.OTHER)),
     NotProposed: Label(Kind.ANSWER, lambda error: f"no leader {error.sequence}"),
     RequestTimedOut: Label(Kind.ANSWER, lambda error: f"timed out {error.sequence}"),
-    AnswerSent: Label(Kind.BEAT, "answer sent"),
+    AnswerSent: Label(Kind.BEAT, "response sent"),
     LinkHeartbeat: Label(Kind.BEAT, "link alive"),
 }
 

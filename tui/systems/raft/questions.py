@@ -28,7 +28,7 @@ def questions(situation: Situation) -> Iterator[Question]:
         yield _other_timeout(situation)
     if kind in (FaultKind.NONE, FaultKind.LOAD, FaultKind.OTHER):
         yield Question(
-            words=f"{situation.title}'s nodes were far apart, 20 to 40 ms from each other",
+            words=f"{situation.title}'s nodes were far apart (20 to 40 ms latency)",
             settings=("network.latency=20ms..40ms",),
             values=("close", "far apart"),
         )
@@ -68,7 +68,7 @@ def _other_timeout(situation: Situation) -> Question:
 def _without_pre_vote(situation: Situation) -> Question:
     name = situation.service.name
     return Question(
-        words=f"any {situation.title} node that misses the leader could force an election",
+        words=f"any {situation.title} node that times out could force an election",
         settings=(f"{name}.pre_vote=false", f"{name}.leader_stickiness=false"),
         values=("pre-vote", "no pre-vote"),
     )

@@ -39,14 +39,14 @@ REASONS: Reasons = {
     rules.ONE_VOTE: ("voted {other}", "it has voted for {other} in this term"),
     rules.UP_TO_DATE: ("newer log", "its log then ended in term {term}, the candidate's in {old_term}"),
     rules.LOG_TOO_SHORT: ("longer log", "its log then ended at index {index}, the candidate's at {last}"),
-    rules.STALE_CANDIDATE: ("in term {term}", "it was in term {term} already"),
-    rules.STICK_TO_ITSELF: ("was leading", "it was leading when asked"),
-    rules.STICKINESS: ("follows {leader}", "it had just heard {leader}, and sent no answer"),
-    rules.STILL_LEADS: ("follows {leader}", "it has heard {leader} lately"),
-    rules.STICK_TO_UNKNOWN: ("has a leader", "it had just heard a leader, and sent no answer"),
-    rules.MAY_STILL_LEAD: ("has a leader", "it has heard a leader lately"),
+    rules.STALE_CANDIDATE: ("in term {term}", "it was already in term {term}"),
+    rules.STICK_TO_ITSELF: ("was leading", "it was the leader at the time"),
+    rules.STICKINESS: ("follows {leader}", "it had just heard from {leader} and did not respond"),
+    rules.STILL_LEADS: ("follows {leader}", "it recently heard from {leader}"),
+    rules.STICK_TO_UNKNOWN: ("has a leader", "it had just heard from a leader and did not respond"),
+    rules.MAY_STILL_LEAD: ("has a leader", "it recently heard from a leader"),
     rules.LEASE_MAY_RUN: ("", "a leader may still hold a lease"),
-    rules.WIPED: ("", "the candidate's log lacks the latest change of members"),
+    rules.WIPED: ("", "the candidate's log is missing the latest membership change"),
 }
 TERMS = Terms("index", "term", "committed", "uncommitted")
 

@@ -11,7 +11,7 @@ from tui.systems.redis_server.tile import draw_tile
 
 DISPLAY = Display(
     name="redis_server",
-    help="Who takes writes, and the last writes that each node has.",
+    help="Shows which node accepts writes, and the latest writes on each node.",
     picture=draw_tile,
     messages={
         # An acknowledgement does not show whether it is for a write, so the whole exchange keeps its pace.

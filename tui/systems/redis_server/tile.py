@@ -48,7 +48,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         if name in servers:
             _writes(row, servers[name].writes)
         elif row.width > 24:
-            row.text(0, 0, "its data is out of reach")
+            row.text(0, 0, "its data is unavailable")
 
     def draw_panel(panel: Canvas) -> None:
         panel.fitted(0, 0, "writes, newest first")
@@ -101,7 +101,7 @@ def _writes(row: Canvas, writes: list[Write]) -> None:
         text = each.text
         color = colors.text
         if each.is_doomed:
-            text = f"{text} (new primary lacks it)"
+            text = f"{text} (not on new primary)"
             color = colors.vermilion
         elif not each.is_synced:
             text = f"{text} (not on disk)"
@@ -118,4 +118,4 @@ def _tell(flow: Flow, spec: ServiceSpec, primaries: Mapping[str, RedisView]) -> 
     for name, view in primaries.items():
         blocked = f", {view.blocked} of them waiting" if view.blocked else ""
         flow.line(2).say(f"{name} has {counted(view.connections, 'connection')}{blocked}.")
-    flow.line(2).say(f"appendfsync {settings.appendfsync}, fail-over {'on' if settings.failover else 'off'}.")
+    flow.line(2).say(f"appendfsync {settings.appendfsync}, failover {'on' if settings.failover else 'off'}.")

@@ -26,8 +26,8 @@ WIDEST = 62
 KEPT, GAINED, LEAVING, MISSING = range(4)
 """The parts of a bar, from the left."""
 
-SHARE = "the share of all hash values for which a node is the first replica"
-HINTS = "hints: writes that a node keeps for a replica that did not answer"
+SHARE = "the fraction of the hash space for which a node is the first replica"
+HINTS = "hints: writes stored for an unresponsive replica (hinted handoff)"
 
 
 class Bars(NamedTuple):
@@ -201,10 +201,10 @@ def draw_bar(row: Canvas, holding: Holding, longest: int) -> None:
     color = color_of(row, holding.node, holding.trouble)
     plain = ink(color, row.ground)
     looks = (
-        (glyphs.block, plain, "copies of keys that a node holds"),
-        ("+", ink(row.colors.ink, color, bold=True), "copies that a node has gained in a rebalance"),
-        (glyphs.open_block, plain, "copies that a node gives up; it deletes them once the rebalance has ended"),
-        (glyphs.missing, plain, "copies that belong on a node, and have not arrived"),
+        (glyphs.block, plain, "copies (replicas) of keys stored on a node"),
+        ("+", ink(row.colors.ink, color, bold=True), "replicas that a node gained in a rebalance"),
+        (glyphs.open_block, plain, "replicas moving off a node, which deletes them after the rebalance"),
+        (glyphs.missing, plain, "replicas assigned to a node that have not arrived yet"),
     )
     x = 0
     for (sign, style, meaning), length in zip(looks, _lengths(_parts(holding), row.width / longest), strict=True):

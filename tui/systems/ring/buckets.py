@@ -43,7 +43,7 @@ def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: 
             canvas.target(x, y, pitch, "node", node)
             canvas.explain(marks.get(node, "?"), style, "a bucket of hash values: bucket i belongs to node i mod n")
         if rows[0].owner_of_range(number) != rows[-1].owner_of_range(number):
-            canvas.sign(x + (pitch - 1) // 2, top + 3, "↑", canvas.colors.bright, "a bucket that gets another owner")
+            canvas.sign(x + (pitch - 1) // 2, top + 3, "↑", canvas.colors.bright, "a bucket that changes owner")
     flow = Flow(canvas.part(0, parts * height + 1 + (len(rows) == 1), canvas.width, canvas.height))
     if len(rows) == 1:
         flow.say(f"node = bucket mod {divisor(spread.new.members)}")

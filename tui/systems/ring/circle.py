@@ -218,9 +218,11 @@ class RingPicture:
 
     def _explain(self, canvas: Canvas, arcs: list[Arc]) -> None:
         block = canvas.look.glyphs.sparks[-1]
-        canvas.explain(block, arcs[0].color, "an arc, to scale: it belongs to the token at its clockwise end")
+        canvas.explain(
+            block, arcs[0].color, "a token range, drawn to scale and owned by the token at its clockwise end"
+        )
         if thick := next((arc for arc in arcs if arc.is_thick), None):
-            canvas.explain(block, thick.color, "a thick arc: the latest rebalance moves its keys")
+            canvas.explain(block, thick.color, "a range whose keys move in the latest rebalance")
 
     # ------------------------------------------------------------ keys
 
@@ -246,7 +248,7 @@ class RingPicture:
                 dots.dot(x, y, self._key_look(canvas, name)[1])
         dots.draw(canvas)
         dot = canvas.look.glyphs.thin
-        canvas.explain(dot, canvas.colors.dim, "a key, outside the ring. Once moved, it has its receiver's colour.")
+        canvas.explain(dot, canvas.colors.dim, "a key, drawn outside the ring; a moved key takes its new node's colour")
 
     def _name_keys(self, labels: Labels) -> None:
         """A name points away from the ring, with its dot at the key's place. Without room, the dot stands alone."""

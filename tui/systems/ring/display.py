@@ -46,15 +46,15 @@ def inspect(view: Record) -> Inspection:
     """The picture counts no tombstones, so the view's `keys` may be more."""
     if not isinstance(view, RingView):
         return NOTHING
-    return Inspection((("stored", f"{counted(view.keys, 'key')}, deleted ones included"),))
+    return Inspection((("stored", f"{counted(view.keys, 'key')}, including deleted keys"),))
 
 
 DISPLAY = Display(
     name="ring",
-    help="The ring of all hash values, to scale. Each arc belongs to the token at its clockwise end. A bar counts the "
-    "copies that a node holds. In a rebalance, arcs change colour, and bars gain + and give up their hollow part. "
-    "Choose a key with up and down, a click, or a get or put in the console to see its replicas. N removes the "
-    "selected node, or adds it again.",
+    help="The ring shows the hash space to scale. Each arc (token range) belongs to the token at its clockwise end. "
+    "Each bar counts the copies (replicas) on a node. During a rebalance, arcs change colour, + marks incoming "
+    "replicas, and hollow blocks mark outgoing ones. To see a key's replicas, click it, press Up or Down, or run "
+    "get or put in the console. Press N to remove the selected node or add it back.",
     picture=draw_tile,
     messages=MESSAGES,
     inspect=inspect,

@@ -110,13 +110,13 @@ def _copy(cell: Canvas, block: str, spread: Spread, node: str, name: str) -> Non
     homes = spread.new.homes(name, spread.settings.n) if name in spread.keys else ()
     if name in spread.stored[node]:
         if node in spread.idle:
-            cell.sign(0, 0, "✕" * cell.width, cell.colors.faint, "a chunk on a node that does not run")
+            cell.sign(0, 0, "✕" * cell.width, cell.colors.faint, "a chunk on a node that is not running")
         elif homes and node not in homes:
-            cell.sign(0, 0, glyphs.compacted * cell.width, color, "a chunk that this node hands over")
+            cell.sign(0, 0, glyphs.compacted * cell.width, color, "a chunk that this node is transferring")
         else:
             cell.sign(0, 0, block, color, "a chunk that this node holds")
     elif node in homes:
-        cell.sign(0, 0, glyphs.open_block, color, "a chunk that belongs on this node, and is not there yet")
+        cell.sign(0, 0, glyphs.open_block, color, "a chunk assigned to this node that has not arrived yet")
     else:
         cell.text(0, 0, glyphs.missing, cell.colors.line)
 
@@ -139,9 +139,9 @@ def _transferred(cell: Canvas, block: str, state: str) -> None:
         cell.put(0, 0, block, style)
         cell.explain(block[:1], style, "a chunk that the client has written or read")
     elif state == "asked":
-        cell.sign(0, 0, "▃" * cell.width, colors.gold, "a chunk that the client waits for")
+        cell.sign(0, 0, "▃" * cell.width, colors.gold, "a chunk that the client is waiting for")
     elif state == "lost":
-        cell.sign(0, 0, "✕" * cell.width, colors.vermilion, "a chunk that the client has given up")
+        cell.sign(0, 0, "✕" * cell.width, colors.vermilion, "a chunk that the client has abandoned")
     else:
         cell.text(0, 0, cell.look.glyphs.missing, colors.line)
 

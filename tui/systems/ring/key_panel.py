@@ -72,7 +72,7 @@ def _plus(face: KeyFace, replica: Replica) -> str:
 def _sign(canvas: Canvas, x: int, y: int, replica: Replica) -> int:
     colors = canvas.colors
     if replica.copy is Copy.HINT:
-        meaning = "hints: writes that a node keeps for a replica that did not answer"
+        meaning = "hints: writes stored for an unresponsive replica (hinted handoff)"
         return canvas.sign(x, y, canvas.look.glyphs.kinds[Kind.HINT], colors.gold, meaning)
     color = {"✓": colors.mint, "✕": colors.vermilion}.get(SIGNS[replica.copy], colors.gold)
     who = "another node" if replica.token is None else "a replica of the key"

@@ -31,7 +31,7 @@ def draw_walk(labels: Labels, oval: Oval, key: KeyFace, has_name: bool, is_plain
         name = clip(visible(with_short_chunks(key.key)), LONGEST)
     text, at = (name + mark, 1) if key.place < 0.5 else (mark + name, 0)  # The name points inwards.
     labels.put(text, bright, [oval.inside(key.place, LANE)], ("item", key.key), at)
-    canvas.explain(mark, canvas.colors.bright, "the hash of the key that is shown in full")
+    canvas.explain(mark, canvas.colors.bright, "the hash of the selected key")
 
     ways = _draw_stops(labels, oval, key, is_plain)
     dots = Dots()
@@ -66,7 +66,7 @@ def _draw_stops(labels: Labels, oval: Oval, key: KeyFace, is_plain: bool) -> lis
         points = (oval.inside(key.place + way + more * step, LANE + len(text) // 2) for more in range(40))
         target = ("", "") if is_plain else ("node", node)  # Or a lesson would point at the number.
         ways.append(way + step * (labels.put(text, style, points, target) - 1))
-    meaning = "the key's replicas: the first different nodes that a walk clockwise meets"
+    meaning = "the key's replicas: the first distinct nodes clockwise from its hash"
     canvas.explain("1st", canvas.colors.bright, meaning)
     return ways
 

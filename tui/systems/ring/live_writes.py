@@ -50,7 +50,7 @@ def draw_one_write(canvas: Canvas, scene: Scene, spread: Spread, oval: Oval) -> 
     word = x - len("write ") if place < 0.5 else x + len("• ")  # It points inwards.
     if _is_blank(canvas, word - 1, y, len(" write ")):
         canvas.text(word, y, "write")
-    canvas.sign(x, y, "•", canvas.colors.bright, "a write, on its way past the nodes that store its key")
+    canvas.sign(x, y, "•", canvas.colors.bright, "a write in flight to its key's replicas")
 
 
 def _is_blank(canvas: Canvas, x: int, y: int, width: int) -> bool:

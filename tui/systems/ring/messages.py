@@ -130,7 +130,7 @@ def _failure_words(message: Record) -> str:
         case PingRequest(target=target):
             return f"ping {target} for me"
         case Ack(node=node):
-            return f"{node} lives"
+            return f"{node} is alive"
         case Reconnect(channel=channel):
             return f"connect ({channel})"
         case Reconnected(channel=channel):
@@ -163,11 +163,11 @@ def _ring_words(message: Record) -> str:
         case Prepare(epoch=epoch, ballot=ballot):
             return f"prepare epoch {epoch}, {ballot.round}.{ballot.proposer}"
         case Promise(epoch=epoch, granted=granted):
-            return f"{'promises' if granted else 'refuses'} epoch {epoch}"
+            return f"{'promises' if granted else 'rejects'} epoch {epoch}"
         case Accept(ring=ring):
             return f"accept epoch {ring.epoch}"
         case Accepted(epoch=epoch, granted=granted):
-            return f"{'accepts' if granted else 'refuses'} epoch {epoch}"
+            return f"{'accepts' if granted else 'rejects'} epoch {epoch}"
         case _:
             return ""
 

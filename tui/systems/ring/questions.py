@@ -39,13 +39,13 @@ def _strict_quorum(situation: Situation) -> Question:
     name = situation.service.name
     settings = _settings(situation)
     changes = [f"{name}.sloppy_quorum=false"]
-    meaning = "no node stands in for another"
+    meaning = "no fallback nodes"
     if settings.r + settings.w <= settings.n:
         readers = settings.n - settings.w + 1
         changes.append(f"{name}.r={readers}")
         meaning = f"a read needs {readers} of a key's own replicas"
     return Question(
-        words=f"{situation.title} had a strict quorum: {meaning}",
+        words=f"{situation.title} had a strict quorum ({meaning})",
         settings=tuple(changes),
         values=("sloppy" if settings.sloppy_quorum else f"r={settings.r}", "strict"),
         is_about_stale_reads=situation.has_stale_reads,

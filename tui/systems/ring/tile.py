@@ -309,7 +309,7 @@ class _Tile:
         flow = Flow(canvas.part(0, rows + 1 if rows else 0, canvas.width, canvas.height))
         if not spread.is_moving:
             for names in spread.believers[1:3]:
-                flow.line(2).say(f"{they(names, 'goes', 'go')} by a different list of members.", canvas.colors.gold)
+                flow.line(2).say(f"{they(names, 'has', 'have')} a different membership list.", canvas.colors.gold)
         if rows:
             return
         settings = spread.settings
@@ -318,7 +318,7 @@ class _Tile:
             noun = "node" if settings.sloppy_quorum and settings.hinted_handoff else "replica"  # Stand-ins count, too.
             flow.say(f"By default, a write waits for {counted(settings.w, noun)}, and a read for {settings.r}.")
         if flow.gap(2).rows_left >= note_rows and spread.hottest and not spread.is_named:
-            flow.say(f"Most requests: {', '.join(visible(key[-12:]) for key in spread.hottest)}.")
+            flow.say(f"Hottest keys: {', '.join(visible(key[-12:]) for key in spread.hottest)}.")
 
     def _draw_machines(self, canvas: Canvas) -> None:
         """The graph of the messages, or the machines in one row."""
@@ -336,7 +336,7 @@ class _Tile:
             return Member(name, spread.idle[name], ill=True)
         caption = ""
         if name not in spread.ring.everyone:
-            caption = "no member"
+            caption = "non-member"
         elif self._scene.shows("statistics"):
             caption = counted(len(spread.stored[name]), "key")
         remark = ""

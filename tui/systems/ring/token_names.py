@@ -23,9 +23,9 @@ DETOURS = sorted(product(range(-8, 9), (0, 2, -2, 4)), key=lambda way: abs(way[0
 """Where a name on the band may go, the nearest first: half columns along the ring, and columns inside it."""
 
 MEANINGS = {
-    "": "a token: a place on the ring that belongs to a node. The node owns the arc that ends there.",
+    "": "a token: a node's position on the ring. The node owns the arc that ends there.",
     "+": "a new token: its node takes over the arc that ends there",
-    "-": "a token that is to go: the next one clockwise takes over its arc",
+    "-": "a token being removed: the next one clockwise takes over its arc",
 }
 
 

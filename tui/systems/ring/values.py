@@ -38,9 +38,9 @@ class Copy(Enum):
     BEHIND = "lacks a write"
     NOTHING = "has nothing"
     DOWN = "down"
-    IDLE = "does not run"
+    IDLE = "is not running"
     HINT = "hint for"
-    STRAY = "is no owner"
+    STRAY = "is not an owner"
 
 
 class Replica(Struct, frozen=True):

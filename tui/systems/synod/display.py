@@ -8,8 +8,9 @@ from tui.systems.synod.tile import draw_tile
 
 DISPLAY = Display(
     name="synod",
-    help="Paxos for a single value. A proposer shows its promises (1b), then its accepts (2b). The table has what each "
-    "acceptor has promised and accepted. In a duel, the ballots keep growing.",
+    help="Paxos for a single value. A proposer shows the promises (1b) and then the acceptances (2b) it has received. "
+    "The table shows what each acceptor has promised and accepted. When proposers duel, ballot numbers keep "
+    "rising.",
     picture=draw_tile,
     messages=MESSAGES,
 )

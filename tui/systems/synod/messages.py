@@ -21,7 +21,7 @@ def synod_words(message: Record) -> str:
         case synod.Promise(ballot, accepted, value):
             return f"promise {ballot}" + (f", has {value} of {accepted}" if value is not None else "")
         case synod.Nack(ballot, promised):
-            return f"refuses {ballot}: {promised}"
+            return f"rejects {ballot}: {promised}"
         case synod.Accept(ballot, value):
             return f"accept? {ballot} {value}"
         case synod.Accepted(ballot, value):

@@ -135,7 +135,7 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
     views = [*state.views.values()]
     chosen = state.chosen
     if len(chosen) > 1:
-        yield f"Agreement is broken: {listed(chosen)} are {'all' if chosen[2:] else 'both'} chosen."
+        yield f"Agreement is violated: {listed(chosen)} are {'all' if chosen[2:] else 'both'} chosen."
     elif chosen and not state.is_forgotten:
         if why_broken(len(state.voters or state.servers.names), state.quorums):
             yield "These quorums need not overlap, so a later ballot can choose another value."

@@ -72,7 +72,7 @@ WORDS: list[tuple[Record, Kind, str]] = [
     (FetchResponse("c1.1", 4), Kind.PULL, "nothing new"),
     (MetadataQuorum(BEAT), Kind.BEAT, "metadata beat(4)"),
     (MetadataQuorum(RequestVote(3, "n1", 4, 3)), Kind.VOTE_REQUEST, "metadata vote? T3"),
-    (HeartbeatRequest("c1.1", 4, "g", 1, "m"*3, ""), Kind.BEAT, "heartbeat of g"),
+    (HeartbeatRequest("c1.1", 4, "g", 1, "m"*3, ""), Kind.BEAT, "heartbeat for g"),
     (HeartbeatResponse("c1.1", 4, Error.REBALANCE_IN_PROGRESS), Kind.REFUSAL, "heartbeat: REBALANCE_IN_PROGRESS"),
     (JoinGroupRequest("c1.1", 4, "g", "", "", 1, 1, ()), Kind.GROUP, "joins g"),
     (SyncGroupResponse("c1.1", 4, partitions=(ORDERS,)), Kind.GROUP, "gets orders/0"),

@@ -26,7 +26,7 @@ def test_a_partition_that_changes_hands_shows_both_owners_and_counts_as_unread_m
             text = text_of(board, "broker", size)
             assert re.search(r"p3 .*c1 → c2", text), text
             assert re.search(r"c2 .*has none +target p2 p3", text), text
-        assert re.search(r"c1 +epoch 1 +has p0 p1 p2 p3 +target p0 p1 +gives up p2 p3", text_of(board, "broker"))
+        assert re.search(r"c1 +epoch 1 +has p0 p1 p2 p3 +target p0 p1 +revoking p2 p3", text_of(board, "broker"))
         assert re.search("c1 ?→ ?c2", text_of(board, "broker", SMALL_TILE))
         since = session.world.now
         step_until(board, lambda: session.world.now > since + 100_000)
@@ -46,7 +46,7 @@ def test_the_earlier_life_of_a_restarted_member_is_shown_until_its_session_ends(
         session.run_until(session.world.now + 1_000_000)
         text = text_of(board, "broker")
         assert re.search(r"p3 .* old c2 → c2", text), text
-        assert re.search(r"old c2 +epoch 2 +has p2 p3 +target p2 +must yield p3", text), text
+        assert re.search(r"old c2 +epoch 2 +has p2 p3 +target p2 +must revoke p3", text), text
 
 
 @pytest.mark.slow
@@ -58,4 +58,4 @@ def test_the_other_groups_say_how_many_partitions_they_have_stopped() -> None:
         session.do("group eager add c1 orders")
         session.run_until(session.world.now + 500_000)
         text = text_of(board, "broker", LESSON)
-        assert "group eager: rebalancing, 3 partitions without a reader" in text, text
+        assert "group eager: rebalancing, 3 partitions unassigned" in text, text

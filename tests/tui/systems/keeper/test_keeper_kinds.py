@@ -55,7 +55,7 @@ WORDS: list[tuple[Record, Kind, str]] = [
     (peer(zab.Forwarded(forwarding.Touched((3, 5)))), Kind.BEAT, "2 sessions active"),
     (peer(zab.Forwarded(forwarding.ForwardedRequest(3, 1, Create("/a")))), Kind.CLIENT, "forwards create /a"),
     (segment(None), Kind.SEGMENT, "channel: acknowledged"),
-    (peer(Fragment(4_096)), Kind.SEGMENT, "channel: 4,096 bytes of something large"),
+    (peer(Fragment(4_096)), Kind.SEGMENT, "channel: 4,096 bytes of a large message"),
     (segment(keeper.ConnectRequest("c1", 0, "", 1_000_000, AT)), Kind.SESSION, "a new session?"),
     (segment(keeper.ClientRequest(1, GetData("/config", watch=True))), Kind.CLIENT, "get -w /config"),
     (segment(keeper.Reply(1, AT)), Kind.ANSWER, "reply 1"),

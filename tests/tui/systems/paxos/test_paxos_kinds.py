@@ -29,7 +29,7 @@ WORDS: list[tuple[Record, Kind, str]] = [
     (log.Prepare(SEVEN, 12), Kind.PREPARE, "prepare 7.n3 from 12"),
     (log.Promise(SEVEN, 12, (log.Proposal(12, SEVEN, NoOp()),), 0, 11), Kind.PROMISE, "promise 7.n3, has 1 value"),
     (log.PrePromise(1, False, SEVEN, 11), Kind.NO_VOTE, "there is a leader"),
-    (log.Refused(SEVEN, Ballot(8, "n2")), Kind.REFUSAL, "refuses 7.n3: 8.n2"),
+    (log.Refused(SEVEN, Ballot(8, "n2")), Kind.REFUSAL, "rejects 7.n3: 8.n2"),
     (log.Accept(SEVEN, 12, (PUT,), 11), Kind.ACCEPT, "accept? 7.n3 slot 12: put x 1"),
     (log.Accept(SEVEN, 12, (PUT, NoOp()), 11), Kind.ACCEPT, "accept? 7.n3 slots 12-13"),
     (log.Accepted(SEVEN, 12, 12), Kind.ACCEPTED, "accepted 7.n3 slot 12"),

@@ -63,7 +63,7 @@ WORDS = [
     (StillKept(7, ("k1",), False), Kind.COMPARE, "keeps 1 key of them"),
     (RingIs(Ring(3, (Member("n1"),))), Kind.TABLE, "epoch 3"),
     (Promise(2, Ballot(1, "n1"), True, Ballot(1, "n1"), None, None), Kind.AGREEMENT, "promises epoch 2"),
-    (Accepted(2, Ballot(1, "n1"), False, Ballot(2, "n2")), Kind.REFUSAL, "refuses epoch 2"),
+    (Accepted(2, Ballot(1, "n1"), False, Ballot(2, "n2")), Kind.REFUSAL, "rejects epoch 2"),
     (PingRequest(1, "n2", ()), Kind.PING, "ping n2 for me"),
 ]
 
