@@ -20,7 +20,7 @@ PRE_PREPARE = Rule(
 ANSWER_PRE_PREPARE = Rule(
     "paxos.dissertation.9.6.answer",
     "dissertation 9.6",
-    "@ tell[s] {candidate} not to start a ballot: [it|they] still take[s] {leader} for the leader.",
+    "@ tell[s] {candidate} not to start a ballot: [it|they] still consider[s] {leader} the leader.",
 )
 """A server that hears a leader, or expects one, advises against a new ballot."""
 MAY_STILL_LEAD = ANSWER_PRE_PREPARE.worded(

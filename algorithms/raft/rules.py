@@ -54,7 +54,7 @@ LOG_TOO_SHORT = UP_TO_DATE.worded("the candidate's log is too short (it ends at 
 STICKINESS = Rule(
     "raft.dissertation.4.2.3",
     "dissertation 4.2.3",
-    "@ ignore[s] {candidate}'s vote request for term {term}, because [it|they] heard the leader {leader} lately.",
+    "@ ignore[s] {candidate}'s vote request for term {term}, because [it|they] recently heard from leader {leader}.",
 )
 """A server that hears a leader ignores campaigns."""
 STICK_TO_UNKNOWN = STICKINESS.worded(
@@ -76,7 +76,7 @@ ANSWER_PRE_VOTE = Rule(
     "@ reject[s] {candidate}'s pre-vote request for term {term}: {reason}.",
 )
 """A server that hears a leader would not vote for another one."""
-STILL_LEADS = ANSWER_PRE_VOTE.worded("[it|they] still take[s] {leader} for the leader")
+STILL_LEADS = ANSWER_PRE_VOTE.worded("[it|they] still consider[s] {leader} the leader")
 MAY_STILL_LEAD = ANSWER_PRE_VOTE.worded("the current leader may still be active")
 
 # ---------------------------------------------------------------- log replication

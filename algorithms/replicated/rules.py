@@ -84,7 +84,7 @@ RETRY_AT_BUSY = FIND_LEADER.worded("@ [retries|retry] [its|their] {request} on {
 REDIRECTED = FIND_LEADER.worded(
     "@ [retries|retry] [its|their] {request} on {target}: {server} says that {target} is the leader."
 )
-NO_LEADER_KNOWN = FIND_LEADER.worded("@ will retry [its|their] {request} shortly: {server} has turned it away.")
+NO_LEADER_KNOWN = FIND_LEADER.worded("@ will retry [its|their] {request} shortly: {server} rejected it.")
 GET = FIND_LEADER.worded("read of {key}")
 PUT = FIND_LEADER.worded("write of the value {value} to {key}")
 COMPARE_AND_SET = FIND_LEADER.worded("compare-and-set of {key} (from {old_value} to {value})")

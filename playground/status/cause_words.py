@@ -82,7 +82,7 @@ def in_words(cause: Cause | None) -> str:
         nodes=counted(cause.needed, "node"),
     )
     if cause.lacks_controller:
-        clause += ", and no controller has a majority either"
+        clause += ", and the controller quorum is also lost"
     return f"{clause} ({cause.timeout})" if cause.timeout else clause
 
 

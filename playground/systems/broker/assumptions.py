@@ -66,7 +66,7 @@ ASSUMPTIONS = (
         "Assumes {replicas} replicas and min.insync.replicas=2 (Kafka defaults to 1 for both)",
         lambda run: _rests_on_replicas(run) and not _has_own_minimum(run),
         unless_stated=("default_replication_factor", "min_insync_replicas"),
-        purpose="use the defaults",
+        purpose="compare",
         settings=("default.replication.factor=1", "min.insync.replicas=1"),
         values=_counts,
     ),

@@ -570,8 +570,8 @@ class RingSettling:
         is_hinted = now > self._written_at + max(JUST_NOW, state.settings.operation_timeout)
         if self._unrest and is_hinted and waits_for_an_operator(state.settings):
             self._unrest = unrest(self._session.world, self._service, may_differ=True, hint_age=hint_age)
-            return None if self._unrest else "a fresh write could be read, no hint was left and nothing moved"
-        return None if self._unrest else "a fresh write could be read, and all replicas were equal and nothing moved"
+            return None if self._unrest else "a fresh write could be read, no hints remained and no data was moving"
+        return None if self._unrest else "a fresh write could be read, all replicas matched and no data was moving"
 
     def begin_overtime(self, spec: ServiceSpec) -> int:
         """A node is first seen alive again, and then gets its data. Probes and anti-entropy go to one peer in a round,

@@ -256,7 +256,7 @@ BROKER = {
         f.runs(name) and not f.is_shut_down(name) and any(name in lagging(it) for it in f.partitions())
         for name in names
     ),
-    "<n> has fallen behind on <*>( by the leader's <*>)? and is out of sync .removed from the ISR.": has_lagged,
+    "<n> has fallen behind on <*>( by the leader's <*>)? and is out of sync .not in the ISR.": has_lagged,
     "<ns> {is} back in sync": lambda f, names: not any(lagging(it) & {*names} for it in f.partitions()),
     "metadata differ|<ns> {has} metadata that the controller <n> has lost": lambda f, *_: (
         sum("wipe" in each.text for each in f.session.interventions) > 1

@@ -137,9 +137,9 @@ RING = {
     "The nodes disagree about the ring's membership": lambda f: (
         len({f.state(it).ring.everyone for it in f.running}) > 1
     ),
-    "(The network is split .partitioned., so t|T)he sides consider each other dead": are_estranged,
+    "(Across the partition, t|T)he sides consider each other dead": are_estranged,
     "Hints kept on each side: <*>": side_hints,
-    "<n> {misses} <ns>, so it saves unconfirmed writes for later .hinted handoff.": lambda f, name, targets: (
+    "<n> {misses} <ns> and saves writes for later .hinted handoff.": lambda f, name, targets: (
         not f.reach(name, targets) and all(f.hints([name], [each]) for each in targets)
     ),
     "The partition has healed|<ns> have reconnected": lambda f, names: all_know(f, names or f.ring.everyone),
@@ -217,7 +217,7 @@ RING = {
     "<#> cop(y was|ies were) made( .<#> if placed by hash mod <#> instead of a ring.)?": lambda f, made, rival, count: (
         made == f.arrived() and (count is None or (count == len(f.ring.names) and rival > len(f.moves())))
     ),
-    "The previous owner deletes a moved key once all of its replicas have stored it": lambda f: f.arrived() > 0,
+    "Old owners delete moved keys once all replicas have them": lambda f: f.arrived() > 0,
     "The membership change is rolled back, and the keys stay where they were": lambda f: not f.ring.coming,
 }
 

@@ -113,9 +113,9 @@ def test_a_fault_outlasts_a_raised_timeout(timeout):
 @pytest.mark.parametrize(
     ("script", "options", "complaint"),
     [
-        ("wait 1s\nkill n1", "", 'leave out "kill n1"'),
-        ("shut down n1", "", "without other faults"),
-        ("rolling restart", "", "without other faults"),
+        ("wait 1s\nkill n1", "", 'remove "kill n1"'),
+        ("shut down n1", "", "no other faults"),
+        ("rolling restart", "", "no other faults"),
         ("wait 1s", "--profile leaders", "remove the random faults"),
         ("compare nodes=3,5", "", "choose it with --set nodes=3"),
         ("set nodes=3", "--save t.json", "are for one run"),

@@ -179,8 +179,8 @@ def test_a_topic_holds_its_records_during_a_hand_over_too():
         ("expect not 0.999 <= availability()", "write 99.9%"),
         ("wait until availability(ring) >= 1 within 1s", "write 100%"),
         ("expect outage(raft) < 1%", "is a duration"),
-        ("expect served(ring) > 99%", "write availability(ring)"),
-        ("show served(raft)", "write availability(raft)"),
+        ("expect served(ring) > 99%", "use availability(ring)"),
+        ("show served(raft)", "use availability(raft)"),
     ],
 )
 def test_a_condition_that_would_be_misread_is_refused_before_the_run(step, advice):

@@ -71,7 +71,7 @@ def test_a_group_whose_offsets_have_expired_reads_everything_again():
     assert RATE / 2 < twice <= RATE  # It had read for most of the first second.
     assert (result.figures["broker"].read_twice, result.figures["broker"].never_read) == (twice, 0)
     assert answer(run, "read-twice()") == twice
-    assert f"gets {twice} records twice: its offsets expired" in flowing(result)
+    assert f"receives {twice} records twice: its offsets expired" in flowing(result)
 
 
 @pytest.mark.slow

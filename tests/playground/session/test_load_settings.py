@@ -55,7 +55,7 @@ def test_real_clients_get_no_capacity():
         ('set capacity=100 / set shed_after=1s / set services=["ring"]', "time out after 250ms"),
         ("set capacity=10", "below 30"),
         ("use dashboard / set capacity=100", "has no effect on keeper"),
-        ("set capacity=100 / set traffic=50 / set workload.rate=5", "overrules"),
+        ("set capacity=100 / set traffic=50 / set workload.rate=5", "overrides"),
         ("set capacity 100", "writes a key"),
     ],
 )

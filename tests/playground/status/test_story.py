@@ -63,7 +63,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     )
     assert_told(
         sorted(told["ring"], key=lambda line: "hints" not in line),
-        rf".* cannot reach {old}, so it saves unconfirmed writes for later \(hinted handoff\).",
+        rf".* cannot reach {old} and saves writes for later \(hinted handoff\).",
         rf"n\d gets no response from {old} and suspects that it has failed.",
         f"{old} has not responded and is declared dead.",
         f"Unless {old} returns, it will be removed.",
@@ -96,7 +96,7 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     assert told["ring"] == [
         "n6 joins the ring, so 122 of 720 copies must move.",
         "The store now has 6 nodes; 122 copies were made (370 if placed by hash mod 6 instead of a ring).",
-        "The previous owner deletes a moved key once all of its replicas have stored it.",
+        "Old owners delete moved keys once all replicas have them.",
     ]
     assert told["broker"] == ["n6 is now a broker. Existing partitions move to it only by reassignment."]
     assert told["raft"] == ['n6 has no vote until the command "raft: members n1 n2 n3 n4 n5 n6" adds it.']
@@ -131,7 +131,7 @@ def test_a_reassignment_has_a_beginning_and_an_end():
 def test_a_replica_that_is_dropped_is_told_with_its_partitions_and_nobody_else_catches_up():
     session, monitor = watched(BROKERS)
     told = after(session, monitor, "cut n2 -- n3", 3 * SECOND)["broker"]
-    assert "n3 has fallen behind on p1 and is out of sync (removed from the ISR)." in told
+    assert "n3 has fallen behind on p1 and is out of sync (not in the ISR)." in told
     after(session, monitor, "heal")
     assert (
         after(session, monitor, "restart all", 3 * SECOND)["broker"].count("All replicas are listed as in sync again.")

@@ -305,7 +305,7 @@ def test_the_steps_say_when_the_load_ends_and_give_no_rate_for_a_closed_loop():
     assert _background(load("raft-leader-crash")) == [
         "Workload: c1 sends 20 requests per second, until 4 s at the latest."
     ]
-    assert _background(load("ring-hot-key")) == ["The plan: each client sends requests, until 6 s at the latest."]
+    assert _background(load("ring-hot-key")) == ["Workload: each client sends requests, until 6 s at the latest."]
 
 
 @pytest.mark.parametrize("typed", [(), ("restart n2",)])

@@ -319,7 +319,7 @@ def test_a_late_refusal_of_an_earlier_term_is_no_answer_to_the_present_campaign(
     for _ in range(60):
         board.do(then=40 * MS)
         text = board.text("raft", (200, 40))
-        if asked := re.search(r"n3 asks for \S+ \w+ term (\d+)", text):
+        if asked := re.search(r"n3 is requesting \S+ \w+ term (\d+)", text):
             campaigns += 1
             assert all(int(each) >= int(asked[1]) for each in re.findall(r"refuses? n3: \w+ is in term (\d+)", text))
     assert campaigns

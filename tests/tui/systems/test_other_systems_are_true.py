@@ -258,7 +258,7 @@ def test_a_paused_worker_shows_no_queue():
 def test_acceptors_that_suffice_for_phase_2_are_too_few_only_for_phase_1():
     with played("paxos-flexible-quorums") as board:
         board.run.run_to(130 * MS)
-        assert board.run.monitor.status("synod").sentence.endswith("and phase 1 needs 4.")
+        assert board.run.monitor.status("synod").sentence.endswith("available, phase 1 needs 4).")
 
 
 def test_the_start_of_a_loop_is_a_next_step():

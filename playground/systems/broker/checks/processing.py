@@ -22,7 +22,7 @@ from playground.checks.verdict import CheckResult
 from playground.systems.broker.checks.retained import Log
 
 PROCESSED_ONCE = "processed-once"
-GUARANTEE = "no group committed past a record that it never got, and no two committed transactions had the same input"
+GUARANTEE = "no group committed past a record it never received, and no two committed transactions had the same input"
 
 
 def _is_commit(message: object) -> bool:

@@ -30,7 +30,7 @@ from playground.systems.broker.checks.power_losses import PowerLosses
 from playground.systems.broker.lookup import Log as Log
 
 COMMITTED_STAYS = "committed-stays"
-GUARANTEES = {COMMITTED_STAYS: "no log dropped or changed a committed record, except by deleting it on purpose"}
+GUARANTEES = {COMMITTED_STAYS: "no log dropped or changed a committed record, except by intentional deletion"}
 NAMES = tuple(GUARANTEES)
 
 

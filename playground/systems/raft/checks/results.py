@@ -28,7 +28,7 @@ class Rule(Enum):
 SOURCES = {
     Rule.ELECTION_SAFETY: "Raft 5.2, Figure 3: at most one leader can be elected in a given term",
     Rule.LEADER_APPEND_ONLY: "Raft 5.3, Figure 3: a leader never overwrites or deletes entries in its log",
-    Rule.LOG_MATCHING: "Raft 5.3, Figure 3: two logs that have an entry of one index and term agree up to it",
+    Rule.LOG_MATCHING: "Raft 5.3, Figure 3: logs that share an entry's index and term are identical up to it",
     Rule.LEADER_COMPLETENESS: "Raft 5.4, Figure 3: a committed entry is in the logs of all leaders of later terms",
     Rule.STATE_MACHINE_SAFETY: "Raft 5.4.3, Figure 3: no two servers apply different entries at one index",
     Rule.COMMIT_INDEX_MONOTONE: "Raft Figure 2: commitIndex increases monotonically",

@@ -323,7 +323,7 @@ class QuorumWrite:
             (self.place is None, f"The leader logs the {self._noun}, and sends it to the other servers."),
             (not self.is_committed, "Once enough servers have confirmed it, the leader commits it."),
             (self._trail.outcome is None, "The client gets its answer."),
-            (not self.is_committed or self._behind(), "The other servers hear of the commit."),
+            (not self.is_committed or self._behind(), "The other servers learn of the commit."),
         )
         return [text for is_open, text in stages if is_open]
 

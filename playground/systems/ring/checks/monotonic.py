@@ -75,6 +75,6 @@ class MonotonicReads:
 
     def result(self) -> CheckResult:
         """The verdict so far."""
-        size = f"{counted(self.count, 'read')}, {self.went_back or 'none'} went back"
+        size = f"{counted(self.count, 'read')}, {self.went_back or 'none'} returned an older value"
         first = f", which was not promised: {self._first}" if self._first else ""
         return self.found.result(MONOTONIC_READS, size + first)

@@ -221,7 +221,7 @@ class LeastMoved:
             detail = f"{self._wrong[0].sentence}{more(len(self._wrong))}"
             return CheckResult(LEAST_MOVED, "fail", detail, tuple(self._wrong[:MOST]))
         if not self.changes:
-            return CheckResult(LEAST_MOVED, "pass", "no change of members was completed")
+            return CheckResult(LEAST_MOVED, "pass", "no membership change was completed")
         began = "it began" if self.changes == 1 else "they began"
         moved = f"{self.taken:,} bytes of values moved; when {began}, {self.least:,} were the least possible"
         return CheckResult(LEAST_MOVED, "pass", f"{counted(self.changes, 'change')} of members: {moved}")

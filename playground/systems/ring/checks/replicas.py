@@ -146,8 +146,8 @@ class Convergence:
             return CheckResult(REPLICAS_CONVERGE, "unknown", detail)
         longest = self._longest / SECOND
         size = (
-            f"{counted(self._equal, 'time')} a key was written or all had healed; its replicas were equal within "
-            f"{longest:.1f} s ({limit} are allowed){_on_the_way(len(self._differing))}"
+            f"checked {counted(self._equal, 'time')} after a write or healing; replicas converged within "
+            f"{longest:.1f} s (limit: {limit}){_on_the_way(len(self._differing))}"
         )
         return CheckResult(REPLICAS_CONVERGE, "pass", size)
 

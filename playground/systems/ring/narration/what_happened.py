@@ -225,7 +225,7 @@ class RingNarrator(Narrator):
         self.say(f"{text}.", actors, is_outcome=True, kind=LineKind.REBALANCED, subjects=_changing_nodes(before))
 
         if moved and not self._is_replanned:
-            self.say("The previous owner deletes a moved key once all of its replicas have stored it.", actors)
+            self.say("Old owners delete moved keys once all replicas have them.", actors)
 
     def _side_prefix(self, state: RingState) -> str:
         """Return the words that say whose ring a line is about, if each side of a split can have its own."""
@@ -349,7 +349,7 @@ class RingNarrator(Narrator):
         everyone = list(chain.from_iterable(state.sides))
         largest_side = max(state.sides, key=len)
         cut_off = [name for name in everyone if name not in largest_side]
-        text = "The network is split (partitioned), so the sides consider each other dead."
+        text = "Across the partition, the sides consider each other dead."
         self.say(text, everyone, Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=cut_off)
 
     def _report_reunion(self, state: RingState) -> None:
@@ -396,7 +396,7 @@ class RingNarrator(Narrator):
             first = state.holders(grown)[0]
             targets = state.targets((holder, target) for holder, target in stuck if holder == first)
             cannot_reach = self.servers.gap(first, *targets)
-            text = f"{cannot_reach}, so it saves unconfirmed writes for later (hinted handoff)."
+            text = f"{cannot_reach} and saves writes for later (hinted handoff)."
             self.say(text, (first, *targets), Health.DEGRADED)
             self._has_delivered = False
 

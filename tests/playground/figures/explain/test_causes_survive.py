@@ -107,7 +107,7 @@ def test_a_group_waits_for_a_dead_member_only_until_its_session_ends():
     waiting, busy = result.figures["broker"].groups["billing"].behind.phases
     assert waiting.cause.startswith("c2 is down, so the group is waiting for c2")
     assert 2_500_000 < waiting.until < 3_100_000  # The kill is at 1 s, and the last heartbeat a little before it.
-    assert busy.cause.startswith("c1 is busy")
+    assert busy.cause.startswith("c1 is still processing")
 
 
 def test_under_last_write_wins_a_write_that_a_later_one_has_replaced_is_not_lost():

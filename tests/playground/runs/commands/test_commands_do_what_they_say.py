@@ -173,7 +173,7 @@ def test_without_a_ring_a_new_node_can_be_given_a_vote():
 def test_without_a_ring_the_console_does_not_claim_that_a_service_has_changed_its_members():
     session = Session(scenario_of('set services=["raft"]\nset nodes=3\nwait 1s').spec, 1)
     situation = Situation(session, "raft", session.spec.nodes, ("raft",))
-    assert "no vote" in carry_out(situation, "add node", session.do)
+    assert "not a voter" in carry_out(situation, "add node", session.do)
     assert "n2 was removed but is still a voter" in carry_out(situation, "remove node n2", session.do)
 
 
@@ -190,7 +190,7 @@ def test_a_removed_node_is_said_to_be_a_controller_if_it_is_one(nodes, remarks):
     removals = "".join(f"remove node {node}\n" for node in nodes.split())
     run = at_last_step(f"{BROKER}set broker.controllers=3\n{removals}wait 10ms")
     found = run.script.shortfalls.at_last_step()
-    assert [each.text.partition(" of the")[0] for each in found if "controller" in each.text] == remarks
+    assert [each.text.partition(";")[0] for each in found if "controller" in each.text] == remarks
 
 
 # ---------------------------------------------------------------- outcomes and clocks

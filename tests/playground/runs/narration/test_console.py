@@ -59,7 +59,12 @@ def recorded(situation):
         ("reconnect n2", "keeper: reconnect n2 on app1", "command of the keeper, whose tile is not", ["heal"]),
         ("set x 1", "raft: put x 1 on app1", "Sent to Raft: app1 writes x = 1.", []),
         ("delete x", "ring: delete x on app1", "Raft does not support this request, so it was sent to the ring.", []),
-        ("ring: remove n3", "ring: remove node n3 on app1", "only the ring; Raft, the broker", ["remove node n3"]),
+        (
+            "ring: remove n3",
+            "ring: remove node n3 on app1",
+            "only to the ring, not to Raft, the broker",
+            ["remove node n3"],
+        ),
         (
             "ring: add n6",
             "ring: add node n6 on app1",
@@ -116,8 +121,8 @@ def test_a_result_says_where_it_came_from():
 @pytest.mark.parametrize(
     ("line", "words", "suggested"),
     [
-        ("unpartition", 'no command "unpartition"', ["heal"]),
-        ("unmute n1", 'no command "unmute"', ["heal n1", "heal"]),
+        ("unpartition", 'Unknown command "unpartition"', ["heal"]),
+        ("unmute n1", 'Unknown command "unmute"', ["heal n1", "heal"]),
         ("unkill n1", "n1 is running", []),
         ("kill n9", "Valid nodes: n1, n2, n3, n4, n5, app1, app2, c1 and c2.", []),
         ("kil node 3", "Did you mean", ["kill n3"]),
@@ -131,7 +136,7 @@ def test_a_result_says_where_it_came_from():
         ("set x to 5", "Did you mean", ["set x 5"]),
         ("put x", "The command is incomplete. Write put KEY VALUE", ["put x 1"]),
         ("sleep 5", "let 5s pass", ["go +5s"]),
-        ("speed 2", 'no command "speed"', ["help"]),
+        ("speed 2", 'Unknown command "speed"', ["help"]),
         ("add partition", "how many partitions", ["add 3 partitions orders", "partition minority"]),
     ],
 )

@@ -42,7 +42,7 @@ def sentences(entry, service):
 
 def test_a_ring_of_two_nodes_has_two_of_three_copies_until_a_third_joins():
     _, result = script("at 1s remove node n3\nwait 2s", RING, "nodes=3")
-    assert "Each key now has only 2 of its 3 copies." in sentences(entries(result)[0], "ring")
+    assert "Each key now has only 2 of its 3 replicas." in sentences(entries(result)[0], "ring")
     assert result.figures["ring"].under_replicated_for == pytest.approx(2 * SECOND, abs=SECOND / 10)
 
     _, result = script("at 1s remove node n3\nat 2s add node\nwait 4s", RING, "nodes=3")
@@ -52,7 +52,7 @@ def test_a_ring_of_two_nodes_has_two_of_three_copies_until_a_third_joins():
 
 def test_the_lost_copy_stands_under_the_removal_and_a_dead_one_under_its_kill():
     removal, kill = entries(script("at 1s remove node n3\nat 2s kill n1\nwait 200ms", RING, "nodes=3")[1])
-    assert sentences(removal, "ring").endswith("Each key now has only 2 of its 3 copies.")
+    assert sentences(removal, "ring").endswith("Each key now has only 2 of its 3 replicas.")
     assert sentences(kill, "ring").endswith("Keys are also missing a replica on n1.")
 
 
@@ -70,7 +70,7 @@ def test_a_removed_broker_is_said_to_keep_what_the_table_gives_it():
 
 def test_a_removal_whose_move_has_not_ended_names_the_node_that_leaves():
     (entry,) = entries(script("remove node n1\nwait 300ms", RING)[1])
-    assert " copies must move from n1 to " in sentences(entry, "ring")
+    assert " replicas must move from n1 to " in sentences(entry, "ring")
 
 
 def test_the_step_that_leaves_a_voter_says_so_and_how_to_change_that():

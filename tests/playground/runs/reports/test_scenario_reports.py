@@ -41,7 +41,7 @@ def test_a_report_opens_with_the_result_and_closes_with_the_verdict(system):
 
 def test_the_first_election_is_told_apart_from_the_one_after_the_kill():
     start, kill = (entry for entry in timeline_of_run(built_in("raft-leader-crash"), False).entries if entry.lines)
-    assert start.heading == "the start"
+    assert start.heading == "start of the run"
     assert re.match(r"Down for \d+ ms: no leader has been elected yet", start.lines[0][1])
     assert re.match(r"Down for \d+ ms: the leader n\d is down", kill.lines[0][1])
 
@@ -101,7 +101,7 @@ def test_a_report_names_only_the_passing_checks_that_its_scenario_is_about():
 
 
 def test_a_check_to_show_must_exist():
-    with pytest.raises(BadInput, match='no check "election-safty"'):
+    with pytest.raises(BadInput, match='unknown check "election-safty"'):
         result_of(showing("raft-leader-crash", "election-safty"))
 
 

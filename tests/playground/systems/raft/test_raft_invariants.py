@@ -461,9 +461,9 @@ def test_a_report_has_one_line_for_each_rule_and_tells_the_first_violation() -> 
             "log-matching",
             "fail",
             "1.500 s, n1, n2: They differ "
-            "[Raft 5.3, Figure 3: two logs that have an entry of one index and term agree up to it] (2 in total)",
+            "[Raft 5.3, Figure 3: logs that share an entry's index and term are identical up to it] (2 in total)",
             (Finding("They differ", 1_500_000, ("n1", "n2")),) * 2,
-            promise="Raft 5.3, Figure 3: two logs that have an entry of one index and term agree up to it",
+            promise="Raft 5.3, Figure 3: logs that share an entry's index and term are identical up to it",
             total=2,
         )
     ]

@@ -123,7 +123,7 @@ def test_a_ring_that_is_down_is_not_calm(written: Session) -> None:
 
 
 def test_a_ring_that_is_well_settles_at_once(written: Session) -> None:
-    assert settled(written) == ["a fresh write could be read, and all replicas were equal and nothing moved"]
+    assert settled(written) == ["a fresh write could be read, all replicas matched and no data was moving"]
     assert written.world.now < 3 * SECOND
     assert [each.text.split(" ")[1] for each in written.interventions[-2:]] == ["put", "get"]
 

@@ -263,7 +263,7 @@ def test_a_replica_still_has_the_write_when_its_disk_refuses_a_hint():
     coordinator = hunt.follower.steps[0].nodes[1]
     hunt.do(f"kill {'n1' if coordinator != 'n1' else 'n2'}", then=50 * MS)
     hunt.do(f"disk {coordinator} full", then=100 * MS)
-    assert "its disk does not take it" in steps_of(hunt)
+    assert "cannot store it on disk" in steps_of(hunt)
     assert coordinator in hunt.follower.followed().holders
 
 

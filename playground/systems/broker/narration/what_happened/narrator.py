@@ -183,7 +183,7 @@ class BrokerNarrator(Narrator):
         for name in sorted(dict(new)):
             keys = [key for each, key in new if each == name]
             clock = max(state.servers.by_clock(state.image.partitions[key].leader, "the leader's") for key in keys)
-            text = f"{name} has fallen behind on {state.names(keys)}{clock} and is out of sync (removed from the ISR)."
+            text = f"{name} has fallen behind on {state.names(keys)}{clock} and is out of sync (not in the ISR)."
             self.say(text, (*by, name), Health.DEGRADED)
         if lagging and (back := [name for name in self._fallen if name in dict(self._lagging).keys() - dict(lagging)]):
             self.say(f"{they(back, 'is', 'are')} back in sync.", (*by, *back))

@@ -24,7 +24,8 @@ def test_a_read_that_went_back_is_counted(stage) -> None:
     went_back(play)
     assert play.failed() == {}
     assert play.verdict(MONOTONIC).detail == (
-        '2 reads, 1 went back, which was not promised: c2 found k = "new" through n4 at 0.061 s, and then through n5 '
+        "2 reads, 1 returned an older value, which was not promised: "
+        'c2 found k = "new" through n4 at 0.061 s, and then through n5 '
         'only "old" at 0.071 s'
     )
 
@@ -52,7 +53,7 @@ def test_what_was_replaced_need_not_come_again(stage, by: str) -> None:
     play.get("k", homes)
     play.put("k", "new", seen=seen, by=by)
     play.get("k", homes)
-    assert play.verdict(MONOTONIC).detail == "2 reads, none went back"
+    assert play.verdict(MONOTONIC).detail == "2 reads, none returned an older value"
 
 
 def test_reads_at_one_time_are_not_compared(stage) -> None:

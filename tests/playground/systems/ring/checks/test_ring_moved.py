@@ -113,7 +113,7 @@ def test_what_is_written_under_another_goal_is_excused_when_the_first_one_return
 def test_a_change_that_is_taken_back_is_not_checked(move: Move) -> None:
     move.take(10_000_000)
     move.end(move.play.ring.members)
-    assert move.play.verdict(CHECK).detail == "no change of members was completed"
+    assert move.play.verdict(CHECK).detail == "no membership change was completed"
 
 
 def test_what_a_life_took_before_it_ended_counts(move: Move) -> None:

@@ -53,7 +53,7 @@ def test_what_was_written_just_now_may_be_on_its_way(stage) -> None:
     play.put("k", "a", at=play.homes("k")[:2])
     way = "1 more key on the way at the end"
     assert play.verdict(PLACED).detail == f"0 keys, each on its 3 nodes and on no other; {way}"
-    assert play.verdict(CONVERGE).detail.endswith(f"(10 s are allowed); {way}")
+    assert play.verdict(CONVERGE).detail.endswith(f"(limit: 10 s); {way}")
     play.run(2)
     assert [play.verdict(name).verdict for name in (PLACED, CONVERGE)] == ["fail", "unknown"]
 
@@ -89,7 +89,7 @@ def test_replicas_that_become_equal_in_time_are_good(stage) -> None:
     play.run(4)
     play.hold(homes[2], "k", play.held(homes[0], "k"))
     play.run(1)
-    detail = "1 time a key was written or all had healed; its replicas were equal within 4.1 s (10 s are allowed)"
+    detail = "checked 1 time after a write or healing; replicas converged within 4.1 s (limit: 10 s)"
     assert (play.verdict(CONVERGE).verdict, play.verdict(CONVERGE).detail) == ("pass", detail)
 
 
