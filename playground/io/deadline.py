@@ -30,6 +30,7 @@ class TimeIsUp(BaseException):
 class _Watch:
     end: float
     on_tick: Callable[[], object] | None
+    ends_early: Callable[[float], bool] | None = None
     ticks_at: float = 0.0
 
 
@@ -37,10 +38,15 @@ _WATCH: ContextVar[_Watch | None] = ContextVar("deadline", default=None)
 
 
 @contextmanager
-def deadline(end: float, on_tick: Callable[[], object] | None = None) -> Iterator[None]:
-    """Raise `TimeIsUp` in the block after `end`, or an earlier end of an outer block. Until then, call `on_tick`."""
+def deadline(
+    end: float, on_tick: Callable[[], object] | None = None, ends_early: Callable[[float], bool] | None = None
+) -> Iterator[None]:
+    """Raise `TimeIsUp` in the block after `end`, or an earlier end of an outer block. Until then, call `on_tick`.
+
+    `ends_early` receives the current time, and can end the block sooner.
+    """
     outer = _WATCH.get() or _Watch(inf, None)
-    token = _WATCH.set(_Watch(min(end, outer.end), on_tick or outer.on_tick))
+    token = _WATCH.set(_Watch(min(end, outer.end), on_tick or outer.on_tick, ends_early or outer.ends_early))
     try:
         yield
     finally:
@@ -51,7 +57,8 @@ def check_time() -> None:
     """Raises TimeIsUp."""
     if (watch := _WATCH.get()) is None:
         return
-    if (now := monotonic()) > watch.end:
+    now = monotonic()
+    if now > watch.end or (watch.ends_early is not None and watch.ends_early(now)):
         raise TimeIsUp
     if watch.on_tick is not None and now > watch.ticks_at:
         watch.ticks_at = now + TICK

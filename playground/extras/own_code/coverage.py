@@ -46,6 +46,7 @@ OF_DATA = {
     "same-applied": "the same value applied at each index",
     "same-store": "equal stores",
     "at-least-once": "no lost record",
+    "durable-output": "durable output files",
     "at-most-once": "no duplicate record",
     "in-order": "records in order",
     "rule": "your rules",

@@ -35,6 +35,9 @@ SHRINK_TIME = 30.0
 """The same with a limit of time."""
 SHORT_SHRINK_TIME = 10.0
 """The default in real time."""
+LEAST_OVERTIME = 30.0
+MOST_OVERTIME = 120.0
+"""A seed with outstanding work gets the time limit once more, within these bounds (real seconds)."""
 REAL_TIME_JOBS = 4
 """Runs in real time mostly wait, so this does not depend on the cores."""
 ENDLESS = 100_000
@@ -112,6 +115,7 @@ class Options(Struct, frozen=True, kw_only=True):
     patience: str = ""
     known: tuple[str, ...] = ()
     keep_going: bool = False
+    output_files: tuple[str, ...] = ()
 
     @property
     def is_exact(self) -> bool:
@@ -155,6 +159,8 @@ class Limits(NamedTuple):
     """Each phase ends at its usual time if it has done the least work, and otherwise as soon as it has."""
     least_steps: int = 0
     least_seeds: int = 0
+    overtime: float = 0.0
+    """How long the sweep may exceed `sweep_time` to finish a seed with outstanding work."""
 
     def lack_of_time(self, fact: str) -> Remark:
         return Remark(OUT_OF_TIME, fact, self.more_time, ends_with_command=True)
@@ -183,7 +189,7 @@ def _shortened(search_time: float, sweep_time: float, spent: float) -> tuple[flo
 
 
 def limits_of(options: Options, are_programs: bool, untimed: str) -> Limits:
-    """Unless the user asks for a time or for an amount of work, a test takes half a minute, or six at most.
+    """Unless the user asks for a time or for an amount of work, a test takes half a minute, or eight at most.
 
     `untimed` is the user's command without `--time`.
     """
@@ -213,4 +219,5 @@ def limits_of(options: Options, are_programs: bool, untimed: str) -> Limits:
         usual_sweep_time=SWEEP_TIME if is_usual else math.inf,
         least_steps=LEAST_STEPS,
         least_seeds=1 if seconds else min(count, LEAST_SEEDS if are_programs else LEAST_SEEDS_OF_A_NODE),
+        overtime=min(max(sweep_time, LEAST_OVERTIME), MOST_OVERTIME) if are_programs else 0,
     )

@@ -47,6 +47,8 @@ THIN = "thin"
 """The kind of remark on a pass with few seeds."""
 GIVEN_UP = "given-up"
 """The kind of remark on a seed whose run was broken off."""
+OVERDUE = "overdue"
+"""The kind of doubt about an abandoned seed that was likely to fail."""
 FEW_SEEDS = 20
 """A pass on fewer seeds says how likely it is to have missed a rare bug."""
 RARE = 0.1
@@ -173,6 +175,8 @@ class Examination:
             work = counted(limits.least_seeds, "seed")
             most = span(limits.sweep_time - progress.elapsed)
             tell(f"The runs are slow, so the test goes on until {work} have ended, for {most} more at most.")
+        if not self._doing and progress.elapsed > limits.sweep_time and limits.overtime:
+            self._doing = "Finishing a seed with outstanding work"
         if self._doing:
             self._progress.show_words(f"{self._doing} ({span(self._progress.elapsed)})")
         else:
@@ -276,7 +280,7 @@ class Examination:
             self._doing = "" if looks_on else "Shrinking"
 
         jobs = limits.real_time_jobs if is_real_time else limits.jobs
-        sweep.run(limits.seeds, jobs, limits.shrink_time, goes_on, on_failure, end)
+        sweep.run(limits.seeds, jobs, limits.shrink_time, goes_on, on_failure, end, limits.overtime)
 
     def _look_back(self) -> None:
         """Report a failure of the dry run or of the retrial, which the search has not met again. It is not shrunk."""
@@ -366,7 +370,8 @@ class Examination:
     def evidence(self) -> Evidence:
         evidence = Evidence(doubts=(INTERRUPTED,) if self.is_interrupted else self._doubts, remarks=self._remarks)
         searched = self.searched.evidence if self.searched else Evidence()
-        for part in (self.experiment.plan.evidence, searched, self.sweep.evidence, self._lack_of_time()):
+        unfinished = self._lack_of_time().plus(self._overdue_seed())
+        for part in (self.experiment.plan.evidence, searched, self.sweep.evidence, unfinished):
             evidence = evidence.plus(part)
         evidence = blaming_a_flood(evidence)
         advised = self.limits.lack_of_time
@@ -381,10 +386,18 @@ class Examination:
     def _given_up(self) -> Iterator[Remark]:
         """The run that does not end may be the one that shows the bug. If none has ended, `_lack_of_time` says so."""
         given_up = self.sweep.given_up
-        if given_up is None or not self.sweep.tried or self._has_failed:
+        if given_up is None or given_up.overdue_seed is not None or not self.sweep.tried or self._has_failed:
             return
         fact = f"seed {given_up.seed} was given up after {span(given_up.seconds)}, when the time ended"
-        yield Remark(GIVEN_UP, fact, f"to finish it, use --seed {given_up.seed} --seeds 1 without a time limit")
+        yield Remark(GIVEN_UP, fact, _how_to_finish(given_up.seed))
+
+    def _overdue_seed(self) -> Evidence:
+        """Forbid a pass if a seed that was likely to fail had to be abandoned."""
+        given_up = self.sweep.given_up
+        if given_up is None or given_up.overdue_seed is None or self._has_failed:
+            return Evidence()
+        fact = f"seed {given_up.overdue_seed} still had overdue work when the extended time limit expired"
+        return Evidence(doubts=(Remark(OVERDUE, fact, _how_to_finish(given_up.overdue_seed)),))
 
     def _thinness(self, evidence: Evidence) -> Iterator[Remark]:
         """Why a lack of failures may mean little. A test in real time has its own words for that."""
@@ -445,6 +458,10 @@ class Examination:
     @property
     def exit_code(self) -> int:
         return 130 if self.is_interrupted else self.decision.exit_code
+
+
+def _how_to_finish(seed: int) -> str:
+    return f"to finish it, use --seed {seed} --seeds 1 without a time limit"
 
 
 def summary(sentence: str) -> str:

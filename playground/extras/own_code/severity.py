@@ -43,7 +43,7 @@ def is_outage(check: CheckResult) -> bool:
 
 def distinct_causes(causes: Sequence[str]) -> list[str]:
     """A run's most telling cause, and those that it cannot explain. What never happens may well follow from a crash."""
-    consequences = (*CONSEQUENCES, *STALLS, "at-least-once")
+    consequences = (*CONSEQUENCES, *STALLS, "at-least-once", "durable-output")
     return [*causes[:1], *(cause for cause in causes[1:] if cause.partition(":")[0] not in consequences)]
 
 

@@ -6,6 +6,8 @@ from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from math import inf
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from time import monotonic
 from typing import NamedTuple
 
@@ -26,6 +28,7 @@ from playground.extras.own_code.failed_run import (
     without_harmless_switches,
 )
 from playground.extras.own_code.options import SHRINK_TIME
+from playground.extras.own_code.overtime import Overtime
 from playground.extras.own_code.real_time import in_rounds
 from playground.extras.own_code.severity import Severity, distinct_causes, severity_of
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
@@ -49,7 +52,7 @@ from playground.session.spec import Spec
 
 NEVER_TRUE = "never-true"
 LONG_PATIENCE = 150 * SECOND
-DEADLINES = ("at-least-once", "eventually", "progress")
+DEADLINES = ("at-least-once", "durable-output", "eventually", "progress")
 """The checks that fail because something has not happened in time."""
 
 OnFailure = Callable[[FailedRun, bool], object]
@@ -71,6 +74,8 @@ class GivenUp(NamedTuple):
 
     seed: int
     seconds: float
+    overdue_seed: int | None = None
+    """The lowest abandoned seed that was likely to fail."""
 
 
 class SeedSweep:
@@ -134,17 +139,20 @@ class SeedSweep:
         goes_on: Callable[[], bool] = lambda: True,
         on_failure: OnFailure = lambda failure, goes_on: None,
         end: float = inf,
+        overtime: float = 0,
     ) -> None:
         """Find the lowest seed that fails, whatever the number of `jobs`, and shrink it for about `seconds`.
 
         `goes_on` is asked after each seed. Seeds that are under way at the deadline `end` do not count. The work on a
         failure goes on until the caller's deadline. In real time, runs are not broken off, and count as they end.
+
+        A seed with outstanding work at `end` gets up to `overtime` more seconds. The caller's deadline moves with it.
         """
         is_over = False
         with suppress(TimeIsUp):
             while self.tried < len(seeds) and not is_over:
                 scenario = self._scenario
-                with closing(self._results(seeds[self.tried :], jobs, end)) as results:
+                with closing(self._results(seeds[self.tried :], jobs, end, overtime)) as results:
                     for result in results:
                         self._examine_in_time(result, seconds, on_failure)
                         if self._scenario is not scenario:  # This seed is tried again, with more patience.
@@ -160,29 +168,32 @@ class SeedSweep:
             with deadline(max(end, monotonic()) + seconds if self._is_real_time else inf):
                 self._shrink(self.found[0], seconds, on_failure)
 
-    def _results(self, seeds: Sequence[int], jobs: int, end: float) -> Generator[SeedResult]:
+    def _results(self, seeds: Sequence[int], jobs: int, end: float, overtime: float) -> Generator[SeedResult]:
         if self._is_real_time:
             with closing(in_rounds(self._scenario, seeds, jobs, end)) as runs:
                 for result, failures in runs:
                     self._played = failures
                     yield result
         else:
-            with processes(min(jobs, len(seeds))) as workers:
-                yield from self._in_order(next(_ranges(seeds)), workers, end)
+            scratch = TemporaryDirectory(prefix="playground-backlog-", ignore_cleanup_errors=True)
+            with scratch as directory, processes(min(jobs, len(seeds))) as workers:
+                extension = Overtime(Path(directory), end, overtime)
+                yield from self._in_order(next(_ranges(seeds)), workers, extension)
 
-    def _in_order(self, seeds: range, workers: Workers, end: float) -> Iterator[SeedResult]:
+    def _in_order(self, seeds: range, workers: Workers, overtime: Overtime) -> Iterator[SeedResult]:
         """The results by their seeds. Notes which seed was `given_up` if the deadline passes."""
         awaited = seeds.start
         since = monotonic()
+        sweep = Sweep([self._scenario], seeds, workers, runner=overtime.runner)
         try:
-            for result in Sweep([self._scenario], seeds, workers).in_order(end):
+            for result in overtime.results_of(sweep):
                 yield result
                 if result.seed == awaited:  # At the deadline, the failures of later seeds come out of turn.
                     awaited += 1
                     since = monotonic()
         except TimeIsUp:
             if awaited in seeds:
-                self.given_up = GivenUp(awaited, monotonic() - since)
+                self.given_up = GivenUp(awaited, monotonic() - since, overtime.overdue_seed)
             raise
 
     @property

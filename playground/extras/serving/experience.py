@@ -67,7 +67,9 @@ class Experiences(dict[str, Experience]):
 class Admitted:
     """One request, which counts in the experience of its client, with the fault that it meets at the wire."""
 
-    __slots__ = ("began", "client", "content", "error", "fault", "has_failed", "kind", "subjects", "usual_wait")
+    __slots__ = (
+        "began", "client", "content", "error", "fault", "has_failed", "kind", "subjects", "usual_wait", "words",
+    )  # fmt: skip
 
     def __init__(
         self, client: Experience, kind: str, subjects: Sequence[Hashable], content: Hashable, began: int
@@ -84,6 +86,8 @@ class Admitted:
         """An adapter sets this if the reply has an error that is the cluster's fault."""
         self.error = ""
         """The name of the error in its reply, if the adapter tells it."""
+        self.words: Sequence[bytes] = ()
+        """The whole command, if the adapter needs it to interpret the reply."""
         client.requests += 1
         again = [each for each in subjects if (each, content) in client.failed] if client.failed else []
         for each in subjects if client.refused_at else ():

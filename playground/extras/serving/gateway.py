@@ -32,6 +32,7 @@ from algorithms.machine import (
 from playground.checks.evidence import Remark
 from playground.extras.serving.experience import UNNAMED, Admitted, Experience, Experiences, Progress
 from playground.extras.serving.intake import Intake
+from playground.extras.serving.leases import Leases
 from playground.session import editions
 from playground.session.events import common_sentences as sentences
 from playground.session.language import read_duration
@@ -193,6 +194,10 @@ class Gateway(ABC, Generic[C]):
         self.faults = WireFaults()
         self.experiences = Experiences()
         self.intake = Intake()
+        self.leases = Leases()
+        self.last_request: tuple[str, Hashable] = ("", None)
+        """The kind and the content of the latest request, as given to `admit`."""
+        self.last_request_at = 0
         self.unserved = Counter[tuple[str, bool]]()
         """The requests that the real system has and we lack, each with whether clients usually do without it."""
         self.instead: dict[str, str] = {}
@@ -248,6 +253,8 @@ class Gateway(ABC, Generic[C]):
         """
         client = Experience() if kind in self.greetings else self.experiences[connection.client]
         began = connection.progress.began(self.now)
+        self.last_request = kind, content
+        self.last_request_at = self.now
         request = connection.admitted = Admitted(client, kind, subjects or (kind,), content, began)
         if self.faults.waiting:
             request.fault = self.faults.take(kind, refusal is not None, connection.client, topics)
@@ -433,6 +440,11 @@ class Gateway(ABC, Generic[C]):
         if not self.most_drift:
             return 0 if self.epoch else first
         return present if abs(present * 1_000 - self.epoch) > self.most_drift else 0
+
+    @property
+    def has_pending(self) -> bool:
+        """Whether a client is waiting for a reply."""
+        return any(connection.slots for connection in self.connections.values())
 
     def was_used(self) -> bool:
         """Whether a real client has made a request."""

@@ -24,6 +24,8 @@ BLACKOUTS = "blackouts"
 DEPLOYMENTS = "deployments"
 PEERS = "peers"
 CONSUMERS = "consumers"
+SINKS = "sinks"
+LEASES = "leases"
 RECOVERY = "recovery"
 OUTAGES = "outages"
 RETRIES = "retries"
@@ -170,6 +172,10 @@ class Profile(NamedTuple):
     commit_every: int = 0
     """The multiples of this seed kill a consumer just after it has committed, in place of the other faults. They are
     not drawn, so that even a test with few seeds has some."""
+    commit_fault: str = "kill"
+    """The kind of fault in those seeds. A power loss also discards writes that were flushed but not synced."""
+    lease_every: int = 0
+    """The multiples of this seed pause lock holders until their leases expire, in place of the other faults."""
 
     @property
     def is_for_programs(self) -> bool:
@@ -233,6 +239,12 @@ _DEPLOYMENTS = _BLACKOUTS._replace(
     summary="Like `blackouts`, but programs are also shut down and started, and faults outlast their own timeouts.",
     graceful_runs=0.25,
     outlasts_programs=True,
+)
+
+_SINKS = _DEPLOYMENTS._replace(
+    summary="Like `consumers`, but the consumer loses power after its commit, which also discards unsynced output.",
+    commit_every=5,
+    commit_fault="power-loss",
 )
 
 PROFILES: dict[str, Profile] = {
@@ -303,6 +315,11 @@ PROFILES: dict[str, Profile] = {
     CONSUMERS: _DEPLOYMENTS._replace(
         summary="Like `deployments`, but every fifth seed kills a consumer just after it has committed its offsets.",
         commit_every=5,
+    ),
+    SINKS: _SINKS,
+    LEASES: _SINKS._replace(
+        summary="Like `sinks`, but every third seed pauses lock holders until their sessions or leases have expired.",
+        lease_every=3,
     ),
     PEERS: Profile(
         "Faults hit servers that are your programs, their leader most of all, and last until the others react.",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import pickle
 import platform
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from socket import gethostname
 from time import process_time
@@ -80,13 +80,17 @@ class SeedResult(NamedTuple):
         return f"playground run {self.scenario}{profile} --seed {self.seed}"
 
 
-def run_batch(packed: bytes, seeds: range, wanted: str) -> list[SeedResult]:
+SeedRunner = Callable[[Scenario, int], SeedResult]
+
+
+def run_batch(packed: bytes, seeds: range, wanted: str, runner: SeedRunner | None = None) -> list[SeedResult]:
     """Run a packed scenario. It travels with each batch, so that other machines need not have its file.
 
     Raises BadInput if this worker does not have the `wanted` version; it may have joined after the sweep began.
     """
     scenario = _received(packed, wanted)
-    return [run_seed(scenario, seed) for seed in seeds]
+    runner = runner or run_seed
+    return [runner(scenario, seed) for seed in seeds]
 
 
 def run_mixed(packed: bytes, seeds: range, wanted: str, profiles: Sequence[str]) -> list[tuple[SeedResult, Reach]]:
@@ -131,10 +135,13 @@ def run_profile(scenario: Scenario, seed: int, profile: str) -> tuple[SeedResult
 
 
 @with_lazy_collector()
-def run_seed(scenario: Scenario, seed: int, observers: Sequence[Observer] = ()) -> SeedResult:
+def run_seed(
+    scenario: Scenario, seed: int, observers: Sequence[Observer] = (), on_start: Callable[[Run], None] | None = None
+) -> SeedResult:
+    """Run and check one seed. `on_start` receives the run before its first step."""
     began = process_time()
     try:
-        found = _checked(scenario, seed, observers)
+        found = _checked(scenario, seed, observers, on_start)
     except RunFailed as failure:
         found = SeedResult(scenario.typed, seed, "error", complaint=f"{failure}\n  {failure.again}")
         if isinstance(failure, Crash):
@@ -143,9 +150,13 @@ def run_seed(scenario: Scenario, seed: int, observers: Sequence[Observer] = ()) 
     return found._replace(cpu_seconds=took, python=platform.python_version(), host=gethostname())
 
 
-def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> SeedResult:
+def _checked(
+    scenario: Scenario, seed: int, observers: Sequence[Observer], on_start: Callable[[Run], None] | None = None
+) -> SeedResult:
     with Run.guarded(scenario, seed, observers=observers) as running:
         programs = ProgramWatcher(running)
+        if on_start is not None:
+            on_start(running)
         result = running.play().result()
     failed = [each for each in result.checks if each.verdict != "pass"]
     if running.has_ended_early and (failed or any(each.lost_writes for each in result.figures.values())):

@@ -10,8 +10,9 @@ time at most.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, CancelledError, Future, wait
+from functools import partial
 from math import inf
 from typing import Any, NamedTuple
 
@@ -19,7 +20,7 @@ from playground.io.deadline import TimeIsUp, check_time, deadline
 from playground.io.errors import BadInput
 from playground.io.processes import Workers
 from playground.runs.scenarios.scenario import Scenario
-from playground.search.sweeps.batch import SeedResult, pack, run_batch, run_mixed, version
+from playground.search.sweeps.batch import SeedResult, SeedRunner, pack, run_batch, run_mixed, version
 from playground.search.sweeps.behaviour import Reach
 from playground.search.sweeps.mix import Mix, profiles_to_mix
 
@@ -78,10 +79,19 @@ class Sweep:
     """Iterating runs every scenario under every seed, low seeds first.
 
     It yields the results that have come in, or an empty list after a `PULSE` without any, so that the caller can stop.
-    With `mixes`, each seed of a scenario with random faults gets one of several profiles.
+    With `mixes`, each seed of a scenario with random faults gets one of several profiles. Otherwise a `runner`, which
+    must be picklable, can replace `run_seed`.
     """
 
-    def __init__(self, scenarios: Sequence[Scenario], seeds: range, workers: Workers, mixes: bool = False) -> None:
+    def __init__(
+        self,
+        scenarios: Sequence[Scenario],
+        seeds: range,
+        workers: Workers,
+        mixes: bool = False,
+        runner: SeedRunner | None = None,
+    ) -> None:
+        self._runner = runner
         self._workers = workers
         self._lanes = [Lane(each, seeds, profiles_to_mix(each) if mixes else ("",)) for each in scenarios]
         self._under_way: dict[Future[Any], Batch] = {}
@@ -98,11 +108,12 @@ class Sweep:
             done = [each for each in self._under_way if each.done()]
             yield from map(self._collect, done) if done else ([],)
 
-    def in_order(self, end: float = inf) -> Iterator[SeedResult]:
+    def in_order(self, end: float = inf, ends_early: Callable[[float], bool] | None = None) -> Iterator[SeedResult]:
         """The results of a sweep of one scenario, by their seeds.
 
         At the deadline `end` it yields the failures that wait for a lower seed, and raises TimeIsUp. The passes that
-        wait are dropped: the seed that does not end may be the one that shows the bug.
+        wait are dropped: the seed that does not end may be the one that shows the bug. `ends_early` is passed on
+        to `deadline`.
         """
         (lane,) = self._lanes
         seed = lane.seeds.start
@@ -110,7 +121,7 @@ class Sweep:
         batches = iter(self)
         while True:
             try:
-                with deadline(end):
+                with deadline(end, ends_early=ends_early):
                     results = next(batches, None)
             except TimeIsUp:
                 yield from (early[seed] for seed in sorted(early) if early[seed].verdict != "pass")
@@ -126,6 +137,8 @@ class Sweep:
         task = batch.lane.packed, batch.seeds, version()
         if batch.profiles:
             return self._workers.submit(run_mixed, *task, batch.profiles)
+        if self._runner is not None:
+            return self._workers.submit(partial(run_batch, runner=self._runner), *task)
         return self._workers.submit(run_batch, *task)
 
     def _next(self) -> Batch | None:

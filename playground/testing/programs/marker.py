@@ -110,7 +110,7 @@ def _checked(key: str, value: Any) -> Any:
         raise BadInput(f'simulated has no setting "{key}"{nearest(key, KNOWN) or "; there are " + ", ".join(KNOWN)}')
     if key == "env" and isinstance(value, dict):
         return tuple(f"{name}={text}" for name, text in value.items())
-    if key in (*LISTS, "known"):
+    if key in (*LISTS, "known", "output_files"):
         found = (value,) if isinstance(value, str) else value
         if not isinstance(found, list | tuple) or not all(isinstance(item, str) for item in found):
             raise BadInput(f'"{key}" must be a text or a list of texts')

@@ -73,6 +73,8 @@ class Activity:
         """The paths of its first files and folders."""
         self.written_at: dict[int, str] = {}
         """By file: the place at which it was last opened for writing."""
+        self.log_files: set[int] = set()
+        """The files that a logging library has opened."""
         self.unsynced: set[int] = set()
         """The files that have changed since their last `fsync`."""
         self.fatal_file: Opened | None = None

@@ -439,6 +439,8 @@ class Opened(Message):
     place: str
     reads: bool
     writes: bool
+    is_log: bool = False
+    """Whether a logging library has opened it."""
 
 
 class Unread(Message):
@@ -451,6 +453,12 @@ class Waiting(Message):
     places: tuple[str, ...]
     deadlocks: tuple[str, ...] = ()
     """The places at which a thread or a task waits for a lock that it holds itself."""
+
+
+class Drained(Message):
+    """The response to `Drain`: the writes that were still in the buffers of open files."""
+
+    writes: tuple[Store, ...]
 
 
 class PassedOver(Message):
@@ -536,6 +544,10 @@ class Where(Message):
     """Asks where the program waits. It comes alone, and the program does not notice it."""
 
 
+class Drain(Message):
+    """Requests that the program's file buffers be flushed. It comes alone, and only after a dry run has ended."""
+
+
 class Debug(Message):
     """Breakpoints stop the program from now on. If this `stops`, so does its next line, or its handler of a message."""
 
@@ -551,11 +563,10 @@ class Typed(Message):
 
 Both = Bytes | End | Room | Packet | Sync | Piped
 Report = Print | Imported | Offer | Reply | Exit | Raised | Timeout | Unread | Waiting | PassedOver | Prompt | Refuse
-Incident = Variables | Protobuf | Reading | Opened | Switched | Spun | Redirected | StillInUse | Caught
+Incident = Variables | Protobuf | Reading | Opened | Switched | Spun | Redirected | StillInUse | Caught | Drained
 Call = Both | Incident | Port | Hidden | Used | Connect | Close | SetKeepAlive | Store | StoodIn | Report
-News = (
-    Both | Accepted | Connected | Broken | Host | Neighbours | TimeWait | Request | Terminated | Where | Debug | Typed
-)
+Inspection = Where | Drain | Debug | Typed
+News = Both | Accepted | Connected | Broken | Host | Neighbours | TimeWait | Request | Terminated | Inspection
 
 Question = tuple[int, int, list[News]]
 """The time since the node's boot, its wall clock, and what has happened."""

@@ -49,6 +49,8 @@ class Journal:
         changes = [each for each in (stored.records if stored else ()) if isinstance(each, Change)]
         self._changes = _compacted(_files(_spared(changes, lost.seed) if isinstance(lost, PowerLost) else changes))
         self._written = self._written_back = len(self._changes)
+        self.restored = len(self._changes)
+        """How many of the first changes only restore the files that survived."""
         self._has_past = stored is not None or lost is not None
 
     def recover(self) -> list[Effect]:
@@ -58,6 +60,10 @@ class Journal:
     def files(self) -> Files:
         """As a program that starts now finds them."""
         return _files(self._changes)
+
+    @property
+    def changes(self) -> Sequence[Change]:
+        return self._changes
 
     def add(self, change: Change) -> None:
         self._changes.append(change)

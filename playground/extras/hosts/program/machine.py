@@ -337,6 +337,8 @@ class ProgramMachine(WallClock):
                 self.activity.stand_ins.append(library)
             case calls.Opened(writes=True):
                 self.activity.written_at[call.file] = call.place
+                if call.is_log:
+                    self.activity.log_files.add(call.file)
             case calls.StillInUse(port):
                 self._network.note_pitfall(pitfalls.time_wait(self._launch.node, port))
             case calls.Timeout():
@@ -425,6 +427,16 @@ class ProgramMachine(WallClock):
     def waiting(self) -> calls.Waiting:
         """Where its threads and tasks wait."""
         return calls.Waiting(()) if self._process is None else self._process.waiting()
+
+    @property
+    def journal(self) -> Journal:
+        return self._journal
+
+    def drain_buffers(self) -> None:
+        """Move the program's buffered writes into the journal. The run cannot continue afterwards."""
+        if self._process is not None and self.activity.written_at:
+            for write in self._process.drain().writes:
+                self._journal.add(write.change)
 
     @property
     def transport(self) -> Transport:

@@ -19,6 +19,8 @@ from nodes.world import Unsimulable
 from playground.extras.hosts.program.calls import (
     EPOCH,
     Debug,
+    Drain,
+    Drained,
     Exit,
     Files,
     Launch,
@@ -168,6 +170,15 @@ class Process:
             answer: Waiting = decode_result(child.ask_bytes(encode((0, 0, [Where()]))))[1][0]
         except fresh.Ended:
             return Waiting(())
+        return answer
+
+    def drain(self) -> Drained:
+        """Flush the program's file buffers, and return the writes. The run cannot continue afterwards."""
+        try:
+            self._child = child = self._child or self.start(self._launch)
+            answer: Drained = decode_result(child.ask_bytes(encode((0, 0, [Drain()]))))[1][0]
+        except fresh.Ended:
+            return Drained(())
         return answer
 
     def close(self) -> None:

@@ -9,20 +9,23 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from algorithms.machine import Answer, Received, Send
 from algorithms.units import SECOND
-from nodes.observation import Watch
+from nodes.observation import Observation, Turn, Watch
+from playground.extras.hosts.program.checks.output_files import output_files
 from playground.extras.hosts.program.checks.variables import Steps
+from playground.extras.hosts.program.machine import ProgramMachine
 from playground.extras.hosts.program.process import telling_caught
 from playground.extras.hosts.variables.names import AUTO
 from playground.extras.own_code.programs.elections import Proposal, leader_pattern
-from playground.extras.own_code.programs.observations import SLOWEST, STEADY, ProgramObservations
+from playground.extras.own_code.programs.observations import SLOWEST, STEADY, NodeIo, ProgramObservations
 from playground.extras.own_code.programs.setup import CLIENTS, Setup, scenario_of
 from playground.extras.own_code.programs.transcript import Printed, Transcript
 from playground.extras.own_code.slowness import SlowDryRun
 from playground.extras.own_code.sources import has_elections
 from playground.extras.serving.gateway import Gateway
 from playground.io.deadline import TimeIsUp
-from playground.runs.chaos.program_lives import Life, Lives
+from playground.runs.chaos.program_lives import Life, Lives, machine_on
 from playground.runs.playing.run import LOOK, Run
 from playground.session.language import read_duration
 from playground.session.plugin.catalogue import PROGRAM
@@ -75,15 +78,38 @@ class DryRun:
                 lives=self._lives.all,
             )
             self._world.add_observer(Watch(Steps(self._world, self.seen.steps.append).observe, PROGRAM))
+            if has_services or setup.promises.get("output_files"):
+                self.seen.io = {node: NodeIo() for node in self.seen.programs}
+                self._world.add_observer(Watch(self._record_traffic, PROGRAM))
             try:
                 self._play(longest, stops_for)
             except TimeIsUp:
                 raise SlowDryRun(scenario) from None
+            self._read_files()
         self._finish()
 
     @property
     def setup(self) -> Setup:
         return self._setup
+
+    def _record_traffic(self, turn: Observation) -> None:
+        if type(turn) is not Turn or turn.node not in self.seen.io:
+            return
+        io = self.seen.io[turn.node]
+        if type(turn.event) is Received:
+            io.received.append(getattr(turn.event.message, "data", b""))
+        for effect in turn.effects:
+            match effect:
+                case Send(message=message) | Answer(result=message):  # The second is addressed to a gateway.
+                    io.sent.append(getattr(message, "data", b""))
+
+    def _read_files(self) -> None:
+        for node, io in self.seen.io.items():
+            machine = machine_on(self._world, node, PROGRAM)
+            if isinstance(machine, ProgramMachine):
+                machine.drain_buffers()
+                io.files = output_files(machine.journal)
+                io.log_files = machine.activity.log_files
 
     def _finish(self) -> None:
         self._look_for_a_leader()
@@ -92,6 +118,7 @@ class DryRun:
             self.seen.functions = getattr(self._world.view(CLIENTS[0], PROGRAM), "commands", ())
         gateways = self._gateways(*(service.name for service in self.services))
         self.seen.intakes = tuple(gateway.intake for gateway in gateways)
+        self.seen.leases = tuple(gateway.leases for gateway in gateways)
         sentences = (sentence for gateway in gateways for sentence in gateway.unreal_timeouts())
         self.seen.unreal_timeouts = tuple(dict.fromkeys(sentences))
 

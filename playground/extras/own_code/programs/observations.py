@@ -7,12 +7,14 @@ from dataclasses import dataclass, field
 
 from algorithms.units import SECOND
 from playground.checks.histories.history import Operation
+from playground.extras.hosts.program.checks.output_files import OutputFile
 from playground.extras.hosts.program.complaints import DEAD_LETTER_TOPIC
 from playground.extras.hosts.variables.safety import Step
 from playground.extras.own_code.programs.elections import Proposal
 from playground.extras.own_code.programs.setup import CLIENTS, Setup
 from playground.extras.own_code.programs.transcript import Printed
 from playground.extras.serving.intake import Intake
+from playground.extras.serving.leases import Leases
 from playground.runs.chaos.program_lives import Life
 
 STEADY = 4
@@ -23,6 +25,18 @@ PATTERNS = ("acknowledged", "processed", "acquired", "applied")
 """They must match without faults. A leader may release its lock only after one."""
 CALL = "promise: "
 """Begins the line that a call of `cluster_playground.promises` prints."""
+
+
+@dataclass
+class NodeIo:
+    """The network traffic and the files of one node's program."""
+
+    received: list[bytes] = field(default_factory=list)
+    sent: list[bytes] = field(default_factory=list)
+    files: list[OutputFile] = field(default_factory=list)
+    """They include what was still in the program's buffers."""
+    log_files: set[int] = field(default_factory=set)
+    """The numbers of the files that a logging library has opened."""
 
 
 @dataclass
@@ -60,6 +74,10 @@ class ProgramObservations:
     """The same by node, for those that fetch from topics."""
     steps: list[Step] = field(default_factory=list)
     """Each change of a program's variables."""
+    leases: tuple[Leases, ...] = ()
+    """The locks that each program has requested from each service."""
+    io: dict[str, NodeIo] = field(default_factory=dict)
+    """By node, for programs that use a service."""
 
     @property
     def consensus_steps(self) -> list[Step]:

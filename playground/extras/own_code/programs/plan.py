@@ -18,7 +18,9 @@ from playground.extras.hosts.program import pitfalls
 from playground.extras.hosts.program.failures import exception_of
 from playground.extras.hosts.program.no_crash import NO_CRASH
 from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.locks import pausing_lock_holders
 from playground.extras.own_code.programs.observations import ProgramObservations
+from playground.extras.own_code.programs.outputs import checking_output
 from playground.extras.own_code.programs.peers import more_to_check, with_lasting_progress
 from playground.extras.own_code.programs.setup import Setup, words_of
 from playground.extras.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
@@ -52,6 +54,7 @@ SWITCHED_ON_BY = {
     "at-most-once": ("exactly_once",),
     "in-order": ("in_order",),
     "one-holder": ("acquired",),
+    "durable-output": ("output_files",),
 }
 """By check: the settings, and the calls of `promises`, that give it something to look at."""
 CLIENT = Choice(
@@ -94,6 +97,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
         plan = _with_incomplete_properties(plan, seen)
         plan = doubting_empty_reads(plan, seen)
         plan = doubting_starved_consumers(plan, seen)
+        plan = checking_output(plan, seen)
     plan = with_variables(plan, seen)
     plan = _advising_pytest(plan, seen)
     if given.client:
@@ -110,6 +114,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
         reason = "no property was stated"
         what = "no result is checked"
         plan = plan.choosing(Choice("properties", reason, what, more_to_check(given), narrows=True))
+    plan = pausing_lock_holders(plan, seen)
     if exception_of(seen.failure) == TooManyMessages.__name__:
         plan = plan.remarking(Remark(MESSAGE_FLOOD, "a storm of messages has ended the dry run", LOOK_FOR))
     if seen.failure and not plan.setup.restart:

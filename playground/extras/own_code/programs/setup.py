@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from algorithms.units import MS, SECOND
 from playground.checks.log_anomalies import consequences_of
+from playground.extras.hosts.program.checks import DURABLE_OUTPUT
 from playground.extras.hosts.program.keyboard import KEY, VALUE
 from playground.extras.hosts.program.start_line import CURL, start_line
 from playground.extras.hosts.variables.safety import OF_LOGS, ONE_VOTE
@@ -28,7 +29,7 @@ from playground.io.input_file import read_text
 from playground.io.notices import warn
 from playground.io.python_sources import own_sources
 from playground.io.tables import read_toml
-from playground.runs.chaos.profiles import CONSUMERS, DEPLOYMENTS, PEERS, PROFILES, PROGRAMS
+from playground.runs.chaos.profiles import CONSUMERS, DEPLOYMENTS, LEASES, PEERS, PROFILES, PROGRAMS, SINKS
 from playground.runs.playing.run import check_names
 from playground.runs.scenarios.built_in import is_built_in, source_of
 from playground.runs.scenarios.scenario import Scenario, load, read_scenario
@@ -62,7 +63,7 @@ LOSSES = ("lost-write",)
 RESTART = 1 * SECOND
 PROMISES = (
     "acknowledged", "processed", "exactly_once", "in_order", "acquired", "released", "never", "eventually", "sometimes",
-    "progress", "patience", "leader", "variables", "rules", "applied",
+    "progress", "patience", "leader", "variables", "rules", "applied", "output_files",
 )  # fmt: skip
 """The settings of the programs' service that a user can state."""
 TEST = "test"
@@ -140,6 +141,17 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     has_consumers: bool = False
     """Whether the dry run has seen a program fetch from a topic."""
+    has_leases: bool = False
+    """Whether the dry run has seen programs compete for a lock that expires."""
+
+    @property
+    def client_profile(self) -> str:
+        """The profile of random faults, unless the programs are a cluster."""
+        if self.has_leases:
+            return LEASES
+        if self.has_consumers:
+            return SINKS if self.promises.get("output_files") else CONSUMERS
+        return DEPLOYMENTS
 
     @property
     def is_cluster(self) -> bool:
@@ -306,6 +318,8 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
         absent += OF_LOGS
         if not setup.promises.get("consensus"):
             absent.append(ONE_VOTE)
+    if not setup.promises.get("output_files"):
+        absent.append(DURABLE_OUTPUT)
     allowed = (
         *(check for check in setup.allow if check not in absent),
         *(LOSSES if setup.lossy else ()),
@@ -398,7 +412,7 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
     last_step = setup.start - CREATING if setup.topics else 0
     if setup.input:
         last_step = window.start + _arrivals(setup)[-1]
-    profile = CONSUMERS if setup.has_consumers else DEPLOYMENTS
+    profile = setup.client_profile
     chaos = {"profile": profile, "start": write_duration(window.start), "duration": write_duration(len(window))}
     return {
         "title": "Random faults",

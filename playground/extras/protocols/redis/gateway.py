@@ -48,6 +48,7 @@ from playground.extras.protocols.redis.connection import RedisConnection
 from playground.extras.protocols.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
 from playground.extras.protocols.redis.facts import OWN_COMMANDS
 from playground.extras.protocols.redis.intake import note_reply
+from playground.extras.protocols.redis.leases import LockRecipes
 from playground.extras.protocols.redis.patterns import matches
 from playground.extras.protocols.redis.plans import Access, Listing, Plan, Step, quoted
 from playground.extras.protocols.redis.resp import Refusal, Reply, encoded
@@ -142,6 +143,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         super().__init__(name)
         self._store = store
         self._client = store.client(name, servers, settings)
+        self._locks = LockRecipes(self.leases)
         self._count = 0
         self._asked: dict[int, Callable[[Record], None]] = {}
         """By request to the client: what takes its result."""
@@ -184,9 +186,15 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         if words:
             kind = words[0][:LONGEST_NOTE].upper().decode("latin-1")
             key = b"".join(words[1:2])[:LONGEST_NOTE]
-            if self.admit(connection, kind, injected, content=key):
+            if request := self.admit(connection, kind, injected, content=key):
+                request.words = words
                 self._begin(connection, words[0].upper(), words[1:])
         return words is not None
+
+    def reply(self, connection: RedisConnection, slot: Slot, data: bytes) -> None:
+        if slot.request is not None:
+            self._locks.observe(slot.request.words, data, self.now, self.epoch)
+        super().reply(connection, slot, data)
 
     def note_intake(self, kind: str, reply: bytes) -> None:
         note_reply(self.intake, kind, reply)

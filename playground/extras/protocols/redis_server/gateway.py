@@ -19,6 +19,7 @@ from playground.extras.hosts.program.transport import Connection as TcpConnectio
 from playground.extras.hosts.program.transport import Endpoint, Transport
 from playground.extras.protocols.redis.gateway import ERRORS, LONGEST_NOTE, PRELIMINARY, injected, note_unserved
 from playground.extras.protocols.redis.intake import POLLS, note_reply
+from playground.extras.protocols.redis.leases import LockRecipes
 from playground.extras.protocols.redis.resp import Refusal, RequestReader, encoded
 from playground.extras.protocols.redis_server import served
 from playground.extras.protocols.redis_server.messages import PORT, Frame, Position, Unpacker, packed
@@ -84,6 +85,7 @@ class RedisServerGateway(Gateway[ClientConnection]):
 
     def __init__(self, name: str) -> None:
         super().__init__(name)
+        self._locks = LockRecipes(self.leases)
         self.acknowledged: list[Position] = []
         """The writes whose replies have arrived in the last turn."""
         self._by_tcp: dict[TcpConnection, ClientConnection] = {}
@@ -144,6 +146,7 @@ class RedisServerGateway(Gateway[ClientConnection]):
         if kind in POLLS:  # It may wait for ever, without any reply.
             self.intake.poll = kind
         if request := self.admit(connection, kind, injected, content=b"".join(words[1:2])[:LONGEST_NOTE]):
+            request.words = words
             request.usual_wait = None if kind in WAITING else 0
             connection.asked.append((self.expect(connection), words if kind == "CONFIG" else words[:2]))
             self._sockets.write(connection.tcp, packed((self.epoch, words)))
@@ -192,6 +195,8 @@ class RedisServerGateway(Gateway[ClientConnection]):
             self._note_refused_settings(words)
         else:
             self.without_effect |= dict.fromkeys(served.without_effect(words))
+        if slot.request is not None:
+            self._locks.observe(slot.request.words, frame.data, self.now, self.epoch, frame.written is not None)
         self.reply(connection, slot, frame.data)
 
     def _note_refused_settings(self, words: list[bytes]) -> None:

@@ -22,6 +22,7 @@ from algorithms.keeper.zxid import ZERO
 from algorithms.machine import Answer, Failed, Invoke, Ok, Outcome, Record, Unknown
 from playground.extras.protocols.zookeeper import protocol, words
 from playground.extras.protocols.zookeeper.jute import Reader
+from playground.extras.protocols.zookeeper.leases import LockRecipes
 from playground.extras.protocols.zookeeper.protocol import Declined, Op, Request
 from playground.extras.protocols.zookeeper.served import NOTES
 from playground.extras.serving.gateway import LENGTH, Connection, Gateway, Slot
@@ -75,6 +76,7 @@ class KeeperGateway(Gateway[KeeperConnection]):
     def __init__(self, name: str, servers: tuple[str, ...], settings: Record) -> None:
         super().__init__(name)
         self._all_channels = Channels(name, label="client")
+        self._locks = LockRecipes(self.leases)
         self._xid = 0
         self._ended: Counter[type] = Counter()
         self._notifications = 0
@@ -232,6 +234,7 @@ class KeeperGateway(Gateway[KeeperConnection]):
         request, slot = connection.requests.pop(reply.xid)
         self._end(reply.xid, outcome_of(request.operation, reply))
         self._note_result(request.operation, reply)
+        self._locks.observe(request.operation, reply, connection.timeout, self.now)
         self.reply(connection, slot, protocol.reply_frame(request, reply, self.epoch))
         if isinstance(request.operation, CloseSession) or reply.error is Error.AUTHFAILED:
             self.close(connection)

@@ -3,7 +3,7 @@
 Start with `checker`. `statements` turns a line into what it states. `records`, `locks`, `leaders`, `requests` and
 `signs` keep the books, and `traces` makes evidence of what else the programs have done. `disturbances` says how long
 they have had to recover, and `settling` waits for that. `variables` and `rules` check the programs'
-variables, and `applied` compares what they print for each index.
+variables, and `applied` compares what they print for each index. `durable_output` looks for records in `output_files`.
 """
 
 from playground.extras.hosts.variables import safety
@@ -25,7 +25,11 @@ NAMES = tuple(GUARANTEES)[2:]
 ALWAYS, EVENTUALLY, PROGRESS, AT_LEAST_ONCE, AT_MOST_ONCE, IN_ORDER, ONE_HOLDER, ONE_LEADER = NAMES
 
 SAME_APPLIED = "same-applied"
-ON_REQUEST = safety.GUARANTEES | {SAME_APPLIED: "all programs print the same value for an index that they apply"}
+DURABLE_OUTPUT = "durable-output"
+ON_REQUEST = safety.GUARANTEES | {
+    SAME_APPLIED: "all programs print the same value for an index that they apply",
+    DURABLE_OUTPUT: "every processed record survives a crash in an output file, or is processed again",
+}
 """The checks that a run has only if a setting asks for them."""
 GUARANTEES |= ON_REQUEST
 

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
+from enum import Enum, auto
 from typing import NamedTuple
 from weakref import WeakValueDictionary
 
 from msgspec.structs import replace
 
-from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Unknown, counted
+from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Received, Unknown, counted
 from cluster_playground.promises import shortened
 from nodes.faults import Kill, PowerLoss, StopService
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
@@ -28,6 +29,7 @@ from playground.extras.hosts.program.calls import Waiting
 from playground.extras.hosts.program.checks import (
     ALWAYS,
     AT_LEAST_ONCE,
+    DURABLE_OUTPUT,
     EVENTUALLY,
     GUARANTEES,
     HEARTBEAT,
@@ -39,6 +41,7 @@ from playground.extras.hosts.program.checks import (
 )
 from playground.extras.hosts.program.checks.applied import Applied
 from playground.extras.hosts.program.checks.disturbances import Disturbances
+from playground.extras.hosts.program.checks.durable_output import DurableOutput, input_records_in
 from playground.extras.hosts.program.checks.elections import RUNAWAY, Elections
 from playground.extras.hosts.program.checks.leaders import Claim, Leaders
 from playground.extras.hosts.program.checks.locks import Locks, Rivals, Tenure
@@ -64,6 +67,10 @@ INPUT_NAME = re.compile(r"record-[0-9]+")
 MOST_PATIENCES = 4
 """The settle phase lasts so many times the patience at most, and once more for each record left of the `input`."""
 MOST_PLACES = 3
+OF_LOST_RECORDS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
+USUAL_DELAY = 2_000_000
+"""Work that has been outstanding for less than this is no backlog (us)."""
+SYNC_FIRST = "Append to the output file, and call flush() and os.fsync() before committing or acknowledging"
 NO_PROOF = "but an error or a warning counts as work only if you name it with --processed PATTERN"
 
 
@@ -76,6 +83,16 @@ class Debt(NamedTuple):
     since: int
     which: str = ""
     leads: tuple[Lead, ...] = ()
+
+
+class Backlog(Enum):
+    """How likely an unfinished run is to fail."""
+
+    NONE = auto()
+    PENDING = auto()
+    """Work is outstanding, which a correct program may still be about to do."""
+    OVERDUE = auto()
+    """A check has failed, or work has been outstanding without faults for longer than the clients' timeouts."""
 
 
 class InputRequest(NamedTuple):
@@ -107,6 +124,7 @@ class PromiseChecker:
         self._steps = Steps(world, self._take_step)
         self._raft = RaftChecks(self._findings, settings)
         self._applied = Applied(self._findings)
+        self._output = DurableOutput(settings)
         self.names = (*NAMES, *settings.requested_checks)
         programs = [node for node in world.names if self._view(node, "program")]
         servers = [node for node in world.names if node not in clients]
@@ -202,6 +220,8 @@ class PromiseChecker:
     def _take_turn(self, turn: Turn) -> None:
         node = turn.node
         activity = self.lives.follow(turn.node)
+        if self._output.covers(node):
+            self._follow_output(turn)
         if activity is not None and len(activity.claims.made) > (taken := self._claims_taken.get(activity, 0)):
             self._claims_taken[activity] = len(activity.claims.made)
             for (term, leader), line in list(activity.claims.made.items())[taken:]:
@@ -216,6 +236,14 @@ class PromiseChecker:
         for function in self._calls.succeeded_in(turn) if node in self._clients else ():
             if self._settings.lasting:
                 self._signs.give(Sign(ANSWER, function), Report(node, turn.at))
+
+    def _follow_output(self, turn: Turn) -> None:
+        machine = machine_on(self._world, turn.node, self._service)
+        if isinstance(machine, ProgramMachine):
+            self._output.follow(turn.node, machine.journal)
+        if self._settings.silent_output and type(turn.event) is Received:
+            for record in input_records_in(getattr(turn.event.message, "data", b"")):
+                self._output.handle(record, Report(turn.node, turn.at))
 
     def _take_step(self, step: Step) -> None:
         if self._rules is not None:
@@ -232,6 +260,7 @@ class PromiseChecker:
                 self._leaders.claim(Claim(str(step.reading.term), step.node, Report(step.node, step.at)))
 
     def _end(self, node: str) -> None:
+        self._output.end(node)
         self._locks.end(node)
         self._rivals.end(node)
         self._leaders.end(node, self._world.now)
@@ -284,6 +313,7 @@ class PromiseChecker:
                     self._caught_up_at = at
                 self._processed_at[subject] = at
                 self.records.process(subject, report)
+                self._output.handle(subject, report)
             case "applied":
                 self._applied.take(subject, detail or "", report)
             case "acquired":
@@ -364,7 +394,7 @@ class PromiseChecker:
 
     def _whereabouts(self, debt: Debt) -> tuple[str, bool]:
         """Where the programs wait that should have acted, and whether one of them waits for itself."""
-        is_personal = debt.check != AT_LEAST_ONCE and {*debt.nodes} <= {*self._endless, *self._settings.ends}
+        is_personal = debt.check not in OF_LOST_RECORDS and {*debt.nodes} <= {*self._endless, *self._settings.ends}
         found = []
         for node in (debt.nodes if is_personal else ()) or self._endless:
             machine = machine_on(self._world, node, self._service)
@@ -425,6 +455,11 @@ class PromiseChecker:
             if complaint := self._complaints.get(record):
                 leads.append(replace(complaint.lead, text=f"{complaint.lead.text}, {NO_PROOF}"))
             yield Debt(AT_LEAST_ONCE, sentence, (report.node,), report.at, leads=tuple(leads))
+        for record, report in self._output.missing().items():
+            if report.at <= until:
+                sentence = f'"{brief(record)}" is missing from the output files, and was not processed again'
+                lead = report.lead if report.line else Lead(report.at, report.node, "fetched the record")
+                yield Debt(DURABLE_OUTPUT, sentence, (report.node,), report.at, leads=(lead,))
 
     def late_records(self, healed_at: int) -> Iterator[str]:
         """Says which records may yet be acknowledged after the faults, which have ended at `healed_at` (us).
@@ -452,22 +487,45 @@ class PromiseChecker:
         yield from filter(None, [self._leader_owed()])
 
     def is_overdue(self, debt: Debt) -> bool:
-        since = max(debt.since, self._faults.changed_at, self._caught_up_at if debt.check == AT_LEAST_ONCE else 0)
+        return self._time_waited(debt) > self.patience
+
+    def _time_waited(self, debt: Debt) -> int:
+        """Return how long the debt has been open without any fault or progress (us)."""
+        since = max(debt.since, self._faults.changed_at)
+        if debt.check in OF_LOST_RECORDS:
+            since = max(since, self._caught_up_at)
+        if debt.check == DURABLE_OUTPUT:
+            since = max(since, self._output.recovered_at)
         if debt.check == EVENTUALLY and not debt.nodes:
             since = max(since, self._faults.changed_at + self._settings.run_time)
-        return self._faults.are_over and self._world.now - since > self.patience
+        return self._world.now - since if self._faults.are_over else 0
+
+    def backlog(self, allowed: Collection[str] = ()) -> Backlog:
+        """Estimate whether the run is heading for a failure of a check that is not `allowed` to fail."""
+        now = self._world.now
+        stalls = (debt for _, debt in self._signs_owed(now))
+        debts = [debt for debt in (*self.unfinished(), *self.debts(now), *stalls) if debt.check not in allowed]
+        has_failed = any(self._findings.count(check) for check in self.names if check not in allowed)
+        waited = max(map(self._time_waited, debts), default=0)
+        if has_failed or waited > self.patience * 2 // 3:
+            return Backlog.OVERDUE
+        # A consumer that is killed after an early commit looks like any other until it has rejoined its group.
+        has_lost_consumer = bool(self._faults.changed_at) and any(debt.check in OF_LOST_RECORDS for debt in debts)
+        return Backlog.PENDING if waited > USUAL_DELAY or has_lost_consumer else Backlog.NONE
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         late = Findings(world)
         for debt in filter(self.is_overdue, (*self.unfinished(), *self.debts(world.now))):
             sentence = f"{debt.sentence} within {write_duration(self.patience)} without faults"
             cause, is_deadlock = ("", False) if late.count(debt.check) else self._whereabouts(debt)
-            at, lasting = (debt.since, True) if debt.check == AT_LEAST_ONCE else (None, False)
+            if debt.check == DURABLE_OUTPUT and not is_deadlock:
+                cause = SYNC_FIRST
+            at, lasting = (debt.since, True) if debt.check in OF_LOST_RECORDS else (None, False)
             late.add(
                 debt.check, sentence, debt.nodes, cause, at, lasting, debt.leads, debt.which, is_deadlock=is_deadlock
             )
         own = (name for name in self.names if name not in self._raft.names)
-        books = {name: late if name in (EVENTUALLY, AT_LEAST_ONCE) else self._findings for name in own}
+        books = {name: late if name in (EVENTUALLY, *OF_LOST_RECORDS) else self._findings for name in own}
         first, *others = (book.result(name, GUARANTEES[name]) for name, book in books.items())
         return replace(first, seen=self._evidence()), *others, *self._raft.results()
 

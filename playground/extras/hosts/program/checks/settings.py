@@ -7,7 +7,7 @@ import shlex
 from typing import Literal
 
 from algorithms.machine import Microseconds, Record
-from playground.extras.hosts.program.checks import SAME_APPLIED
+from playground.extras.hosts.program.checks import DURABLE_OUTPUT, SAME_APPLIED
 from playground.extras.hosts.variables.names import AUTO, NOWHERE, read_hints
 from playground.extras.hosts.variables.safety import OF_LOGS, ONE_VOTE, Counting
 from playground.io.escaping import brief
@@ -77,6 +77,16 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """Names that do not make a line an error, such as the topic `failed-payments`."""
     awaits_late_records: bool = True
     """Whether a run also waits for records that are acknowledged after the last fault. Before 1.2.0 none did."""
+    output_files: tuple[str, ...] = ()
+    """Glob patterns of the files in which processed records must survive. Setting them enables `durable-output`."""
+    log_files: tuple[str, ...] = ()
+    """Glob patterns of the files to exclude from `output_files`."""
+    output_nodes: tuple[str, ...] = ()
+    """The nodes whose programs write the output files. By default, all nodes do."""
+    rotates_output: bool = False
+    """Whether a program may truncate an output file that survived a restart. It may always delete one."""
+    silent_output: bool = False
+    """Whether a fetched input record counts as processed for `durable-output`, because the programs print nothing."""
 
     @property
     def raft_checks(self) -> tuple[str, ...]:
@@ -87,7 +97,8 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     @property
     def requested_checks(self) -> tuple[str, ...]:
         """The checks of `ON_REQUEST` that these settings ask for."""
-        return (SAME_APPLIED, *self.raft_checks) if self.applied else self.raft_checks
+        checks = (SAME_APPLIED, *self.raft_checks) if self.applied else self.raft_checks
+        return (*checks, DURABLE_OUTPUT) if self.output_files else checks
 
     @property
     def rules_path(self) -> str:

@@ -11,6 +11,7 @@ import os
 import stat
 import sys
 import tempfile
+import traceback
 from collections.abc import Callable
 from contextlib import suppress
 from itertools import count
@@ -18,7 +19,7 @@ from os import open as real_os_open
 from typing import Any
 from weakref import WeakValueDictionary
 
-from playground.extras.hosts.program.calls import FOLDER, NOTHING, Opened, Resized, Wrote
+from playground.extras.hosts.program.calls import FOLDER, NOTHING, Drain, Drained, Opened, Resized, Store, Wrote
 from playground.extras.hosts.program.runtime import descriptors
 from playground.extras.hosts.program.runtime.descriptors import (
     FIRST,
@@ -33,7 +34,7 @@ from playground.extras.hosts.program.runtime.ending import here, refuse
 from playground.extras.hosts.program.runtime.output import Null
 from playground.extras.hosts.program.runtime.scheduler import SCHEDULER
 from playground.extras.hosts.program.runtime.stand_ins import failure, remove, replace
-from playground.extras.hosts.program.runtime.switches import at_io
+from playground.extras.hosts.program.runtime.switches import at_io, without_switches
 from playground.extras.hosts.program.runtime.tree import REAL_FILE, REAL_FOLDER, TREE
 
 WRITING = os.O_WRONLY | os.O_RDWR
@@ -43,6 +44,7 @@ STANDARD_STREAMS = {"/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2}
 HEAPS = ("multiprocessing.heap", "billiard.heap")
 """These modules map a file only to share memory with other processes, of which there are none, and need a real
 buffer."""
+LOGGING_LIBRARIES = ("logging", "loguru", "logbook")
 RANDOM_DEVICES = ("/dev/random", "/dev/urandom")
 
 _real_open = open
@@ -59,6 +61,7 @@ class OpenFile(Description):
     def __init__(self, file: int, flags: int) -> None:
         super().__init__()
         self.file = file
+        self.is_synchronous = bool(flags & SYNCED)
         self._flags = flags
         self._position = 0
         self.events = READABLE | WRITABLE
@@ -79,7 +82,7 @@ class OpenFile(Description):
         if not self._flags & WRITING:
             raise failure(errno.EBADF)
         TREE.change(change)
-        if self._flags & SYNCED:
+        if self.is_synchronous:
             TREE.sync(self.file)
 
     def read(self, size: int) -> bytes:
@@ -160,8 +163,15 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
         TREE.change(Resized(file, 0))
     reads = not flags & (os.O_WRONLY | os.O_TRUNC)
     writes = bool(flags & WRITING)
-    SCHEDULER.calls.append(Opened(file, os.path.basename(full), here() if writes else "", reads, writes))
+    place = here() if writes else ""
+    SCHEDULER.calls.append(Opened(file, os.path.basename(full), place, reads, writes, writes and _is_logging()))
     return descriptors.add(OpenFile(file, flags))
+
+
+def _is_logging() -> bool:
+    """Return whether a logging library is among the callers."""
+    modules = (str(frame.f_globals.get("__name__")) for frame, _ in traceback.walk_stack(sys._getframe()))
+    return any(module.partition(".")[0] in LOGGING_LIBRARIES for module in modules)
 
 
 def _switching(buffer: type, *methods: str) -> type:
@@ -228,6 +238,18 @@ def flush_all() -> None:
     for each in list(_opened.values()):
         with suppress(OSError, ValueError):
             each.flush()
+
+
+def _drain(question: Drain) -> Drained:
+    """Flush the open files, and return the writes. No thread is running, so nothing here may wait."""
+    first = len(SCHEDULER.calls)
+    with without_switches():
+        for stream in list(_opened.values()):
+            with suppress(OSError, ValueError):
+                description = TABLE.get(stream.fileno())
+                if isinstance(description, OpenFile) and not description.is_synchronous:
+                    stream.flush()
+    return Drained(tuple(call for call in SCHEDULER.calls[first:] if isinstance(call, Store)))
 
 
 def _file(description: Description) -> OpenFile:
@@ -334,6 +356,7 @@ def install() -> None:
     for_descriptors(os, "posix_fallocate", _allocate)
     for_descriptors(os, "readinto", _read_into)
     replace(mmap, "mmap", Mmap)
+    SCHEDULER.asides[Drain] = _drain
 
 
 def begin() -> None:

@@ -10,6 +10,8 @@ import dis
 import os
 import sys
 import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import cache, partial
 from types import CodeType, FrameType
 
@@ -73,6 +75,18 @@ def begin(launch: Launch) -> None:
     global _is_on
     _is_on = launch.has_switches
     SCHEDULER.on_idle = _note_idleness
+
+
+@contextmanager
+def without_switches() -> Iterator[None]:
+    """Prevent thread switches at I/O within the block."""
+    global _is_on
+    was_on = _is_on
+    _is_on = False
+    try:
+        yield
+    finally:
+        _is_on = was_on
 
 
 def is_stalled() -> bool:

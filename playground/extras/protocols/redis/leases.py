@@ -1,0 +1,115 @@
+"""Recognizes the commands with which Redis clients acquire and release locks that expire.
+
+| recipe | duration |
+| --- | --- |
+| `SET key token NX PX n`, or `EX n` | the expiry |
+| `SETNX key token`, and then `EXPIRE key n` | the expiry |
+| `SETNX key deadline`, and `GETSET key deadline` to take over | until that Unix time |
+| a script that writes, with a key and a number as arguments | that number |
+
+These are heuristics. They only decide when a program is paused, so a wrong guess cannot fail a correct program.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from itertools import pairwise
+
+from algorithms.units import MS, SECOND
+from playground.extras.serving.leases import Leases
+
+UNITS = {b"EX": SECOND, b"PX": MS, b"EXPIRE": SECOND, b"PEXPIRE": MS}
+MOST_SECONDS = 300
+"""A script's argument has no unit. A larger number than this is assumed to be milliseconds."""
+LATEST_DEADLINE = 3_600 * SECOND
+"""A value further in the future than this is assumed to be data, and not a lock's deadline."""
+NUMBER = re.compile(rb"[0-9]{1,13}(\.[0-9]{1,9})?")
+SUCCESS = (b"+OK\r\n", b":1\r\n")
+
+
+class LockRecipes:
+    """Updates a gateway's `Leases` from completed commands."""
+
+    def __init__(self, leases: Leases) -> None:
+        self._leases = leases
+        self._created = ""
+        """The last key that was created exclusively without an expiry. An `EXPIRE` turns it into a lease."""
+
+    def observe(self, words: Sequence[bytes], reply: bytes, now: int, epoch: int, has_written: bool = False) -> None:
+        """Process a command and its reply. `epoch` is the Unix time of virtual time 0 (us)."""
+        if len(words) < 2 or reply.startswith(b"-"):
+            return
+        verb = words[0].upper()
+        key = _name(words[1])
+        options = [word.upper() for word in words[3:8]]
+        if verb in (b"DEL", b"UNLINK", b"GETDEL", b"DELEX"):
+            self._leases.release(key)
+        elif len(words) < 3:
+            return
+        elif verb == b"SETNX" or (verb == b"SET" and b"NX" in options):
+            duration = _expiry(options) or _time_until(words[2], epoch + now)
+            self._create(key, duration, reply in SUCCESS, now)
+        elif verb == b"GETSET" and (duration := _time_until(words[2], epoch + now)):
+            self._leases.acquire(key, duration, now)
+        elif verb in UNITS and key == self._created:
+            self._created = ""
+            self._leases.acquire(key, _expiry([verb, words[2]]), now)
+        elif verb in (b"EVAL", b"EVALSHA"):
+            self._run_script(words[2:], has_written, now)
+
+    def _create(self, key: str, duration: int, is_granted: bool, now: int) -> None:
+        if not is_granted:
+            self._leases.request(key, duration or self._leases.requested.get(key, 0))
+        elif duration:
+            self._leases.acquire(key, duration, now)
+        else:
+            self._created = key
+
+    def _run_script(self, arguments: Sequence[bytes], has_written: bool, now: int) -> None:
+        """Libraries disagree on a script's return value, so only a write shows that it succeeded."""
+        key_count = int(_number(arguments[0]))
+        if not 0 < key_count < len(arguments):
+            return
+        key = _name(arguments[1])
+        durations = [_guess_duration(word) for word in arguments[1 + key_count :]]
+        duration = max(durations, default=0)
+        if not duration:
+            self._leases.release(key)
+        elif not has_written:
+            self._leases.request(key, self._leases.requested.get(key) or duration)
+        elif key not in self._leases.held:  # Otherwise the script renews the lease.
+            self._leases.acquire(key, duration, now)
+
+
+def _name(key: bytes) -> str:
+    return key[:200].decode(errors="replace")
+
+
+def _number(word: bytes) -> float:
+    return float(word) if NUMBER.fullmatch(word) else 0
+
+
+def _expiry(options: Sequence[bytes]) -> int:
+    """Return the duration that follows a word such as `PX` (us), or 0."""
+    for option, amount in pairwise(options):
+        if option in UNITS:
+            return round(_number(amount) * UNITS[option])
+    return 0
+
+
+def _time_until(value: bytes, unix_time: int) -> int:
+    """Return the time until `value` (us) if it is a Unix time in the near future, or 0."""
+    for unit in (SECOND, MS):
+        remaining = round(_number(value) * unit) - unix_time
+        if 0 < remaining < LATEST_DEADLINE:
+            return remaining
+    return 0
+
+
+def _guess_duration(argument: bytes) -> int:
+    """Return the duration that a script's argument may stand for (us), or 0."""
+    amount = _number(argument)
+    unit = SECOND if amount <= MOST_SECONDS else MS
+    duration = round(amount * unit)
+    return duration if duration < LATEST_DEADLINE else 0

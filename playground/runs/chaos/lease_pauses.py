@@ -1,0 +1,176 @@
+"""Pauses a lock holder until its lease has expired and another program has taken over.
+
+A lock without fencing fails only if the pause falls between the holder's read (or its check that it still holds the
+lock) and its write. Random faults rarely hit that window. So this schedule follows the holder through its critical
+section, and pauses it several times in one run, each time at a different point.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Callable, Generator, Iterable, Sequence
+from typing import NamedTuple, Protocol, cast
+
+from algorithms.units import MS, SECOND
+from playground.runs.chaos.choices import Choices
+from playground.runs.chaos.fault_kinds import named
+from playground.runs.chaos.injector import Injector, Lines
+from playground.runs.steps.line import Line
+from playground.session.language.values import OnNodes
+
+LONGEST_LEASE = 180 * SECOND
+"""Waiting for a longer lease to expire would use up the time of a whole test."""
+MOST_PAUSES = 4
+TIME_BUDGET = 45 * SECOND
+"""No further pause starts this long after the first one."""
+FIRST_WAIT = 30 * SECOND
+"""How long to wait for the first lock holder. The dry run lasts as long."""
+LATER_WAIT = 5 * SECOND
+"""How long to wait for a holder to reach a point that has not been tried."""
+TAKEOVER_MARGIN = 10 * SECOND
+"""How long after the expiry a rival may take to notice it."""
+HANDSHAKES = ("AUTH", "CLIENT", "HELLO", "SCRIPT", "SELECT", "ApiVersions")
+"""A holder may connect to a server inside its first critical section. A pause there would be wasted."""
+LEAST_WORK = 8 * MS
+"""A holder that sends nothing for this long is working, and not just waiting for a TCP connection."""
+POLL = 1 * MS
+SLOW_POLL = 50 * MS
+IDS = re.compile(rb"[0-9a-f-]{8,}|[^A-Za-z]")
+"""The parts of a request that differ from one pass through a critical section to the next."""
+
+
+class LeaseTable(Protocol):
+    """The leases of one gateway. `playground.extras.serving.leases.Leases` documents the fields."""
+
+    requested: dict[str, int]
+    held: dict[str, int]
+
+
+class ClientGateway(Protocol):
+    """The part of `playground.extras.serving.gateway.Gateway` that shows what its clients are doing."""
+
+    leases: LeaseTable
+    last_request: tuple[str, object]
+    last_request_at: int
+    has_pending: bool
+
+
+class Lease(NamedTuple):
+    """A lease and the node that holds it. Times are in microseconds."""
+
+    acquired_at: int
+    node: str
+    name: str
+    duration: int
+
+
+class Point(NamedTuple):
+    """A position in a critical section: the holder's last request, and whether the reply is still pending."""
+
+    request: str
+    key: bytes
+    is_pending: bool
+
+
+def contended_leases(tables: Iterable[LeaseTable]) -> list[str]:
+    """Return the names of the leases that the clients of several gateways have requested."""
+    counts = Counter[str]()
+    for table in tables:
+        counts.update(table.requested.keys())
+    return [name for name, count in counts.items() if count > 1]
+
+
+class LeasePauses:
+    """The pauses of one run. `running` returns the nodes whose programs have not exited."""
+
+    def __init__(self, injector: Injector, random: Choices, running: Callable[[], Sequence[str]]) -> None:
+        self._injector = injector
+        self._random = random
+        self._running = running
+        self._tried: set[Point] = set()
+        self._pending_at: dict[str, int] = {}
+        """When each holder was last seen to wait for a reply."""
+
+    def lines(self, starts_during_work: bool) -> Generator[Line, None, bool]:
+        """Inject the pauses, and return whether there were any.
+
+        With `starts_during_work`, the first pause prefers a point at which no request is pending. The holder then
+        sleeps or computes, which is the most common place for the bug.
+        """
+        injector = self._injector
+        yield from injector.wait(injector.chaos.start - injector.now)
+        yield from injector.wait_until(lambda: self._leases() or not self._running(), FIRST_WAIT, POLL)
+        end = injector.now + TIME_BUDGET
+        if starts_during_work and (lease := (yield from self._wait_for_a_point(lambda point: not point.is_pending))):
+            yield from self._pause(lease)
+        while len(self._tried) < MOST_PAUSES and injector.now < end:
+            lease = yield from self._wait_for_a_point(lambda point: self._random.between(0, 1) == 0)
+            if lease is None:
+                break
+            yield from self._pause(lease)
+        return bool(self._tried)
+
+    def _wait_for_a_point(self, accepts: Callable[[Point], bool]) -> Generator[Line, None, Lease | None]:
+        """Wait until a holder reaches an untried point that `accepts` selects, and return its lease."""
+        injector = self._injector
+        end = injector.now + LATER_WAIT
+        previous: dict[str, Point | None] = {}
+        while injector.now < end:
+            holders = {lease.node: lease for lease in self._leases()}
+            points = {node: self._point_of(node) for node in holders}
+            for node, point in points.items():
+                if point is None or point == previous.get(node) or point in self._tried:
+                    continue
+                if accepts(point) and node in self._running():
+                    self._tried.add(point)
+                    return holders[node]
+            previous = points
+            yield from injector.wait(POLL)
+        return None
+
+    def _pause(self, lease: Lease) -> Lines:
+        injector = self._injector
+
+        def is_taken_over() -> bool:
+            return any(other.name == lease.name and other.node != lease.node for other in self._leases())
+
+        yield from injector.start(lease.node, OnNodes("pause", named([lease.node])))
+        yield from injector.wait(lease.duration)
+        yield from injector.wait_until(is_taken_over, TAKEOVER_MARGIN, SLOW_POLL)
+        yield from injector.wait(self._random.milliseconds(200, 2_000))  # The new holder does its work.
+        yield from injector.end([lease.node])
+        yield from injector.wait(self._random.milliseconds(500, 1_500))  # The old holder acts on its stale state.
+
+    def _gateways(self, node: str) -> list[ClientGateway]:
+        machines = self._injector.session.world.node(node).machines.values()
+        return [cast(ClientGateway, machine) for machine in machines if hasattr(machine, "leases")]
+
+    def _leases(self) -> list[Lease]:
+        """Return the current holder of each lease, oldest first.
+
+        Contended leases take precedence, because a key with an expiry may also be a marker that nobody competes for.
+        """
+        tables: list[tuple[str, LeaseTable]] = []
+        for node in self._injector.spec.clients:
+            tables += [(node, gateway.leases) for gateway in self._gateways(node)]
+        held: list[Lease] = []
+        for node, table in tables:
+            held += [Lease(at, node, name, table.requested[name]) for name, at in table.held.items()]
+        latest = {lease.name: lease for lease in sorted(held) if lease.duration <= LONGEST_LEASE}
+        names = contended_leases(table for _, table in tables) or list(latest)
+        return sorted(latest[name] for name in names if name in latest)
+
+    def _point_of(self, node: str) -> Point | None:
+        """Return where the node's program is, or None if a pause there would test nothing."""
+        gateway = max(self._gateways(node), key=lambda candidate: candidate.last_request_at)
+        kind, content = gateway.last_request
+        now = self._injector.now
+        if gateway.has_pending:
+            self._pending_at[node] = now
+        elif now - self._pending_at.setdefault(node, now) < LEAST_WORK:
+            return None
+        if kind in HANDSHAKES:
+            return None
+        key = IDS.sub(b"", content) if isinstance(content, bytes) else b""
+        return Point(kind, key, gateway.has_pending)
