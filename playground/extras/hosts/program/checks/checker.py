@@ -475,6 +475,8 @@ class PromiseChecker:
                 if request.is_step or request.at <= healed_at:
                     yield f'"{brief(request.record)}" had yet to be acknowledged'
         last_fault = self._faults.changed_at
+        if self._output.has_orphans and now - last_fault < USUAL_DELAY:
+            yield "a restarted program could still have truncated its output files"
         if now - last_fault < self._settings.lasting:
             for node, acknowledged_at in self._senders.items():
                 if acknowledged_at <= last_fault and not self._has_ended(node):

@@ -43,6 +43,10 @@ class DurableOutput:
         self.recovered_at = 0
         """When an orphan was last handled again (us). A slow consumer gets more time while this advances."""
 
+    @property
+    def has_orphans(self) -> bool:
+        return bool(self._orphans)
+
     def covers(self, node: str) -> bool:
         settings = self._settings
         return bool(settings.output_files) and (not settings.output_nodes or node in settings.output_nodes)
