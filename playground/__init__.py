@@ -243,7 +243,7 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
         observers: tuple[Observer, ...] = (),
         *,
         checks: bool = False,
-        measure: bool = False,
+        measure: bool = True,
         **settings: object,
     ) -> AbstractAsyncContextManager[Cluster]:
         """Start a cluster that uses Trio's time until the end of the block."""

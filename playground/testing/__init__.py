@@ -1,7 +1,8 @@
 """A cluster for Trio programs and for pytest, which adds random faults under many seeds, and small failures.
 
 Start with `cluster`, which both get. Its streams are in `events`, its holdings and moves in `balance`, and its verdict
-and reports in `reports`. `standalone` opens one for a program, and `on_demand` measures that one when it is asked.
+and reports in `reports`. `standalone` opens one for a program. With `measure=False`, `on_demand` measures a replay
+instead, which `same_state` helps to verify.
 
 In the plugin, `trial` is one run of one test, and has no pytest hooks. `markers` turns a test's markers into a
 scenario, and `protocol` has pytest run it and shrinks a failure. `properties` gives each of Hypothesis's examples a

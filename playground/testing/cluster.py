@@ -14,12 +14,12 @@ saved and replayed.
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from contextlib import AbstractContextManager, asynccontextmanager, nullcontext
+from contextlib import AbstractContextManager, asynccontextmanager, nullcontext, suppress
 from contextvars import ContextVar
 from functools import cached_property, partial, wraps
 from importlib import import_module
 from random import Random
-from typing import TYPE_CHECKING, Any, TypeVar, TypeVarTuple, overload
+from typing import TYPE_CHECKING, Any, TypeVar, TypeVarTuple, cast, overload
 
 import trio
 
@@ -30,7 +30,7 @@ from nodes.host.batches import seeded_batches
 from nodes.world import World
 from playground.io.errors import BadInput
 from playground.runs.checking.checked_session import CheckedSession
-from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
+from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down, removed_nodes
 from playground.runs.conditions.asked_by_tests import TextQuestion, names_now
 from playground.runs.conditions.inquiry import Inquiry
 from playground.runs.playing.blocks import block, block_use_in
@@ -40,9 +40,11 @@ from playground.runs.playing.run import LOOK, Run
 from playground.runs.playing.service_client import Caller, outcome_of
 from playground.runs.playing.typed_faults import TypedFaults
 from playground.runs.scenarios.chaos_script import read_steps, without_comments
+from playground.runs.scenarios.scenario import SETTLE
 from playground.runs.steps.actions import until_elected
 from playground.runs.steps.claims import failed_steps
 from playground.runs.steps.script import Script
+from playground.runs.steps.state import LONGEST_WAIT
 from playground.session.language import STEPS, Command, bind, parse, parse_step
 from playground.session.language.names import IT, no_such
 from playground.session.language.steps import is_one_command
@@ -50,6 +52,7 @@ from playground.session.language.values import Group
 from playground.session.plugin import catalogue
 from playground.session.plugin.registry import load_system
 from playground.session.session import Session
+from playground.session.timings import time_to_settle
 from playground.testing.balance import Holdings, Move, holdings_of, moves_of
 from playground.testing.events import EventKind, EventSource, EventStream
 from playground.testing.on_demand import OnDemandRun
@@ -142,6 +145,19 @@ class Cluster(TypedFaults):
         """The names of the servers that the cluster began with."""
         return self.session.spec.nodes
 
+    @property
+    def current_nodes(self) -> tuple[str, ...]:
+        """The names of the servers now, including added or stopped ones and excluding removed ones."""
+        if "current_nodes" in vars(self):
+            return cast("tuple[str, ...]", vars(self)["current_nodes"])
+        self.session.answers.look(self.world)
+        excluded = {*self.session.spec.clients, *removed_nodes(self.session)}
+        return tuple(name for name in self.world.names if name not in excluded)
+
+    @current_nodes.setter
+    def current_nodes(self, value: tuple[str, ...]) -> None:
+        vars(self)["current_nodes"] = value  # A test may already use this name for its own attribute.
+
     # Tests keep their own attributes on a cluster. Unlike a property, a cached one gives way to them.
     @cached_property
     def clients(self) -> tuple[str, ...]:
@@ -214,7 +230,7 @@ class Cluster(TypedFaults):
 
     def _measured(self) -> Run:
         if isinstance(self._checked, OnDemandRun):
-            return self._checked.measured()
+            return self._checked.measured(is_polling=False)
         if not isinstance(self._checked, Run):
             raise BadInput("a cluster around a bare Session measures nothing; make it with open_cluster")
         return self._checked
@@ -282,8 +298,22 @@ class Cluster(TypedFaults):
         while (at := script.next_at()) is not None and all(claim.held for claim in script.claims):
             await self.host.sleep(at - self.world.now)
             self._blocks.advance(script)
+        if all(claim.held for claim in script.claims):
+            await self._await_rejections(script)
         if wrong := [claim for claim in script.checked_claims() if not claim.held]:
             raise AssertionError(failed_steps(wrong, "do")[0])
+
+    async def _await_rejections(self, script: Script) -> None:
+        """Wait for the requests that are marked `refused`. A script checks those only after its recovery phase."""
+        answers = self.session.answers
+        request_ids = [request.request_id for request in script.asked if request.refused]
+
+        def have_ended() -> bool:
+            answers.look(self.world)
+            return all(answers.outcome(request_id) is not None for request_id in request_ids)
+
+        with suppress(TimeoutError):  # A request that is still pending fails its step.
+            await self.host.until(have_ended, LONGEST_WAIT + time_to_settle(self.session.spec, SETTLE))
 
     @overload
     def ask(self, question: str) -> Any: ...

@@ -1,7 +1,10 @@
-"""Measures and checks a program's cluster only when the program asks for figures or a report.
+"""Implements `open_cluster(measure=False)`: measures and checks a run only when the program requests the results.
 
 Checkers and meters take twice as long as the simulation, and keep every request. So the program gets a bare session.
 Its first question replays the session's commands in a checked run, and each later one lets that run catch up.
+
+A replay misses direct changes to the world or its machines. It is therefore used only if it has the same digest as the
+original run, and ends in the same state.
 """
 
 from __future__ import annotations
@@ -12,18 +15,21 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from nodes.agenda import Item, Wake
 from nodes.faults import StopService
 from nodes.observation import NO_SERVICE, Injected, Observation, Observer, Watch
 from nodes.world import World
 from playground.io.errors import BadInput
-from playground.runs.checking.checked_session import CheckedSession
+from playground.runs.checking.checked_session import LOOK, CheckedSession
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
+from playground.session.digest import Digest
 from playground.session.language import parse, write
 from playground.session.planted_bugs.mutation import planted_now
 from playground.session.plugin.catalogue import SIDE_BY_SIDE
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
+from playground.testing.same_state import are_equal, differing_node
 
 
 def can_measure_later(spec: Spec) -> bool:
@@ -32,12 +38,21 @@ def can_measure_later(spec: Spec) -> bool:
     return is_ours and not spec.gateways and not planted_now()
 
 
+class _Position(NamedTuple):
+    """A point within an instant. A task can wake between any two agenda items, and not every item causes a turn."""
+
+    at: int
+    turns: int
+    due: list[Item]
+    """The items of this instant that are still on the agenda."""
+
+
 class _DirectFault(NamedTuple):
-    """A fault that the program has given to the world itself, after so many commands and turns."""
+    """A fault that the program has given to the world itself, after so many commands."""
 
     injected: Injected
     commands: int
-    turns: int
+    position: _Position
 
 
 class OnDemandRun:
@@ -46,7 +61,12 @@ class OnDemandRun:
     def __init__(self, scenario: Scenario, seed: int | str | None, observers: tuple[Observer, ...]) -> None:
         self._scenario = scenario
         seed = scenario.seed if seed is None else seed
-        self.session = Session(scenario.under(seed).spec, seed, observers)
+        self._digest = Digest()
+        self.session = Session(scenario.under(seed).spec, seed, (self._digest.observe, *observers))
+        self._lean_digest = Digest()
+        """The digest of the lean replay, which computes none itself."""
+        self._compared_at: int | None = None
+        """When the states of the nodes last matched those of the replay."""
         self._run: Run | None = None
         self._looks = array("q")
         """The times at which checkers would have inspected the world. What they count and find depends on those."""
@@ -60,7 +80,7 @@ class OnDemandRun:
         """Keep a fault unless a replay causes it too. A service also stops by itself, as on a full disk."""
         world = self.session.world
         if type(seen) is Injected and not (world.firing or world.is_exiting or type(seen.fault) is StopService):
-            self._direct_faults.append(_DirectFault(seen, len(self.session.interventions), world.turns))
+            self._direct_faults.append(_DirectFault(seen, len(self.session.interventions), _position_of(world)))
 
     def _forget_commanded(self) -> None:
         """The faults since the latest command began were its own."""
@@ -71,11 +91,18 @@ class OnDemandRun:
         """Stand in for `CheckedSession.look`."""
         self._looks.append(self.session.world.now)
 
-    def measured(self) -> Run:
-        """Return the run so far. It may lack the digest and the protocol invariants, which no figure needs."""
+    def measured(self, is_polling: bool = True) -> Run:
+        """Return the run so far, possibly without the protocol invariants. Raises BadInput if the replay diverges.
+
+        A condition may poll every millisecond, so with `is_polling` the nodes' states are compared once per `LOOK`.
+        """
         if self._run is None:
-            self._run = Run(replace(self._scenario, is_lean=True), self.session.seed)
+            lean = replace(self._scenario, is_lean=True)
+            self._run = Run(lean, self.session.seed, observers=(self._lean_digest.observe,))
         self._catch_up(self._run)
+        is_due = self._compared_at is None or self.session.world.now >= self._compared_at + LOOK
+        if is_due or not is_polling:
+            self._require_same_state(self._run)
         return self._run
 
     def reported(self, ends: bool) -> Run:
@@ -85,8 +112,10 @@ class OnDemandRun:
             self._repeated_looks = 0
             self._repeated_faults = 0
         self._catch_up(self._run)
+        self._require_same_state(self._run)
         if ends and not self._run.has_ended:
             play_again(self.session, self._run.play().recording)
+            self._require_same_history(self._run)
         return self._run
 
     def _catch_up(self, run: Run) -> None:
@@ -105,11 +134,19 @@ class OnDemandRun:
             run.session.interventions[-1] = command  # Reports tell how it was typed, and how long it was to last.
         self._repeat_direct_faults(run)
         self._play_before(run, world.now)
-        _play_last_instant(run.session.world, world)
+        _play_to(run.session.world, _position_of(world))
+        self._require_same_history(run)
 
-        if _state(run.session.world) != _state(world):
-            problem = "the cluster was changed through its world or its machines, so it cannot be measured afterwards"
-            raise BadInput(f"{problem}; use open_cluster(measure=True)")
+    def _require_same_history(self, run: Run) -> None:
+        digest = self._lean_digest.hexdigest() if run.scenario.is_lean else run.digest
+        if digest != self._digest.hexdigest():
+            raise _diverged("its messages or responses differ")
+
+    def _require_same_state(self, run: Run) -> None:
+        self._compared_at = None
+        if node := differing_node(self.session.world, run.session.world):
+            raise _diverged(f"the state of {node} differs")
+        self._compared_at = self.session.world.now
 
     def _repeat_direct_faults(self, run: Run) -> None:
         """Inject those that come before the run's next command."""
@@ -117,7 +154,7 @@ class OnDemandRun:
             if direct.commands > len(run.session.interventions):
                 return
             self._play_before(run, direct.injected.at)
-            _play_turns(run.session.world, direct.injected.at, direct.turns)
+            _play_to(run.session.world, direct.position)
             run.session.world.inject(direct.injected.fault)
             self._repeated_faults += 1
 
@@ -130,20 +167,29 @@ class OnDemandRun:
         run.session.run_until(instant - 1)
 
 
-def _play_last_instant(copy: World, world: World) -> None:
-    """Play as much of the present instant as the world has. A task can wake between two turns of one instant."""
-    if world.next_at() != world.now:
-        copy.run_until(world.now)
-    _play_turns(copy, world.now, world.turns)
+def _position_of(world: World) -> _Position:
+    return _Position(world.now, world.turns, _due_items(world, world.now))
 
 
-def _play_turns(copy: World, instant: int, turns: int) -> None:
-    """Play the items of this instant until the world has had so many turns."""
-    while copy.turns < turns and copy.next_at() == instant:
-        copy.step()
-    copy.now = instant
+def _due_items(world: World, instant: int) -> list[Item]:
+    """List the agenda items of this instant in order, except the wake-ups of tasks, which a replay does not have."""
+    if world.next_at() != instant:
+        return []
+    entries = [entry for entry in (*world.agenda.heap, *world.agenda.timers) if entry[0] == instant]
+    return [item for _, _, item in sorted(entries) if type(item) is not Wake]
 
 
-def _state(world: World) -> tuple[int, list[bool]]:
-    """Return a cheap fingerprint of a world's history."""
-    return world.turns, [node.up for node in world.nodes.values()]
+def _play_to(replay: World, position: _Position) -> None:
+    """Run the items of the position's instant, up to that position."""
+    while replay.next_at() == position.at:
+        if replay.turns >= position.turns and are_equal(_due_items(replay, position.at), position.due):
+            break
+        replay.step()
+    replay.now = position.at
+
+
+def _diverged(difference: str) -> BadInput:
+    return BadInput(
+        f"cannot measure this run: measure=False relies on a replay, and {difference} from the original run. "
+        "If the program modifies the world or a machine directly, use open_cluster(measure=True)"
+    )

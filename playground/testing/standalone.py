@@ -35,12 +35,13 @@ async def open_cluster(
     observers: tuple[Observer, ...] = (),
     *,
     checks: bool = False,
-    measure: bool = False,
+    measure: bool = True,
     **settings: Any,
 ) -> AsyncIterator[Cluster]:
     """Start a cluster that uses Trio's time until the end of the block. It takes a `Spec`, or a name and settings, as
     in `open_cluster("side-by-side", nodes=7)`. With `checks`, the block ends by healing all faults, and can raise
-    ChecksFailed. With `measure`, figures and reports are gathered from the start, and not from a replay on demand.
+    ChecksFailed. `measure=False` is faster if you need no metrics or reports. They then come from a replay, which
+    raises BadInput if it differs from the original run.
 
     This requires a `SteppingClock`: use `run_simulated`, or a pytest-trio fixture that returns one.
     """

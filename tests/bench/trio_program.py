@@ -1,4 +1,4 @@
-"""What a Trio program costs if it asks for nothing, for figures or for a report.
+"""What a Trio program costs if it asks for nothing, or for figures and a report, in both modes of `measure`.
 
 With `--before`, another commit runs the same programs. The targets are ratios to the release 131a1471.
 
@@ -18,13 +18,18 @@ from statistics import median
 from figures import Figure
 
 TREE = Path(__file__).resolve().parents[2]
-TARGETS = {"nothing": 0.55, "figures": 1.1, "a report": None}
+TARGETS = {
+    "nothing": 1.1,
+    "figures and a report": 1.1,
+    "nothing, with measure=False": 0.75,
+    "figures and a report, with measure=False": None,
+}
 PROGRAM = """
-import sys, time
+import inspect, sys, time
 from playground import open_cluster, run_simulated
 
 async def traffic(seconds):
-    async with open_cluster("side-by-side", seed=1) as cluster:
+    async with open_cluster("side-by-side", seed=1, **options) as cluster:
         await cluster.sleep(seconds / 4)
         async with cluster.killed("n1"):
             await cluster.sleep(seconds / 4)
@@ -32,18 +37,19 @@ async def traffic(seconds):
     return cluster
 
 async def requests(seconds):
-    async with open_cluster(seed=1) as cluster:
+    async with open_cluster(seed=1, **options) as cluster:
         while cluster.now < seconds:
             await cluster.raft.put("x", str(cluster.now))
     return cluster
 
 program, question, length = sys.argv[1:]
+has_fast_mode = "measure" in inspect.signature(open_cluster).parameters
+options = {"measure": False} if has_fast_mode and "measure=False" in question else {}
 for seconds in (0.5, float(length)):  # The first round pays for the imports.
     began = time.process_time()
     cluster = run_simulated(globals()[program], seconds)
-    if question == "figures":
+    if "figures" in question:
         cluster.figures("raft")
-    if question == "a report":
         cluster.report()
 print(time.process_time() - began)
 """

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
-from functools import partial
 from pickle import PicklingError
 
 from algorithms.machine import Note
@@ -79,7 +78,9 @@ class Excerpt:
         last_turn = session.world.turns + STRETCH
         while session.world.now < recording.until and session.world.turns < last_turn:
             self._stride(recording.until)
-        self.graph = Graph.of(recording.up_to(session.world.now), start)
+        self.graph = Graph(recording.up_to(session.world.now), start)
+        self.graph.session.kept = session.kept
+        self.graph.complete()
         session.world.remove_observer(self.log)
         play_again(session, recording)
 
@@ -127,4 +128,10 @@ def traced(running: Run, notes: Notes, service: str, moment: int, is_logged: boo
 
 def _booting(running: Run) -> Callable[[Observers], Session]:
     recording = running.recording
-    return partial(Session, recording.spec, recording.seed, given=running.given, stops_at_boot=True)
+
+    def boot(observers: Observers) -> Session:
+        session = Session(recording.spec, recording.seed, observers, running.given, stops_at_boot=True)
+        session.kept = running.session.kept  # A stored file may have been changed or deleted since.
+        return session
+
+    return boot

@@ -58,17 +58,17 @@ def test_a_broken_guarantee_raises_only_if_checks_are_asked_for():
 def test_the_checkers_look_at_the_world_while_a_program_sleeps(monkeypatch):
     looks = []
     monkeypatch.setattr(CheckedSession, "look", lambda self: looks.append(self.session.world.now))
-    played(lambda cluster: trio.sleep(1.09), measure=True)
+    played(lambda cluster: trio.sleep(1.09))
     assert [at // 100_000 for at in looks] == list(range(10))
 
 
-def test_a_program_that_asks_for_no_figure_has_no_checker_and_no_meter(monkeypatch):
+def test_the_fast_mode_has_no_checker_and_no_meter(monkeypatch):
     async def body(cluster):
         await lose_the_leader(cluster)
         await cluster.do("expect leader(raft)")
 
     monkeypatch.delattr(CheckedSession, "__init__")
-    played(body)
+    played(body, measure=False)
 
 
 @pytest.mark.parametrize("spec", cases(quick=[None], slow=["side-by-side"]))
@@ -101,7 +101,7 @@ def test_a_fault_that_is_given_to_the_world_itself_is_replayed_too():
         cluster.world.inject(Kill("n1"))
         cluster.figures("raft")
 
-    assert played(body).report(verbose=True) == played(body, measure=True).report(verbose=True)
+    assert played(body, measure=False).report(verbose=True) == played(body).report(verbose=True)
 
 
 def test_a_change_that_no_replay_has_is_refused_with_its_remedy():
@@ -110,8 +110,8 @@ def test_a_change_that_no_replay_has_is_refused_with_its_remedy():
         await cluster.raft.put("x", 1)
 
     with pytest.raises(BadInput, match="measure=True"):
-        played(body).figures("raft")
-    assert played(body, measure=True).figures("raft").served == 1
+        played(body, measure=False).figures("raft")
+    assert played(body).figures("raft").served == 1
 
 
 def test_a_report_inside_the_block_leaves_the_run_alone():

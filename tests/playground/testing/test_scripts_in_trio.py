@@ -84,7 +84,7 @@ async def test_a_wrong_guess_gets_a_sentence(cluster):
         await cluster.kill(cluster.leader("raft"))
     with pytest.raises(BadInput, match="by itself is always true"):
         await cluster.until("leader")
-    with pytest.raises(BadInput, match='no service "ring"'):
+    with pytest.raises(BadInput, match='unknown service "ring"'):
         cluster.figures("ring")
 
 
@@ -116,3 +116,36 @@ def test_open_cluster_takes_the_arguments_of_the_marker():
             await opened(limit="1ms")
 
     run_simulated(main)
+
+
+@pytest.mark.slow
+@pytest.mark.cluster("production", nodes=3, services=["raft"])
+async def test_do_waits_for_a_membership_change_to_be_rejected(cluster):
+    await cluster.do("kill follower\nwait 1s")
+    await cluster.do("raft: add node n4 refused")
+
+
+@pytest.mark.cluster(nodes=3, services=["keeper"])
+async def test_do_waits_for_the_outcome_of_a_request_marked_refused(cluster):
+    await cluster.sleep(0.5)
+    with pytest.raises(AssertionError, match=r"was not re(fus|ject)ed"):
+        await cluster.do("create /a refused")
+    await cluster.do("create /a refused")
+
+
+@pytest.mark.cluster(nodes=1)
+async def test_do_does_not_wait_forever_for_a_rejection(cluster):
+    async with cluster.paused("c1"):
+        with pytest.raises(AssertionError, match="put x 1"):
+            await cluster.do("put x 1 refused")
+
+
+@pytest.mark.cluster(nodes=3, services=["ring"])
+async def test_current_nodes_follows_additions_and_removals(cluster):
+    await cluster.do("add node")
+    assert cluster.current_nodes == ("n1", "n2", "n3", "n4")
+    await cluster.sleep(1)
+    await cluster.do("remove node n2")
+    await cluster.kill("n1")
+    assert cluster.current_nodes == ("n1", "n3", "n4")
+    assert cluster.nodes == ("n1", "n2", "n3")
