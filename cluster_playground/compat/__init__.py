@@ -15,4 +15,5 @@ Older plug-ins can rely on these:
   `cluster_playground/compat/renamed_members.py` lists them. A plug-in's own faults may still define "deeds" for
   "actions".
 - A `Reporter`, a `ServiceLog` and `Sentences` still work.
+- The parts of `tui.tiles` that were removed or changed after 1.1.0 are in `cluster_playground/compat/tiles`.
 """

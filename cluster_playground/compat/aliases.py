@@ -18,12 +18,18 @@ from typing import Any
 from cluster_playground.compat.moved import MOVED
 from cluster_playground.compat.renamed_members import MEMBERS, add_old_members
 
+ADAPTERS = {
+    "playground.session.language.words": "cluster_playground.compat.earlier_terminals",
+    "tui.tiles.band": "cluster_playground.compat.tiles.band_calls",
+}
+"""For a module whose classes or functions have changed: the module whose `adapt` restores the released calls."""
+
 
 class Aliases:
     """The finder for one table, whose entries `moved.MOVED` describes. `members` is like `renamed_members.MEMBERS`."""
 
     def __init__(self, table: Mapping[str, str], members: Mapping[str, str] | None = None) -> None:
-        self._homes: dict[str, list[str]] = {}
+        self._homes: dict[str, list[str]] = {module: [] for module in ADAPTERS}
         """By old module: where its contents are now."""
         self._renamed: dict[str, dict[str, str]] = {}
         """By old module: the names that have an entry of their own."""
@@ -165,6 +171,8 @@ class _Extending:
         self._loader.exec_module(module)
         vars(module).setdefault("__getattr__", self._look_up)
         add_old_members(module, self._members)
+        if adapter := ADAPTERS.get(module.__name__):
+            import_module(adapter).adapt(module)
         if self._was_package:  # Python looks for submodules only below a module with a path.
             module.__path__ = []
             module.__class__ = _OldModule

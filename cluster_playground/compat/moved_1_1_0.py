@@ -39,4 +39,10 @@ OF_1_1_0 = {
     "tui.systems.ring.replicas": "tui.systems.ring.key_panel",
     "tui.systems.ring.transfer": "tui.systems.ring.move",
     "tui.systems.ring.wheel": "tui.systems.ring.circle tui.tiles.labels",
+    **{
+        f"tui.tiles.band:{name}": "cluster_playground.compat.tiles.braille_band"
+        for name in ("THIN", "USUAL", "THICK", "STROKES", "painted")
+    },
+    "tui.tiles.calm_consensus": "cluster_playground.compat.tiles.calm_consensus",
+    "tui.tiles.member:with_timers": "cluster_playground.compat.tiles.timers",
 }

@@ -2,12 +2,15 @@
 
 `msgspec.structs.replace` takes only real fields. So the record gets a last field with the old name, which hands its
 value on and is otherwise unset. An unset field is not encoded, and the class does not list it.
+
+Each field that a release adds shifts that last field, so a positional value for it is recognized by its type.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
+from functools import cache
+from typing import Any, get_args, get_type_hints
 
 import msgspec
 from msgspec.structs import force_setattr
@@ -24,6 +27,8 @@ class AcceptsOldField(msgspec.StructMeta):
     """For a record with one renamed field in `MEMBERS`."""
 
     _create: Callable[..., Any]
+    _old_field: str
+    _new_field: str
 
     __struct_fields__ = _without_last("__struct_fields__")
     __struct_encode_fields__ = _without_last("__struct_encode_fields__")
@@ -46,6 +51,8 @@ class AcceptsOldField(msgspec.StructMeta):
             "__post_init__": hand_on,
             "__repr__": _repr,
             "__struct_fields__": property(lambda record: type(record).__struct_fields__),
+            "_old_field": old,
+            "_new_field": new,
             "_create": staticmethod(old_keywords(**names)(msgspec.StructMeta.__call__)),
         }
         kind: Any = super().__new__(cls, name, bases, body, **options)
@@ -53,7 +60,25 @@ class AcceptsOldField(msgspec.StructMeta):
         return kind
 
     def __call__(cls, *given: Any, **named: Any) -> Any:
+        if given and _ends_with_old_field(cls, given):
+            record = cls._create(cls, *given[:-1], **named)
+            return msgspec.structs.replace(record, **{cls._old_field: given[-1]})
         return cls._create(cls, *given, **named)
+
+
+def _ends_with_old_field(kind: Any, given: tuple[Any, ...]) -> bool:
+    """Return whether the last positional argument fits the renamed field, and not the field now at its position."""
+    types = _misplaced_types(kind, len(given) - 1)
+    return type(given[-1]) in types
+
+
+@cache
+def _misplaced_types(kind: Any, position: int) -> frozenset[object]:
+    names = kind.__struct_fields__
+    if not names.index(kind._new_field) < position < len(names):
+        return frozenset()
+    hints = get_type_hints(kind)
+    return frozenset(get_args(hints[kind._new_field])) - frozenset(get_args(hints[names[position]]))
 
 
 def _repr(record: Any) -> str:

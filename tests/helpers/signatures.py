@@ -65,23 +65,48 @@ def lines_of(place):
                 yield f"{place}.{name}{parameters_of(method)}"
 
 
+def earlier_forms(function):
+    """Return the earlier functions or classes to which `compat` passes the calls that are written for them."""
+    return getattr(function, "earlier_forms", ())
+
+
 def misfit(line):
     """Why a call that this line allows would fail today; None if none would."""
     place, bracket, rest = line.partition("(")
     old = ast.parse(f"def _{bracket}{rest}: ...").body[0].args
+    try:
+        found = found_at(place)
+    except (AttributeError, ImportError) as error:
+        return f"{line}: {error}"
+    reasons = [_misfit_of(function, old) for function in (found, *earlier_forms(found))]
+    return f"{line}: {reasons[0]}" if all(reasons) else None
+
+
+def _misfit_of(function, old):
     fixed = [each.arg for each in (*old.posonlyargs, *old.args) if each in old.posonlyargs or each.arg == "self"]
     places = [each.arg for each in (*old.posonlyargs, *old.args)]
     named = {each.arg: default for each, default in zip(old.kwonlyargs, old.kw_defaults, strict=True)}
+    new = getattr(function, "new_keywords", {})
     try:
-        found = found_at(place)
-        today, new = inspect.signature(found), getattr(found, "new_keywords", {})
+        today = inspect.signature(function)
         today.bind(*places[: len(places) - len(old.defaults)], **{key: 0 for key in named if named[key] is None})
         by_place = today.bind(*places, **named)
-        by_name = today.bind(*fixed, **{new.get(name, name): name for name in places[len(fixed) :]}, **named)
-    except (AttributeError, ImportError, TypeError) as error:
-        return f"{line}: {error}"
-    moved = [key for key, value in by_place.arguments.items() if by_name.arguments.get(key, value) != value]
-    return f"{line}: {moved[0]} is in another place" if moved else None
+        today.bind(*fixed, **{new.get(name, name): name for name in places[len(fixed) :]}, **named)
+    except TypeError as error:
+        return str(error)
+
+    kinds = {parameter.kind for parameter in today.parameters.values()}
+    if old.vararg and inspect.Parameter.VAR_POSITIONAL not in kinds:
+        return f"*{old.vararg.arg} is gone"
+    if old.kwarg and inspect.Parameter.VAR_KEYWORD not in kinds:
+        return f"**{old.kwarg.arg} is gone"
+    for parameter, argument in by_place.arguments.items():
+        if argument not in places[len(fixed) :] or parameter == new.get(argument, argument):
+            continue
+        # A record recognizes the value of its renamed field by type, in whichever position is the last.
+        if argument != places[-1] or argument != getattr(function, "_old_field", None):
+            return f"{argument} is in another place"
+    return None
 
 
 if __name__ == "__main__":

@@ -1,0 +1,94 @@
+"""Documented methods, fields and arguments keep working. Each release has written its own `tests/surface/*.members`."""
+
+import re
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+from helpers.members import attributes_of, breakage
+from lark import Token
+from msgspec.structs import astuple, replace
+
+from playground import Scenario, Spec
+from playground.runs.chaos.drawing import as_stated
+from playground.runs.chaos.profiles import Chaos
+from playground.session.language.words import Words
+
+ROOT = Path(__file__).parents[3]
+SURFACE = ROOT / "tests" / "surface"
+RELEASES = {path.stem: path.read_text("utf-8").splitlines() for path in sorted(SURFACE.glob("*.members"))}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("release", RELEASES)
+def test_every_documented_member_still_works(release):
+    assert len(RELEASES[release]) > 2_000
+    assert list(filter(None, map(breakage, RELEASES[release]))) == []
+
+
+def test_every_tile_part_in_the_guide_is_pinned():
+    guide = (ROOT / "docs" / "guide" / "system-as-a-plug-in.md").read_text("utf-8")
+    rows = re.findall(r"^\| `(tui\.tiles\.[\w.]+)` \| (.*?) \|", guide, re.MULTILINE)
+    listed = {f"{module}:{name}" for module, names in rows for name in re.findall(r"`(\w+)`", names)}
+    pinned = {line.partition("(")[0] for lines in RELEASES.values() for line in lines}
+    assert listed
+    assert listed - pinned == set()
+
+
+class PainterWithShiftedField(NamedTuple):
+    fits: object
+    title: str = ""
+    draw: object = None
+
+
+async def sleep_with_renamed_argument(self, duration): ...
+
+
+async def sleep_with_required_argument(self, seconds, unit): ...
+
+
+CLUSTER = "playground.testing.cluster.Cluster"
+BREAKS = {
+    "removed method": (f"{CLUSTER}.holdings", None, "playground:Cluster.holdings"),
+    "removed property": (f"{CLUSTER}.now", None, "playground:Cluster.now"),
+    "removed attribute": (f"{CLUSTER}.__init__", lambda self, session: None, "playground:Cluster.session"),
+    "removed class method": ("playground.Scenario.of_spec", None, "playground:Scenario.of_spec"),
+    "removed tile part": ("tui.tiles.replicas.draw_list", None, "tui.tiles.replicas:draw_list"),
+    "removed field": ("tui.tiles.graph.Spoke", PainterWithShiftedField, "tui.tiles.graph:Spoke.source"),
+    "shifted field": ("tui.tiles.graph.Painter", PainterWithShiftedField, "tui.tiles.graph:Painter"),
+    "property to method": (f"{CLUSTER}.now", Scenario.under, "playground:Cluster.now"),
+    "renamed argument": (f"{CLUSTER}.sleep", sleep_with_renamed_argument, "async playground:Cluster.sleep"),
+    "required argument": (f"{CLUSTER}.sleep", sleep_with_required_argument, "async playground:Cluster.sleep"),
+    "no longer async": (f"{CLUSTER}.sleep", lambda self, seconds: None, "async playground:Cluster.sleep"),
+}
+"""What to patch, its replacement or None to delete it, and the pinned name that must report the break."""
+
+
+@pytest.mark.parametrize(("target", "replacement", "name"), BREAKS.values(), ids=BREAKS)
+def test_a_planted_break_is_caught(target, replacement, name, monkeypatch, request):
+    (line,) = (line for line in RELEASES["0795f34c8"] if line.partition("(")[0] == name)
+    assert breakage(line) is None
+    if replacement is None:
+        monkeypatch.delattr(target)
+    else:
+        monkeypatch.setattr(target, replacement)
+    attributes_of.cache_clear()
+    request.addfinalizer(attributes_of.cache_clear)
+    assert breakage(line)
+
+
+@pytest.mark.parametrize("draw", [as_stated(Chaos()), None], ids=["draw", "none"])
+def test_a_scenario_accepts_the_positional_arguments_of_every_release(draw):
+    calls = "".join(path.read_text("utf-8") for path in SURFACE.glob("*.calls"))
+    signatures = re.findall(r"^playground:Scenario\((.*), climate=\.\.\.\)$", calls, re.MULTILINE)
+    assert len(signatures) >= 10
+    scenario = Scenario.of_spec(Spec())
+    for signature in signatures:
+        arguments = [getattr(scenario, name) for name in re.findall(r"\w+", signature)]
+        assert Scenario(*arguments, draw) == replace(scenario, swarm_draw=draw), signature
+    current = replace(scenario, swarm_draw=draw, eases_at_once=True)
+    assert Scenario(*astuple(current)[:-1]) == current
+
+
+def test_the_verbs_of_a_plug_in_can_parse_a_percentage():
+    assert Words().PERCENT(Token("PERCENT", "20%")) == 0.2
