@@ -61,10 +61,10 @@ def other_code(late_from=None):
         yield
 
 
-def assert_same_marks(lab):
+def assert_same_marks(lab, *options):
     """Grading the folder `class` gives the columns and marks of `class.csv`."""
     then = list(csv.DictReader(Path("class.csv").read_text("utf-8").splitlines()))
-    now = list(csv.DictReader(playground("grade", lab, "class", "--csv").out.splitlines()))
+    now = list(csv.DictReader(playground("grade", lab, "class", "--csv", *options).out.splitlines()))
     columns = [column for column in then[0] if column != "note"]
     assert list(now[0])[: len(then[0])] == list(then[0])
     assert [[row[column] for column in columns] for row in now] == [[row[column] for column in columns] for row in then]
