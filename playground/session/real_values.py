@@ -47,7 +47,9 @@ def read_ours(kind: str, path: str, value: Any) -> Any:
             return getattr(table.settings(machines.client_settings, machines.client_ranges), name)
         return getattr(table.settings(machines.settings, machines.ranges), name)
     except BadInput as error:
-        raise BadInput(str(error).removeprefix(f': "{name}"').lstrip(": ")) from None
+        # The caller starts the message with the name that the user typed, which may differ from ours.
+        reason = str(error).removeprefix(f': "{name}"').lstrip(": ").replace(f' for "{name}"', "")
+        raise BadInput(f"has an {reason}" if reason.startswith("invalid ") else reason) from None
 
 
 def write_ours(kind: str, path: str, field: Any) -> Any:

@@ -136,7 +136,7 @@ def test_help_and_completion_have_both_kinds_of_command():
         ("increment", 'as in "increment visits by 5"'),
         ("incremnt visits", 'did you mean "increment"'),
         ("raft: increment visits", 'raft has no command "increment"'),
-        ("counters: put x 1", 'counters has no command "put"; it has increment, peek'),
+        ("counters: put x 1", 'counters has no command "put"; valid commands: increment, peek'),
         ("peek visits", '"peek" must be prefixed with a service name, as in "counters: peek KEY"'),
     ],
 )
@@ -214,7 +214,7 @@ def test_forms_that_do_not_fit_are_refused_and_spoil_no_other_cluster(changes, s
     requests = import_module("counters").CounterRequests
     monkeypatch.setattr(requests, "forms", replace(requests.forms, **changes))
     forget()
-    with pytest.raises(BadInput, match=f"the commands of the plug-in counters do not fit .*{sentence}"):
+    with pytest.raises(BadInput, match=f"the commands of the plug-in counters cannot be added .*{sentence}"):
         spec_with()
     assert write(parse("put x 1")) == "put x 1"
 

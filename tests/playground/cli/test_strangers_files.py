@@ -63,7 +63,7 @@ def playground(line):
 def test_a_lesson_starts_no_program_without_consent(line, capsys):
     assert playground(line) == 2
     said = capsys.readouterr().err
-    assert '"mark.py" with your rights, outside the sandbox' in said
+    assert '"mark.py" with your privileges, outside the sandbox' in said
     assert f"set {RUN_PROGRAMS}=1" in said
     assert not Path("MARK").exists()
 
@@ -102,7 +102,7 @@ def test_the_environment_can_give_consent(monkeypatch):
 def test_a_scenario_says_which_programs_it_starts(capsys):
     assert playground("run s.toml --json -") == 0
     said = capsys.readouterr()
-    assert said.err.startswith('playground: s.toml starts the program "mark.py" with your rights')
+    assert said.err.startswith('playground: s.toml starts the program "mark.py" with your privileges')
     assert json.loads(said.out)["verdict"] == "pass"
 
 

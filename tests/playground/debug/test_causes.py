@@ -131,7 +131,7 @@ def test_a_decision_needs_its_evidence_and_nothing_outside_its_past(name: str, c
     ("subject", "complaint"),
     [
         ("#999999", "no message #999999"),
-        ("n9", 'no node "n9"'),
+        ("n9", 'unknown node "n9"'),
         ("n1.comit_index", "commit_index"),
         ("rol(n1)", "role"),
         ("role(n9)", "n9"),

@@ -43,10 +43,10 @@ def test_settings_are_read_by_their_types() -> None:
     ("lines", "sentence"),
     [
         ("pre_vot = true", 'story.toml, line 2: unknown setting "raft.pre_vot"; did you mean "pre_vote"?'),
-        ('reads = "leese"', 'story.toml, line 2: "reads" cannot be "leese"; did you mean "lease"?'),
+        ('reads = "leese"', 'story.toml, line 2: invalid value "leese" for "reads"; did you mean "lease"?'),
         ("max_batch = 1\npre_vote = 1", 'story.toml, line 3: "pre_vote" must be true or false, not 1'),
         ('heartbeat_interval = "50"', "story.toml, line 2: "),
-        ("max_batch = 1.5", 'story.toml, line 2: "max_batch" must be a whole number, not 1.5'),
+        ("max_batch = 1.5", 'story.toml, line 2: "max_batch" must be an integer, not 1.5'),
     ],
 )
 def test_a_wrong_setting_is_reported_with_its_line(lines: str, sentence: str) -> None:
@@ -59,8 +59,8 @@ def test_a_wrong_setting_is_reported_with_its_line(lines: str, sentence: str) ->
     ("read", "sentence"),
     [
         (lambda found: found.text("count"), '"count" must be a quoted string, not 3'),
-        (lambda found: found.whole("odd"), '"odd" must be a whole number, not True'),
-        (lambda found: found.texts("title"), '"title" must be a list of texts'),
+        (lambda found: found.whole("odd"), '"odd" must be an integer, not True'),
+        (lambda found: found.texts("title"), '"title" must be a list of strings'),
         (lambda found: found.text("author"), '"author" is missing'),
         (lambda found: found.table("title"), '"title" must be a table'),
     ],

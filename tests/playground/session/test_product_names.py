@@ -112,7 +112,7 @@ def test_kafkas_session_timeout_is_the_consumers_and_not_the_brokers(text):
     [
         ('set services=["kafka"]\nset kafka.num_partitons=3\nwait 1s', 'line 2: .*did you mean "num_partitions"'),
         ('title="t"\n[cluster]\nservices=["etcd"]\n[cluster.etcd]\npre_vot=true', 'line 5: .*did you mean "pre_vote"'),
-        ('set services=["kafka"]\nkill leader(etcd)', 'no service "etcd"'),
+        ('set services=["kafka"]\nkill leader(etcd)', 'unknown service "etcd"'),
         ('set services=["kafak"]\nwait 1s', 'did you mean "kafka"'),
         ('set services=["kafka"]\nset zookeeper.connect=a\nwait 1s', "KRaft"),
         ('set services=["kafka"]\nset cassandra.w=1\nwait 1s', 'no service "cassandra"'),

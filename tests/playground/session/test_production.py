@@ -168,7 +168,7 @@ def test_a_group_that_falls_behind_on_the_demo_cluster_blames_its_process_time()
 def test_a_report_names_its_cluster_and_only_the_demo_points_to_production():
     demo, real = (result_of(f"{use}\n{RAFT}wait 100ms").cluster_line for use in ("", "use production"))
     assert demo.startswith("cluster: side-by-side")
-    assert demo.endswith("use production")
+    assert demo.endswith('add "use production" for real defaults')
     assert real.startswith("cluster: production (modelled on etcd")
 
 

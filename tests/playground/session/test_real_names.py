@@ -141,19 +141,19 @@ def test_every_real_name_in_a_sentence_is_accepted():
 @pytest.mark.parametrize("setting", ["replication_factor=2", "heartbeat_interval=200ms", "broker.session_timeout=8s"])
 def test_a_name_with_two_meanings_gets_a_working_line_for_each(setting):
     (sentence,) = mistakes(varied, production(), [setting])
-    one, other = sentence.partition("; write ")[2].split(" or ")
+    one, other = sentence.partition("; use ")[2].split(" or ")
     assert production() != varied(production(), [one]) != varied(production(), [other]) != production()
 
 
 @pytest.mark.parametrize(
     ("setting", "words"),
     [
-        ("num.io.threads=8", "Kafka that the playground does not model"),
-        ("zookeeper.session.timeout.ms=18000", "Kafka that the playground does not model"),
-        ("--quota-backend-bytes=1", "etcd that the playground does not model"),
-        ("ring.commitlog_sync=batch", "Cassandra that the playground does not model"),
+        ("num.io.threads=8", "does not model the Kafka setting"),
+        ("zookeeper.session.timeout.ms=18000", "does not model the Kafka setting"),
+        ("--quota-backend-bytes=1", "does not model the etcd setting"),
+        ("ring.commitlog_sync=batch", "does not model the Cassandra setting"),
         ("min.insync.replica=2", 'did you mean "min.insync.replicas"'),
-        ("linger.ms=soon", '"linger.ms" must be a number of milliseconds'),
+        ("linger.ms=soon", '"linger.ms" must be a non-negative number of milliseconds'),
         ("linger.ms=1,2", "--compare linger.ms=1,2"),
         ("write_request_timeout=2000", "a duration such as"),
     ],
@@ -162,8 +162,13 @@ def test_what_cannot_be_simulated_is_refused(setting, words):
     assert words in mistakes(varied, production(), [setting])[0]
 
 
+def test_an_invalid_choice_is_reported_under_the_name_that_was_typed():
+    (message,) = mistakes(varied, production(), ["isolation.level=x"])
+    assert message.startswith('--set: "isolation.level" has an invalid value "x"; valid values: ')
+
+
 def test_a_setting_of_an_absent_system_is_called_so():
-    assert 'Kafka, and this cluster has no service "broker"' in why_no_setting("linger.ms", production("raft"))
+    assert 'Kafka, but this cluster has no service "broker"' in why_no_setting("linger.ms", production("raft"))
 
 
 @pytest.mark.parametrize(

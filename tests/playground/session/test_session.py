@@ -159,7 +159,7 @@ def test_a_recording_can_be_replayed_up_to_any_time() -> None:
 
 
 def test_a_file_that_is_no_recording_is_refused_in_a_sentence() -> None:
-    with pytest.raises(BadInput, match=r"notes\.txt is not a recording of the playground"):
+    with pytest.raises(BadInput, match=r"notes\.txt is not a playground recording"):
         load(b"hello", "notes.txt")
 
 

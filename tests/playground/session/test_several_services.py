@@ -89,7 +89,7 @@ def test_a_service_may_have_a_name_of_its_own() -> None:
     [
         ("[cluster.ring]\nn = 7", "line 9: the replication factor (n = 7) exceeds the node count (5); reduce n"),
         ("[cluster.ring]\nr = 4", "line 9: the read quorum (r = 4) exceeds the replication factor (n = 3)"),
-        ("[cluster.ring]\nw = 4", "line 9: w = 4 of n = 3 replicas cannot have written; w is 3 at most"),
+        ("[cluster.ring]\nw = 4", "line 9: the write quorum (w = 4) exceeds the replication factor (n = 3)"),
         ("[cluster.ring]\nn = 1", "line 9: the read quorum (r = 2) exceeds the replication factor (n = 1)"),
         ("[cluster.ring]\nn = 0", 'line 9: "n" must be at least 1, not 0'),
         ("[cluster.ring]\nw = 0", 'line 9: "w" must be at least 1, not 0'),
@@ -97,15 +97,15 @@ def test_a_service_may_have_a_name_of_its_own() -> None:
         ('[cluster.ring]\nzones = ["n9=a"]', 'line 9: "n9=a": unknown node "n9"; did you mean "n5"?'),
         ('[cluster.ring]\nzones = ["n1"]', 'line 9: invalid entry "n1"; expected NODE=ZONE, such as "n1=east"'),
         ('[cluster.ring]\nzones = ["n1=a", "n1=b"]', "line 9: n1 is assigned to more than one zone"),
-        ('[cluster.ring]\nconflicts = "lww"', 'line 9: "conflicts" cannot be "lww"'),
+        ('[cluster.ring]\nconflicts = "lww"', 'line 9: invalid value "lww" for "conflicts"'),
         ("[cluster.ring]\nvirtual_node = 3", 'did you mean "virtual_nodes"?'),
         ('[cluster.ring.client]\ncoordinator = "n9"', 'line 9: "coordinator": unknown node "n9"'),
         ("[workload]\nrate = 1\n[workload.raft]\nrate = 2", "line 10: raft has two workloads"),
         ("[workload.rong]\nrate = 1", 'line 8: unknown service "rong"; did you mean "ring"?'),
-        ('[workload]\nservice = "rong"', 'line 9: "service" cannot be "rong"; did you mean "ring"?'),
+        ('[workload]\nservice = "rong"', 'line 9: invalid value "rong" for "service"; did you mean "ring"?'),
         ("[workload.ring]\ncas = 1", 'line 9: a ring workload has no "cas"; valid operations: get, put, delete'),
         ("[workload.ring]\nappend = 1", 'line 9: a ring workload has no "append"'),
-        ("[workload.ring]\nw = 9", "line 9: w = 9 of n = 3 replicas cannot have written; w is 3 at most"),
+        ("[workload.ring]\nw = 9", "line 9: the write quorum (w = 9) exceeds the replication factor (n = 3)"),
         ("[workload.ring]\nn = 6", "line 9: the replication factor (n = 6) exceeds the node count (5)"),
         (
             "[workload.ring]\nget = 0\nput = 0\ndelete = 0",
@@ -124,7 +124,7 @@ def test_a_mistake_about_a_ring_is_reported_with_its_place(rest: str, sentence: 
     [
         ('[cluster]\nservices = ["raft", "raft"]', '"services" must list 1 to 10 distinct names'),
         ("[cluster]\nservices = []", '"services" must list 1 to 10 distinct names'),
-        ('[cluster]\nservices = ["disk"]', 'a service cannot be called "disk": [cluster.disk] means something else'),
+        ('[cluster]\nservices = ["disk"]', 'a service cannot be called "disk": [cluster.disk] is reserved'),
         ('[cluster]\nservices = ["rong"]', 'line 6: unknown service kind "rong"; did you mean "ring"?'),
         ('[cluster]\nservices = ["s"]\n[cluster.s]\nkind = "rong"', "line 8: unknown service kind"),
         (
@@ -183,7 +183,7 @@ def test_a_run_checks_all_services() -> None:
     assert names[-len(NAMES) - 3 :] == (*NAMES, "ring:lemmas", "liveness", "steps")
     (liveness,) = [check.detail for check in result.checks if check.name == "liveness"]
     assert liveness.startswith("raft: a fresh write was on every server ")
-    assert "; ring: a fresh write could be read, and all replicas were equal and nothing moved " in liveness
+    assert "; ring: a fresh write could be read, all replicas matched and no data was moving " in liveness
 
 
 def test_a_check_that_two_services_share_begins_with_its_service() -> None:

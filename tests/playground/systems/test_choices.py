@@ -58,6 +58,6 @@ def test_a_setting_takes_each_of_its_values(system: str, table: str, name: str, 
 
 def test_a_setting_takes_no_other_value() -> None:
     for system, table, name, values in (each.values for each in CASES):
-        with pytest.raises(BadInput, match=f'^choice.toml, line 7: "{name}"'):  # noqa: PT012
+        with pytest.raises(BadInput, match=f'^choice.toml, line 7: (invalid value .* for )?"{name}"'):  # noqa: PT012
             scenario(system, table, name, FORBIDDEN[type(values[0])])
             pytest.fail(f"{table}.{name} of {system} takes any value.")

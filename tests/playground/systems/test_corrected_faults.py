@@ -34,7 +34,10 @@ def test_a_corrected_fault_stays_corrected(name):
 def test_a_report_names_every_failed_step_at_the_time_at_which_it_failed():
     (steps,) = failures(FAILS).values()
     assert [each.at for each in steps.findings] == [1_500_000, 5_500_000]
-    assert "(not within 1s: znode(/never) is false), at 1.5s; line 6: keeper: lock /l on c2 (refused: " in steps.detail
+    assert (
+        "(timed out after 1s: znode(/never) is false), at 1.5s; line 6: keeper: lock /l on c2 (refused: "
+        in steps.detail
+    )
     assert steps.detail.endswith(", at 5.5s")
 
 

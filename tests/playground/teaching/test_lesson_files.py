@@ -107,7 +107,7 @@ MISTAKES = {
     "too few seeds": ("Text.\n", FRONT.replace("seed", "seeds = [1]\nseed"), "4 different whole numbers"),
     "no front matter": ("Text.\n", "", "test.md, line 1: a lesson begins with"),
     "a word that is no command": ("```run\nkil n1\n```\n", FRONT, "test.md, line 8, column 1"),
-    "a node that is not there": ("```run\nkill n9\n```\n", FRONT, 'no node "n9"'),
+    "a node that is not there": ("```run\nkill n9\n```\n", FRONT, 'unknown node "n9"'),
     "a question that is not there": ("```claim\nlaeder(raft)\n```\n", FRONT, 'did you mean "leader"'),
     "an unknown block": ("```predcit\n```\n", FRONT, 'did you mean "predict"'),
     "an open block": ("```run\nwait 1s\n", FRONT, "line 7: this block is never closed"),

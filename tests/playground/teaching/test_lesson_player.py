@@ -199,7 +199,7 @@ def test_a_wait_of_the_reader_that_is_in_vain_ends_and_says_so() -> None:
     player = play(AIM)
     player.step("wait until not up(n1) within 10ms")
     player.run_on()
-    assert "fails (not within 10ms" in on_the_page(player)[-1]
+    assert "fails (timed out after 10ms" in on_the_page(player)[-1]
 
 
 @pytest.mark.parametrize("goal", [AIM, RULES])

@@ -52,7 +52,7 @@ def test_fields_that_the_user_has_left_alone_follow_the_machines():
 @pytest.mark.parametrize(
     ("values", "sentence"),
     [
-        ({"nodes": 0}, "A cluster has 1 to 50 nodes, not 0."),
+        ({"nodes": 0}, "A cluster must have 1 to 50 nodes, not 0."),
         ({"raft__members": 6}, "Raft cannot have 6 voters on 5 nodes."),
         ({"raft__members": 0}, "Raft cannot have 0 voters on 5 nodes."),
         ({"ring__r": 4}, "The read quorum (r = 4) exceeds the replication factor (n = 3)."),

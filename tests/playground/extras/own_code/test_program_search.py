@@ -175,7 +175,7 @@ def test_a_scenario_with_programs_gets_their_profile_and_others_cannot_have_it()
     cluster = "title = 't'\n[chaos]\n[cluster]\nservices = ['program']\nprogram.program = 'outbox.py'\n"
     chaos = read_scenario(cluster, "s", "s.toml").chaos
     assert (chaos.profile, chaos.longest) == ("programs", PROFILES["programs"].times.longest)
-    with pytest.raises(BadInput, match="there are none"):
+    with pytest.raises(BadInput, match="this cluster has none"):
         load("raft-leader-crash").with_profile("programs")
 
 

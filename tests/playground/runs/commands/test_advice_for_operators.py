@@ -50,14 +50,14 @@ def test_a_list_of_one_zone_is_that_of_all_clients():
 
 @pytest.mark.parametrize("wrong", ['["dc2","dc1"]', '["app2"]', '["dc3"]'])
 def test_the_example_for_the_zone_of_a_client_is_valid(wrong):
-    example = re.search(r'like "(.*?)"', refusal(ZONES.format(wrong)))[1]
+    example = re.search(r'(?:such as|as in) "(.*?)"', refusal(ZONES.format(wrong)))[1]
     assert read(ZONES.format(f'["{example}"]')).spec.client_zones == (example,)
 
 
 @pytest.mark.slow
 def test_the_advised_repair_brings_a_replica_the_writes_that_it_has_missed():
     (finding,) = played(read(MISSED_WRITES)).result().by_design
-    advised = re.search(r'the line "(.*?)"', finding.explanation)[1]
+    advised = re.search(r'run "(.*?)"', finding.explanation)[1]
     for line in (advised, f"{advised} n1"):
         assert played(read(f"{MISSED_WRITES}{line}; wait 1s")).result().held
 

@@ -126,13 +126,13 @@ def test_a_script_that_writes_a_key_named_like_a_shorthand_still_runs(name):
 @pytest.mark.parametrize(
     ("header", "line", "words"),
     [
-        (BROKER, "add 6 consumers", "only 5 more consumers"),
+        (BROKER, "add 6 consumers", "for 5 more consumers, not 6"),
         (BROKER, "remove 3 consumers", "cannot remove 3 consumers"),
         (BROKER, "remove 5 nodes", "would leave none"),
         (BROKER, "add 195 partitions", "200 at most"),
-        (BROKER, "add 3 partitions order", 'no topic "order"'),
+        (BROKER, "add 3 partitions order", 'unknown topic "order"'),
         (f"{BROKER}\nset topics=2", "add 3 partitions", 'as in "add 3 partitions orders"'),
-        (f"{BROKER}\nset broker.client.c2.group_id=audit", "kill coordinator", "name one, as in coordinator(audit)"),
+        (f"{BROKER}\nset broker.client.c2.group_id=audit", "kill coordinator", "specify one, as in coordinator(audit)"),
     ],
 )
 def test_a_guess_that_cannot_be_done_whole_does_nothing(header, line, words):
@@ -151,7 +151,7 @@ def test_a_guess_that_cannot_be_done_whole_does_nothing(header, line, words):
         ("set consumers=1,3", "compare consumers=1,3"),
         ("set clients=3\nset consumers=4", "only 3"),
         ("set topics=0", "at least 1"),
-        (f"{RING}\nset topics=2", 'of the service "broker"'),
+        (f"{RING}\nset topics=2", 'to the "broker" service'),
         ("set assignor=sticky", "partition.assignment.strategy"),
         ("set vnodes=16", "num_tokens"),
     ],

@@ -74,9 +74,9 @@ def test_the_remedy_for_a_bridge_leaves_none():
 @pytest.mark.parametrize(
     ("lines", "remark"),
     [
-        (["disk n2 slow 50ms", "heal"], "n2 still has a slow disk. To end all faults: `calm`"),
+        (["disk n2 slow 50ms", "heal"], "n2 still has a slow disk. To clear all faults: `calm`"),
         (["partition n1 | n2"], "n3, n4 and n5 are not in any group"),
-        (["cut n1 -> n2 of InstallSnapshot", "heal"], "touched nothing"),
+        (["cut n1 -> n2 of InstallSnapshot", "heal"], "affected no traffic"),
     ],
 )
 def test_the_console_makes_the_same_remarks(lines, remark):

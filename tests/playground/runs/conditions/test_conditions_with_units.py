@@ -46,7 +46,7 @@ def test_imbalance_is_compared_and_told_in_percent():
 
 
 def test_a_fault_s_share_is_still_at_most_all():
-    with pytest.raises(BadInput, match="130% is more than 100%"):
+    with pytest.raises(BadInput, match="130% exceeds the maximum of 100%"):
         parse("lose n1 -> n2 130%")
 
 
@@ -55,7 +55,7 @@ def test_a_stored_text_that_looks_like_a_large_share_is_still_found():
 
 
 def test_an_ambiguous_comma_is_refused_with_its_two_readings():
-    with pytest.raises(BadInput, match=r"as in 1500s or 1\.500s"):
+    with pytest.raises(BadInput, match=r"write 1500s or 1\.500s"):
         parse_condition("outage() < 1,500s")
 
 
@@ -65,8 +65,8 @@ def test_an_ambiguous_comma_is_refused_with_its_two_readings():
         ("expect term(raft) < high", '"<" compares numbers, but high is a word'),
         ('wait until up(n1) or term(raft) == "3" within 1s', "term(raft) is a number"),
         ("sometimes term(raft) + up(n1) > 1", "a sum needs numbers"),
-        ("expect up(n1) and latency(raft, p999) < 1s for 1s", '"p999" is not a percentile'),
-        ("expect not (up(n1) or recovery(raft, hints) > 1)", 'raft counts no "hints"; it counts elections'),
+        ("expect up(n1) and latency(raft, p999) < 1s for 1s", 'invalid percentile "p999"'),
+        ("expect not (up(n1) or recovery(raft, hints) > 1)", '"hints" for raft; valid counters: elections'),
     ],
 )
 def test_a_condition_that_cannot_be_evaluated_is_refused_with_its_line(step, reason):

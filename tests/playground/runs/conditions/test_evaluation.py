@@ -98,12 +98,12 @@ def test_a_name_that_was_given_stands_for_its_node(stage: Any) -> None:
 
 
 def test_a_name_for_several_nodes_cannot_stand_for_one(stage: Any) -> None:
-    with pytest.raises(BadInput, match="means 2 nodes"):
+    with pytest.raises(BadInput, match="selects 2 nodes"):
         holds(stage, "up(old)", old=("n1", "n2"))
 
 
 def test_an_unknown_node_is_reported_with_the_nearest(stage: Any) -> None:
-    with pytest.raises(BadInput, match='no node "n33"; did you mean "n3"'):
+    with pytest.raises(BadInput, match='unknown node "n33"; did you mean "n3"'):
         holds(stage, "up(n33)")
 
 

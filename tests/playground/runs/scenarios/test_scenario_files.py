@@ -156,32 +156,42 @@ def test_a_file_of_ones_own_is_found_by_its_path(tmp_path: Path) -> None:
 
 
 def test_an_unknown_scenario_is_reported_with_the_nearest() -> None:
-    with pytest.raises(BadInput, match='no file "raft-leader-crush"; did you mean "raft-leader-crash"'):
+    with pytest.raises(
+        BadInput, match='no such scenario or file "raft-leader-crush"; did you mean "raft-leader-crash"'
+    ):
         load("raft-leader-crush")
 
 
 @pytest.mark.parametrize(
     ("old", "new", "sentence"),
     [
-        ("kill old", "kil old", 'story.toml, line 10, column 7: there is no command "kil"; did you mean "kill"?'),
-        ("kill old", "kill odl", 'story.toml, line 10, column 12: there is no node "odl"; did you mean "old"?'),
-        ("kill old", "kill n4", 'story.toml, line 10, column 12: there is no node "n4"; did you mean "n3"?'),
-        ("leader(raft) ", "leader(paft) ", 'line 8, column 18: there is no service "paft"; did you mean "raft"?'),
-        ("pre_vote", "prevote", 'story.toml, line 18: there is no setting "cluster.raft.prevote"; did you mean'),
-        ("title", "titel", 'story.toml, line 2: there is no setting "titel"; did you mean "title"?'),
-        ("title", "name", 'story.toml: "title" is missing; it is a text in quotes'),
-        ("seed", "sead", 'story.toml, line 6: there is no setting "sead"; did you mean "seed"?'),
-        ('"members"', '"membres"', 'line 26: "without" cannot contain "membres"; did you mean "members"?'),
-        ('settle = "7s"', 'settle = "7"', 'line 29: "settle": "7" is not a time'),
-        ("at 2s kill old", "expect up(n9)", 'line 10, column 8: there is no node "n9"; did you mean "n3"?'),
-        ("at 2s kill old", "expect leader(paxos)", 'column 8: there is no service "paxos"; there are raft'),
-        ("at 2s kill old", "expect term(odl) > 1", 'column 8: there is no service or node "odl"; did you mean "old"?'),
-        ("at 2s", "at 2x", 'line 10, column 4: "2x" is not an amount; write one like 3, 1.5s, 200ms, 20% or'),
+        ("kill old", "kil old", 'story.toml, line 10, column 7: unknown command "kil"; did you mean "kill"?'),
+        ("kill old", "kill odl", 'story.toml, line 10, column 12: unknown node "odl"; did you mean "old"?'),
+        ("kill old", "kill n4", 'story.toml, line 10, column 12: unknown node "n4"; did you mean "n3"?'),
+        ("leader(raft) ", "leader(paft) ", 'line 8, column 18: unknown service "paft"; did you mean "raft"?'),
+        ("pre_vote", "prevote", 'story.toml, line 18: unknown setting "cluster.raft.prevote"; did you mean'),
+        ("title", "titel", 'story.toml, line 2: unknown setting "titel"; did you mean "title"?'),
+        ("title", "name", 'story.toml: "title" is missing; expected a quoted string'),
+        ("seed", "sead", 'story.toml, line 6: unknown setting "sead"; did you mean "seed"?'),
+        ('"members"', '"membres"', 'line 26: invalid value "membres" in "without"; did you mean "members"?'),
+        ('settle = "7s"', 'settle = "7"', 'line 29: "settle": invalid duration "7"'),
+        ("at 2s kill old", "expect up(n9)", 'line 10, column 8: unknown node "n9"; did you mean "n3"?'),
+        ("at 2s kill old", "expect leader(paxos)", 'column 8: unknown service "paxos"; valid services: raft'),
+        ("at 2s kill old", "expect term(odl) > 1", 'column 8: unknown service or node "odl"; did you mean "old"?'),
+        (
+            "at 2s",
+            "at 2x",
+            'line 10, column 4: invalid number or unit "2x"; expected a value such as 3, 1.5s, 200ms, 20% or',
+        ),
         ("kill old", 'put "x 1', "line 10, column 11: the closing quotation mark is missing"),
-        ('until = "3s"', "until = 3", 'line 22: "until" must be a time with its unit, like "150ms", not 3'),
-        ("keys = 2", 'keys = "two"', "line 21: \"keys\" must be a whole number, not 'two'"),
-        ('settle = "7s"', 'fails = ["linearizable"]', "line 29: a scenario that expects a check to fail says why"),
-        ("[expect]", "[expct]", 'story.toml, line 28: there is no setting "expct"; did you mean "expect"?'),
+        ('until = "3s"', "until = 3", 'line 22: "until" must be a duration such as "150ms", not 3'),
+        ("keys = 2", 'keys = "two"', "line 21: \"keys\" must be an integer, not 'two'"),
+        (
+            'settle = "7s"',
+            'fails = ["linearizable"]',
+            "line 29: a scenario that expects a check to fail must give the reason",
+        ),
+        ("[expect]", "[expct]", 'story.toml, line 28: unknown setting "expct"; did you mean "expect"?'),
         ("nodes = 3", "nodes = = 3", "story.toml is not valid TOML: "),
     ],
 )
@@ -191,7 +201,7 @@ def test_a_mistake_is_reported_with_its_line_and_what_may_have_been_meant(old: s
 
 
 def test_a_fault_schedule_of_nothing_is_a_mistake() -> None:
-    assert "leaves no kind of fault" in told(
+    assert "all fault types are excluded" in told(
         'title = "calm"\n[chaos]\nonly = ["kill"]\nwithout = ["kill"]\n',
     )
 
@@ -213,30 +223,30 @@ def test_a_step_on_one_line_has_the_line_of_its_key() -> None:
         ("[cluster]\nnodes = []", 'line 3: "nodes" must be between 1 and 50, not 0'),
         (f"[cluster]\nnodes = {[f'a{number}' for number in range(51)]}", '"nodes" must be between 1 and 50, not 51'),
         ('[cluster]\nnodes = ["all"]', 'line 3: "nodes": "all" is a reserved word of the command language'),
-        ("[cluster.preset.n1]\nterms = 5", 'line 3: "terms" must be a list of the terms of the log'),
-        (f"[cluster.preset.n1]\nterms = [{2**70}]", 'line 3: "terms" must be a list of the terms of the log'),
-        ("[cluster.preset.n1]\nterms = [2, 1]", "which go up from 1"),
+        ("[cluster.preset.n1]\nterms = 5", 'line 3: "terms" must be a non-decreasing list'),
+        (f"[cluster.preset.n1]\nterms = [{2**70}]", 'line 3: "terms" must be a non-decreasing list'),
+        ("[cluster.preset.n1]\nterms = [2, 1]", "non-decreasing list of positive integers"),
         (f"seed = {2**64}", 'line 2: "seed" must be at most 9223372036854775807'),
         (f"seed = {'9' * 5_000}", "t.toml is not valid TOML"),
         (f"seed = {'[' * 5_000}", "its tables or lists are nested too deeply"),
-        (f"{'a.' * 400}a = 1", "line 2: a key has at most 50 parts"),
+        (f"{'a.' * 400}a = 1", "line 2: a key can have at most 50 parts"),
         ("[workload]\nkeys = 50000000", 'line 3: "keys" must be at most 100000, not 50000000'),
         ("[workload]\nskew = nan", 'line 3: "skew" must be'),
         ("[workload]\nproduce = 1", 'line 3: a raft workload has no "produce"'),
         ('[chaos]\ngap = "0s"', 'line 3: "gap" must be at least 1ms, not 0s'),
-        ('[expect]\nsettle = "1000000000min"', 'line 3: "settle": 1000000000min is too much'),
-        ('steps = "every 0s for 1s kill n1"', "line 2, column 1: every 0us is too often; the shortest interval is 1ms"),
-        ('steps = "skew n1 +99999999999min"', "line 2, column 9: +99999999999min is too much"),
-        (f'steps = "put x {2**64}"', "line 2, column 7: 18446744073709551616 is out of range here; the range is"),
+        ('[expect]\nsettle = "1000000000min"', 'line 3: "settle": 1000000000min is out of range'),
+        ('steps = "every 0s for 1s kill n1"', "line 2, column 1: the interval 0us is too short; the minimum is 1ms"),
+        ('steps = "skew n1 +99999999999min"', "line 2, column 9: +99999999999min is out of range"),
+        (f'steps = "put x {2**64}"', "line 2, column 7: 18446744073709551616 is out of range; valid range:"),
         ('steps = "put x 1e999"', "line 2, column 7: 1e999 is too large for a number"),
-        (f"steps = 'put x {'y' * 70_000}'", "line 2: a line has 65536 characters at most"),
-        (f'steps = "expect {"not " * 200}1 == 1"', "line 2, column 1: this is nested too deeply"),
-        ('steps = "let n1 = n2"', 'line 2, column 5: "n1" is already in use; give the node another name'),
+        (f"steps = 'put x {'y' * 70_000}'", "line 2: the line is too long (70006 characters; the limit is 65536)"),
+        (f'steps = "expect {"not " * 200}1 == 1"', "line 2, column 1: the expression is nested too deeply"),
+        ('steps = "let n1 = n2"', 'line 2, column 5: "n1" is already in use; choose another name'),
         ('steps = "let raft = n2"', 'column 5: "raft" is already in use'),
         ('steps = "remove node n1"', 'line 2, column 1: raft has no command "remove node"'),
         ('steps = "every 1s for 9s kill n1 then topic create a"', 'column 30: raft has no command "topic create"'),
-        ('steps = "kill owner(x)"', "line 2, column 6: owner() is asked of a service of kind ring"),
-        ('steps = "kill follwer(raft)"', 'line 2, column 6: there is no role "follwer"; did you mean "follower"?'),
+        ('steps = "kill owner(x)"', "line 2, column 6: owner() requires a ring service"),
+        ('steps = "kill follwer(raft)"', 'line 2, column 6: unknown role "follwer"; did you mean "follower"?'),
     ],
 )
 def test_what_no_cluster_can_be_or_do_is_refused_with_its_place(text: str, sentence: str) -> None:
@@ -265,7 +275,7 @@ def test_a_fault_schedule_is_made_of_what_the_cluster_can_suffer() -> None:
     assert chaos is not None
     assert "add-node" in chaos.kinds
     assert "kill-leader" not in chaos.kinds
-    with pytest.raises(BadInput, match='"only" cannot contain "kill-leader"; did you mean "kill"'):
+    with pytest.raises(BadInput, match='invalid value "kill-leader" in "only"; did you mean "kill"'):
         ring("", '[chaos]\nonly = ["kill-leader"]')
 
 

@@ -130,7 +130,7 @@ def test_a_wait_ends_as_soon_as_its_condition_holds() -> None:
 
 def test_a_wait_in_vain_ends_when_it_has_said_and_tells_what_was() -> None:
     script = played("kill n1", "wait until up(n1) within 300ms", "restart n1")
-    assert untrue(script) == [(2, "not within 300ms: up(n1) is false")]
+    assert untrue(script) == [(2, "timed out after 300ms: up(n1) is false")]
     assert done(script)[-1] == (300 * MS, "restart n1")
 
 
@@ -144,7 +144,7 @@ def test_an_expectation_for_a_time_must_hold_all_that_time() -> None:
     script = played("every 500ms for 500ms kill n1", "expect up(n1) for 400ms", "expect up(n1) for 400ms")
     [(line, detail)] = untrue(script)
     assert (line, detail.split("ms: ")[1]) == (3, "up(n1) is false")
-    assert 100 <= float(detail.removeprefix("not after ").split("ms")[0]) <= 101
+    assert 100 <= float(detail.removeprefix("false after ").split("ms")[0]) <= 101
 
 
 def test_let_gives_a_node_a_name_that_stays_with_it() -> None:
@@ -229,7 +229,7 @@ def test_a_refusal_that_the_story_asks_for_fails_nothing() -> None:
 def test_what_says_refused_must_be_refused() -> None:
     script = played(LEADING, "put x 1 refused", "wait 1s")
     assert [(each.line, each.detail) for each in script.checked_claims() if not each.held] == [
-        (2, "it was not refused")
+        (2, "it was not rejected")
     ]
     assert checked_claims("kill n1 refused") == [(1, False)]
 

@@ -87,7 +87,7 @@ def test_a_time_without_unit_is_a_mistake_that_shows_an_example() -> None:
 
 
 def test_more_than_all_is_a_mistake() -> None:
-    with pytest.raises(BadInput, match="more than 100%"):
+    with pytest.raises(BadInput, match="exceeds the maximum of 100%"):
         read_share("101%")
 
 

@@ -138,7 +138,7 @@ def test_any_number_of_nodes_are_different_ones(stage: Any) -> None:
         _, *followers = resolved(stage, "kill any 2 of follower(raft)", seed).split()
         assert len({*followers} - {"n2"}) == 2
     assert resolved(stage, "partition leader(raft) n1 | any 3 of rest") == "partition n1 n2 | n3 n4 n5"
-    assert told(stage, "kill any 5 of follower(raft)") == "5 nodes are wanted here, and follower(raft) has 4 now"
+    assert told(stage, "kill any 5 of follower(raft)") == "cannot select 5 nodes: follower(raft) currently matches 4"
 
 
 def test_names_of_a_scenario_count_within_selectors(stage: Any) -> None:

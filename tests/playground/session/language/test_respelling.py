@@ -128,7 +128,7 @@ def test_a_condition_by_itself_is_respelt() -> None:
 
 
 def test_the_mistake_that_remains_is_the_one_reported() -> None:
-    with pytest.raises(BadInput, match='column 10: there is no node "n9"'):
+    with pytest.raises(BadInput, match='column 10: unknown node "n9"'):
         parse_step("kill n1, n9", names=NAMES)
 
 

@@ -26,15 +26,15 @@ def spec(text: str) -> Spec:
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ('[cluster.keeper]\nobservers = ["n9"]', '"observers" names "n9", which is not a node'),
+        ('[cluster.keeper]\nobservers = ["n9"]', 'unknown node "n9" in "observers"'),
         ('[cluster.keeper]\nobservers = ["n1", "n2", "n3", "n4", "n5"]', "at least one node must be a voter"),
         ('[cluster.keeper]\nobservers = ["n1", "n1"]', "an observer is listed twice"),
         ('[cluster.keeper]\nmin_session_timeout = "9s"', "the minimum session timeout exceeds the maximum"),
         ('[cluster.keeper]\nnotification_timeout_shortest = "9s"', "the minimum timeout exceeds the maximum"),
         ("[cluster.keeper]\nsnap_count = 0", "snap_count"),
         ("[cluster.keeper]\nsnap_cout = 5", 'did you mean "snap_count"'),
-        ('[cluster.keeper.client]\nserver = "c1"', '"server" names "c1", which is not a node'),
-        ('[cluster.keeper.client]\nresource_node = "x"', '"resource_node" names "x", which is not a node'),
+        ('[cluster.keeper.client]\nserver = "c1"', 'unknown node "c1" in "server"'),
+        ('[cluster.keeper.client]\nresource_node = "x"', 'unknown node "x" in "resource_node"'),
         ('[cluster.keeper.client]\nbackoff_shortest = "9s"', "the minimum backoff exceeds the maximum"),
         ("[workload]\nput = 1", 'a keeper workload has no "put"'),
         (

@@ -79,7 +79,7 @@ def test_a_selector_or_command_without_a_target_is_refused(keeper: Session) -> N
     why = "keeper stores znodes, whose paths begin with / and are not quoted"
     assert refusal(keeper, "get x") == f"{why}: get /a"
     assert refusal(keeper, "elect orders/0") == f"{why}: elect /a"
-    assert "keeper has no candidate; its roles are leader, follower, leading" in refusal(
+    assert "keeper has no candidate; valid roles: leader, follower, leading" in refusal(
         keeper, "kill candidate(keeper)"
     )
 

@@ -102,7 +102,10 @@ def test_initial_tokens_replace_only_the_first_hashed_tokens_of_their_node():
 @pytest.mark.parametrize(
     ("entries", "words"),
     [
-        *(([each], "write it like") for each in ("n1", "n1=", "n1=100", "n1=-1", "n1=nan", "n1=1,2", "=5")),
+        *(
+            ([each], "expected a node and percentages below 100")
+            for each in ("n1", "n1=", "n1=100", "n1=-1", "n1=nan", "n1=1,2", "=5")
+        ),
         (["n1=5", "n2=5.0"], "n1 already has a token at 5"),
         (["n1=5", "n1=6"], "n1 has two entries"),
     ],

@@ -120,7 +120,7 @@ def test_a_path_that_is_not_a_file_is_reported(folder: Path) -> None:
 def test_a_file_over_a_gibibyte_is_reported_before_it_is_read(folder: Path) -> None:
     path = a_file(folder, b"")
     os.truncate(path, (1 << 30) + 1)
-    assert told(path) == f"{path} has 1.1 GB, and the limit is 1 GiB"
+    assert told(path) == f"{path} is too large (1.1 GB); the limit is 1 GiB"
     assert spools(folder) == []
 
 
@@ -134,5 +134,7 @@ def test_a_file_that_grows_while_it_is_read_is_reported(folder: Path, monkeypatc
 @needs_linux
 def test_a_full_disk_is_reported(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(spooling, "new_file", lambda: open("/dev/full", "r+b", buffering=0))  # noqa: SIM115
-    with pytest.raises(BadInput, match=r"the chunks of the file cannot be kept in .*/spools: No space left on device"):
+    with pytest.raises(
+        BadInput, match=r"the chunks of the file cannot be stored in .*/spools: No space left on device"
+    ):
         Spool().take(a_file(folder, b"abc"))

@@ -199,8 +199,8 @@ def test_a_verb_that_only_one_service_knows_goes_to_that_one(both: Session) -> N
     ("text", "sentence"),
     [
         ("raft: put x 1 --w 2", "raft has no --n, --r and --w: a majority of its voters takes part in everything"),
-        ("raft: delete x", 'raft has no command "delete"; it has put, get, cas, append, transfer, members'),
-        ("raft: add node n6", 'raft has no command "add node"; it has'),
+        ("raft: delete x", 'raft has no command "delete"; valid commands: put, get, cas, append, transfer, members'),
+        ("raft: add node n6", 'raft has no command "add node"; valid commands:'),
         ("ring: cas x 1 2", 'ring has no command "cas"'),
     ],
 )

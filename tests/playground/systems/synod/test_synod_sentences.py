@@ -57,7 +57,7 @@ def test_a_name_that_was_given_can_be_asked() -> None:
     session = Session(SPEC, 1)
     with pytest.raises(BadInput, match="c2 does not run synod"):
         session.do("propose red at c2")
-    with pytest.raises(BadInput, match="n9 does not run synod .*; did you mean"):
+    with pytest.raises(BadInput, match=r"n9 does not run synod .*; did you mean"):
         session.do("learn at n9")
 
 

@@ -58,9 +58,9 @@ def test_majorities_are_usual() -> None:
             "line 10: quorums of 3 and 2 may not overlap among 5 acceptors, so two values could be chosen; "
             "their sum must be above 5",
         ),
-        ("phase_1_quorum = 2", "line 9: quorums of 2 and 3 need not meet"),
+        ("phase_1_quorum = 2", "line 9: quorums of 2 and 3 may not overlap"),
         ("phase_2_quorum = 6", 'line 9: "phase_2_quorum" cannot exceed the number of acceptors (5)'),
-        ('backoff_shortest = "1s"', "the longest back-off cannot be below the shortest"),
+        ('backoff_shortest = "1s"', "the minimum backoff exceeds the maximum"),
         ('retry_timeout = "0s"', '"retry_timeout" must be at least 1ms'),
         ("phase_1_quorums = 3", 'did you mean "phase_1_quorum"?'),
     ],
