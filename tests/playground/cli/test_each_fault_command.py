@@ -119,7 +119,7 @@ def test_a_fault_outlasts_a_raised_timeout(timeout):
         ("wait 1s", "--profile leaders", "remove the random faults"),
         ("compare nodes=3,5", "", "choose it with --set nodes=3"),
         ("set nodes=3", "--save t.json", "are for one run"),
-        ("set nodes=3", "--set fault=none", "leave one out"),
+        ("set nodes=3", "--set fault=none", "cannot be combined with --each-fault"),
         ('set services=["paxos"]', "", "has none"),
     ],
 )

@@ -46,7 +46,7 @@ def test_a_ring_of_two_nodes_has_two_of_three_copies_until_a_third_joins():
     assert result.figures["ring"].under_replicated_for == pytest.approx(2 * SECOND, abs=SECOND / 10)
 
     _, result = script("at 1s remove node n3\nat 2s add node\nwait 4s", RING, "nodes=3")
-    assert "Each key has only 2 of its 3 copies; all have 3 again by " in flowing(result)
+    assert "Each key has only 2 of its 3 replicas; all have 3 again by " in flowing(result)
     assert not any(shortage.is_open for shortage in result.figures["ring"].shortages)
 
 
@@ -63,9 +63,9 @@ def test_a_node_whose_removal_is_refused_is_not_called_removed():
 
 def test_a_removed_broker_is_said_to_keep_what_the_table_gives_it():
     _, result = script("remove node n3\nwait 500ms\nadd node\nwait 2s", BROKER, "nodes=3")
-    (remark,) = (remark.text for remark in result.shortfalls if "keeps" in remark.text)
+    (remark,) = (remark.text for remark in result.shortfalls if "still hosts" in remark.text)
     # The group's own log has one partition, which the table leaves out.
-    assert f"keeps {result.figures['broker'].spread.counts['n3'] + 1} partitions" in remark
+    assert f"still hosts {result.figures['broker'].spread.counts['n3'] + 1} partitions" in remark
 
 
 def test_a_removal_whose_move_has_not_ended_names_the_node_that_leaves():
