@@ -17,9 +17,13 @@ class Leases:
         """The duration of each lease that was requested, whether or not it was granted."""
         self.held: dict[str, int] = {}
         """When each lease that has not been released was acquired. It may have expired since."""
+        self.acquired_at = 0
+        """When any lease was last granted."""
         self.last_released = ""
 
     def request(self, name: str, duration: int) -> None:
+        """Record an attempt that has not been granted. An earlier grant of this lease must have expired."""
+        self.held.pop(name, None)
         self.requested[name] = duration
         if len(self.requested) > MOST_NAMES:
             oldest = next(iter(self.requested))
@@ -29,6 +33,7 @@ class Leases:
     def acquire(self, name: str, duration: int, now: int) -> None:
         self.request(name, duration)
         self.held[name] = now
+        self.acquired_at = now
 
     def release(self, name: str) -> None:
         if self.held.pop(name, None) is not None:

@@ -23,13 +23,15 @@ LONGEST_LEASE = 180 * SECOND
 """Waiting for a longer lease to expire would use up the time of a whole test."""
 MOST_PAUSES = 4
 TIME_BUDGET = 45 * SECOND
-"""No further pause starts this long after the first one."""
+"""No further pause starts once the expired leases add up to this."""
 FIRST_WAIT = 30 * SECOND
 """How long to wait for the first lock holder. The dry run lasts as long."""
 LATER_WAIT = 5 * SECOND
 """How long to wait for a holder to reach a point that has not been tried."""
-TAKEOVER_MARGIN = 10 * SECOND
-"""How long after the expiry a rival may take to notice it."""
+TAKEOVER_MARGIN = 60 * SECOND
+"""How long after the expiry a rival may take to notice it. It may be sleeping, or retrying a blocking request."""
+READS = re.compile("get|exists|ttl|member|range|len", re.IGNORECASE)
+"""Matches the names of the common read requests of Redis and ZooKeeper."""
 HANDSHAKES = ("AUTH", "CLIENT", "HELLO", "SCRIPT", "SELECT", "ApiVersions")
 """A holder may connect to a server inside its first critical section. A pause there would be wasted."""
 LEAST_WORK = 8 * MS
@@ -45,6 +47,7 @@ class LeaseTable(Protocol):
 
     requested: dict[str, int]
     held: dict[str, int]
+    acquired_at: int
 
 
 class ClientGateway(Protocol):
@@ -89,27 +92,32 @@ class LeasePauses:
         self._random = random
         self._running = running
         self._tried: set[Point] = set()
+        self._budget = TIME_BUDGET
         self._pending_at: dict[str, int] = {}
         """When each holder was last seen to wait for a reply."""
 
-    def lines(self, starts_during_work: bool) -> Generator[Line, None, bool]:
+    def lines(self, is_targeted: bool) -> Generator[Line, None, bool]:
         """Inject the pauses, and return whether there were any.
 
-        With `starts_during_work`, the first pause prefers a point at which no request is pending. The holder then
-        sleeps or computes, which is the most common place for the bug.
+        A run that `is_targeted` tries the most likely points first: while the holder sleeps or computes, and then
+        at each of its writes. Other runs choose points at random, so that they reach any part of a long section.
         """
         injector = self._injector
         yield from injector.wait(injector.chaos.start - injector.now)
         yield from injector.wait_until(lambda: self._leases() or not self._running(), FIRST_WAIT, POLL)
-        end = injector.now + TIME_BUDGET
-        if starts_during_work and (lease := (yield from self._wait_for_a_point(lambda point: not point.is_pending))):
-            yield from self._pause(lease)
-        while len(self._tried) < MOST_PAUSES and injector.now < end:
-            lease = yield from self._wait_for_a_point(lambda point: self._random.between(0, 1) == 0)
-            if lease is None:
-                break
-            yield from self._pause(lease)
+        if is_targeted:
+            yield from self._pause_at(lambda point: not point.is_pending, most=1)
+            yield from self._pause_at(lambda point: point.is_pending and not READS.search(point.request))
+        yield from self._pause_at(lambda point: self._random.between(0, 2) == 0)
         return bool(self._tried)
+
+    def _pause_at(self, accepts: Callable[[Point], bool], most: int = MOST_PAUSES) -> Lines:
+        while len(self._tried) < most and self._budget > 0:
+            lease = yield from self._wait_for_a_point(accepts)
+            if lease is None:
+                return
+            self._budget -= lease.duration
+            yield from self._pause(lease)
 
     def _wait_for_a_point(self, accepts: Callable[[Point], bool]) -> Generator[Line, None, Lease | None]:
         """Wait until a holder reaches an untried point that `accepts` selects, and return its lease."""
@@ -131,16 +139,27 @@ class LeasePauses:
 
     def _pause(self, lease: Lease) -> Lines:
         injector = self._injector
-
-        def is_taken_over() -> bool:
-            return any(other.name == lease.name and other.node != lease.node for other in self._leases())
-
+        paused_at = injector.now
+        if any(gateway.has_pending for gateway in self._gateways(lease.node)):
+            # A program reacts to a reply in zero virtual time, so no pause fits between a check and the next write.
+            # Delaying that write in flight has the same effect.
+            yield from injector.hold(lease.node, (lease.node,), injector.spec.nodes)
         yield from injector.start(lease.node, OnNodes("pause", named([lease.node])))
         yield from injector.wait(lease.duration)
-        yield from injector.wait_until(is_taken_over, TAKEOVER_MARGIN, SLOW_POLL)
+        is_taken = yield from injector.wait_until(lambda: self._is_taken(lease, paused_at), TAKEOVER_MARGIN, SLOW_POLL)
+        if not is_taken:
+            self._budget = 0
         yield from injector.wait(self._random.milliseconds(200, 2_000))  # The new holder does its work.
         yield from injector.end([lease.node])
         yield from injector.wait(self._random.milliseconds(500, 1_500))  # The old holder acts on its stale state.
+
+    def _is_taken(self, lease: Lease, paused_at: int) -> bool:
+        """Return whether a rival has acquired a lease since the pause started, or no rival is left."""
+        rivals = [node for node in self._running() if node != lease.node]
+        for node in rivals:
+            if any(gateway.leases.acquired_at > paused_at for gateway in self._gateways(node)):
+                return True
+        return not rivals
 
     def _gateways(self, node: str) -> list[ClientGateway]:
         machines = self._injector.session.world.node(node).machines.values()

@@ -74,12 +74,13 @@ class LockRecipes:
         key = _name(arguments[1])
         durations = [_guess_duration(word) for word in arguments[1 + key_count :]]
         duration = max(durations, default=0)
-        if not duration:
+        known = self._leases.requested.get(key) or duration
+        if not duration or duration != known:  # A release may have a number too, such as the expiry of a signal.
             self._leases.release(key)
-        elif not has_written:
-            self._leases.request(key, self._leases.requested.get(key) or duration)
-        elif key not in self._leases.held:  # Otherwise the script renews the lease.
+        elif has_written:
             self._leases.acquire(key, duration, now)
+        else:
+            self._leases.request(key, duration)
 
 
 def _name(key: bytes) -> str:

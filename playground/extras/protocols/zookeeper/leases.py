@@ -29,7 +29,6 @@ class LockRecipes:
         match operation, reply.result:
             case Create(mode=mode), Created(path) if mode.ephemeral and mode.sequential:
                 self._queued[dirname(path)] = basename(path)
-                self._leases.release(dirname(path))  # The previous znode may have expired with its session.
                 self._leases.request(dirname(path), session_timeout)
             case Create(mode=mode), Created(path) if mode.ephemeral:
                 self._leases.acquire(path, session_timeout, now)

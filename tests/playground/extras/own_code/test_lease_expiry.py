@@ -59,11 +59,13 @@ def test_a_pass_reports_a_lease_whose_expiry_was_not_tested(programs, seconds, i
 
 SELLER = """
 import time, redis
-db = redis.Redis()
+db = redis.Redis(socket_timeout=1)
 
-def sell():
+def sell(is_held=lambda: True):
     seat = int(db.get("seat") or 0) + 1
     time.sleep({work})
+    if not is_held():
+        return
     is_mine = not {is_fenced} or db.set(f"seat:{{seat}}", 1, nx=True)
     db.set("seat", seat)
     if is_mine:
@@ -85,8 +87,8 @@ for _ in range(20):
 """,
     "redis-lock": """
 for _ in range(20):
-    with db.lock("lock", timeout=2):
-        sell()
+    with db.lock("lock", timeout=2) as lock:
+        sell(lock.owned)
     time.sleep(0.5)
 """,
     "sequential-znode": f"""{ZOOKEEPER}
@@ -123,7 +125,7 @@ def test_a_paused_holder_sells_a_seat_twice_unless_its_write_is_fenced(tmp_path,
 
     def has_duplicate(seed):
         result = Run.of(scenario, seed).play().result()
-        assert result.faults[0].text.startswith("pause app")
+        assert any(fault.text.startswith("pause app") for fault in result.faults)
         return any(check.name == "at-most-once" and check.verdict == "fail" for check in result.checks)
 
     assert any(map(has_duplicate, (3, 6, 9))) != is_fenced
