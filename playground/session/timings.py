@@ -50,7 +50,7 @@ def timings_in_words(spec: Spec) -> Iterator[str]:
         else:
             changed = [name for name, value in timings.settings.items() if getattr(service.settings, name) != value]
             exceptions = f" except for {', '.join(changed)}" if changed else ""
-            yield f"Timings are {product}'s own (--real-timings){exceptions}: {noticed}."
+            yield f"Timings match {product}'s defaults (--real-timings){exceptions}: {noticed}."
 
 
 def short_timeouts(spec: Spec) -> str:
@@ -82,7 +82,7 @@ def cluster_line(spec: Spec, name: str, with_design: bool = True) -> str:
 
 def _without_defaults(service: ServiceSpec, spec: Spec) -> str:
     edition = f" in edition {spec.production_edition}" if system_of(service.kind).production else ""
-    return f"{service.name} has no real defaults{edition}, so its times are not those of a real system"
+    return f"{service.name} has no real defaults{edition}, so its timings do not match a real system"
 
 
 def _is_quicker(service: ServiceSpec) -> bool:

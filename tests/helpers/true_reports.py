@@ -18,7 +18,8 @@ from playground.status.state import WHOLE
 OUTAGE, PARTLY_DOWN = "_░"
 WIDTH = 78
 SAYS_DOWN = re.compile(
-    r"\b[Dd]own (for|from)|[Ss]till down|not served|come late|more outages|cannot commit|^No (reads|writes|trans)"
+    r"\b[Dd]own (for|from)|[Ss]till down|not served|(are|remain) delayed|more outages|"
+    r"cannot commit|^No (reads|writes|trans)"
 )
 
 
@@ -60,16 +61,16 @@ def _times_told(entry, service, since, until, overview):
     for name, sentence in entry.lines:
         subject = name or subject
         if subject == service and SAYS_DOWN.search(sentence):
-            start = re.search(r"(down|served|late|between) (from )?([\d.]+) s", sentence, re.IGNORECASE)
+            start = re.search(r"(down|served|delayed|between) (from )?([\d.]+) s", sentence, re.IGNORECASE)
             yield min(since, float(start[3]) * SECOND) if start else since, until + SECOND / 10
-            yield since, _end_told(sentence.partition(":")[0], since, overview.until)
+            yield since, _end_told(re.split(r":|\. ", sentence)[0], since, overview.until)
 
 
 def _end_told(clause, step, end):
     """An outage is told once, with its whole length. A beginning soon after its step goes without saying."""
-    if "to the end" in clause:
+    if "to the end" in clause or "when the run ends" in clause:
         return end
-    if last := re.search(r"(?:until|s and) ([\d.]+) s", clause):
+    if last := re.search(r"(?:until|recovers at|s and) ([\d.]+) s", clause):
         return (float(last[1]) + 0.1) * SECOND
     start = re.search(r"from ([\d.]+) s", clause)
     length = re.search(r"for (?:at least |[\d.]+ to )?([\d.]+) (m?s)", clause)

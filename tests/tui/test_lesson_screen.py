@@ -405,7 +405,7 @@ async def test_the_console_of_a_lesson_knows_wait_and_does_not_offer_the_key_tha
             await reader.type(line)
         said = reader.screen.console.plain
         assert "wait TIME" in said
-        assert not re.search("There is no command|not for the console|press n", said)
+        assert not re.search("Unknown command|not for the console|press n", said)
 
 
 async def test_the_console_and_the_palette_offer_only_what_a_lesson_does() -> None:
@@ -416,6 +416,6 @@ async def test_the_console_and_the_palette_offer_only_what_a_lesson_does() -> No
         lines = [each.line.plain.strip() for each in reader.pilot.app.screen.entries(" ") if each.action]
         named = dict(line.split("  ")[:2] for line in lines if "  " in line)
         assert [named.get(key) for key in ("n", "b", "X", "<", "enter")] == [
-            "Go on", "Back", "Commands", None, None,
+            "Continue", "Back", "Commands", None, None,
         ]  # fmt: skip
         assert not any("Command go " in line for line in lines)

@@ -58,7 +58,7 @@ async def test_each_zoom_keeps_the_header_and_the_story_and_escape_returns(size)
         await let_pass(app, pilot, 300_000)
         view, before = app.main.view, shown(app)
         around = view.parts[layout.STORY].plain
-        for key, words in (("enter", " Raft "), ("o", "the run so far"), ("E", "events of Raft")):
+        for key, words in (("enter", " Raft "), ("o", "the run so far"), ("E", "events in Raft")):
             await press(pilot, key)
             assert words in "".join(shown(app).splitlines()[2:])
             assert "╭ nodes " not in shown(app)
@@ -190,9 +190,9 @@ async def test_the_overview_opens_with_the_headline_and_scrolls_to_the_bars_on_a
         await press(pilot, "o")
         charts = app.main.view.parts[layout.CHARTS]
         assert ("still down" in charts.plain, "keeper" in charts.plain) == (True, True)
-        assert "ring copies" not in charts.plain
+        assert "ring replicas" not in charts.plain
         await press(pilot, "end")
-        assert "ring copies" in charts.plain
+        assert "ring replicas" in charts.plain
 
 
 async def test_the_events_are_those_of_one_service_until_all_are_asked_for():
@@ -211,9 +211,9 @@ async def test_a_selected_event_stays_is_shown_whole_and_can_be_copied():
         assert f"{sentence(picked)} ({picked.source}, rule {picked.rule})" in app.clipboard
         app.main.playback.act("kill n1")
         await let_pass(app, pilot, 1_000)
-        assert [each in part.plain for each in (picked.rule, "End: back", "killed")] == [True, True, False]
+        assert [each in part.plain for each in (picked.rule, "End: jump", "killed")] == [True, True, False]
         await press(pilot, "end")
-        assert [each in part.plain for each in (picked.rule, "End: back", "killed")] == [False, False, True]
+        assert [each in part.plain for each in (picked.rule, "End: jump", "killed")] == [False, False, True]
 
 
 async def test_home_scrolls_to_the_first_event_and_a_click_selects_one():

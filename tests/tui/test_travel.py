@@ -123,7 +123,12 @@ async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path
         for line in (f"save {path}", f"save {path}", "prune other", "prune main", "go late", "go", "share"):
             main.console.enter(line)
         assert played(load(str(path))).story == main.run.session.recording()
-        for complaint in ("exists already", "switch to another one", 'no bookmark "late"', "To stop or start time"):
+        for complaint in (
+            "already exists",
+            "switch to another one",
+            'unknown bookmark "late"',
+            "To pause or resume the run",
+        ):
             assert complaint in main.console.plain
         assert pilot.app.clipboard.startswith("playground open playground1:")
 
@@ -219,7 +224,7 @@ async def test_the_words_about_a_moment_go_when_time_runs_on() -> None:
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         main.console.enter("go 300ms")
         main.console.enter("go 200ms")
-        assert main.controls.status.plain == "Back at 0.20 s. Space plays it again."
+        assert main.controls.status.plain == "Back at 0.20 s. Space replays from here."
         await pilot.press("space")
         assert not main.controls.status.plain
 

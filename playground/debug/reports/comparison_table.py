@@ -87,7 +87,7 @@ class ComparisonTable:
     def notes(self) -> Iterator[str]:
         """How to read the table, what it leaves out, and why the designs have fared as they did."""
         if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.rows for cell in row.cells):
-            yield f"{CHANCE} marks a difference from an earlier column that may be noise; raise --seeds."
+            yield f"{CHANCE} means the difference from an earlier column may be noise; try more --seeds."
         yield from map(visible, self._full_copies())
         yield from self.same_in_all()
         services = (own for column in self.columns for run in column.runs for own in run.services.values())

@@ -8,7 +8,6 @@ from typing import NamedTuple
 from playground.figures.measure.moves import added_up, by_holding, expired_sessions, stopped_items
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import measure_of, value_of, written
-from playground.figures.words.moves import held_noun
 from playground.session.language.figures import DECLARED, Topic
 from playground.status.holdings import Held, Move, Shares
 
@@ -77,7 +76,7 @@ def _of_servers(shares: Shares) -> Iterator[Value]:
     if shares.range_imbalance and shares.total:
         yield Value(RANGES, shares.range_imbalance, f"{shares.range_imbalance:,}%", LABELS[RANGES])
     if shares.total and shares.kind.has_imbalance:
-        yield _span("most_held", counts)._replace(label=f"{held_noun(shares.kind)} {LABELS['most_held']}")
+        yield _span("most_held", counts)._replace(label=f"{shares.kind.noun} {LABELS['most_held']}")
     elif shares.total and shares.kind is Held.LEADERS:
         yield _span("most_leaders", counts)
         yield _count("unpreferred_leaders", shares.unpreferred)

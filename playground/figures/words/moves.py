@@ -24,11 +24,6 @@ REASSIGNMENT = "reassignment"
 """The topic of the assumption that says who moves Kafka's replicas."""
 
 
-def held_noun(kind: Held) -> str:
-    """Return the plural noun to display. JSON keeps "copies" for the replicas of a ring's keys."""
-    return "replicas" if kind is Held.COPIES else str(kind)
-
-
 def move_sentences(
     figures: ServiceFigures,
     of_step: Sequence[Move],
@@ -88,7 +83,7 @@ def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
     if not any(name in down for name in shortage.nodes) or any(move.is_open for move in figures.moves):
         return f"{text}."
     if shortage.replaced_after:
-        return f"{text}. A node is replaced only after it has been marked down for {lasting(shortage.replaced_after)}."
+        return f"{text}. A node is replaced only after being considered failed for {lasting(shortage.replaced_after)}."
     if shortage.kind is Held.REPLICAS:
         return f"{text}. Kafka does not replace replicas automatically."
     return f"{text}. Replicas are rebuilt elsewhere only if you remove the node."
@@ -110,7 +105,7 @@ def moved_sentence(services: Iterable[ServiceFigures]) -> str:
         whole = added_up([move for move in figures.moves if move.kind.is_data])
         share = value_of(figures, "moved_share")
         if figures.moved_share > 100:
-            parts.append(f"{held_noun(whole.kind)} of {figures.title} ({share} of its data, some more than once)")
+            parts.append(f"{whole.kind.noun} of {figures.title} ({share} of its data, some more than once)")
         elif whole.kind is Held.REPLICAS:
             parts.append(f"{whole.moved:,} of {figures.title}'s {counted(whole.total, 'replica')}")
         else:
@@ -142,9 +137,7 @@ def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iter
     elif field == "imbalance" and (shares := figures.spread) and shares.total:
         fullest = max(shares.counts, key=shares.counts.__getitem__)
         mean = shares.total / len(shares.counts)
-        found = [
-            f"{fullest} has {shares.counts[fullest]:,} of the {held_noun(shares.kind)}, and the mean is {mean:,.1f}."
-        ]
+        found = [f"{fullest} has {shares.counts[fullest]:,} of the {shares.kind.noun}, and the mean is {mean:,.1f}."]
     return (f"{service}: {sentence}" for sentence in found)
 
 
@@ -188,7 +181,7 @@ def _transfer(move: Move, time: range) -> str:
     whence = f" from {listed(move.left)}" if move.left and not move.joined else ""
     way = f"{whence} to {listed(takers) if len(takers) <= FEW + 1 else counted(len(takers), 'node')}"
     planned = sum(move.gained.values())
-    subject = f"{planned:,} of {move.total:,} {held_noun(move.kind)}"
+    subject = f"{planned:,} of {move.total:,} {move.kind.noun}"
     if move.is_open:
         arrived = f"{move.moved:,} {'has' if move.moved == 1 else 'have'} arrived"
         return f"{subject} must move{way}; {arrived}, and the move is still in progress"
@@ -230,7 +223,8 @@ def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
     changed = [each for each in net_hand_overs(move) if each.new not in ("", each.old)]
     if len(changed) > FEW:
         takers = [name for name in move.after.counts if any(each.new == name for each in changed)]
-        yield f"{they(takers, 'takes', 'take')} over leadership of {len(changed):,} partitions by {instant(move.until)}."
+        who = they(takers, "takes", "take")
+        yield f"{who} over leadership of {len(changed):,} partitions by {instant(move.until)}."
     elif changed:
         items = {taker.new: [each.item for each in changed if each.new == taker.new] for taker in changed}
         clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]

@@ -101,8 +101,9 @@ def _subject(period: Period, noun: str) -> str:
 def _time(period: Period, with_start: bool) -> str:
     if period.is_earlier:
         has_several_shards = period.shard_count > 1 and len(period.shards) != 1 and not period.client
-        recovery = "; the last recovers at" if has_several_shards else " until"
-        return " when the run ends" if period.lasts else f"{recovery} {instant(period.until)}"
+        until = instant(period.until)
+        recovery = f" (the last recovers at {until})" if has_several_shards else f" until {until}"
+        return " when the run ends" if period.lasts else recovery
     since = f" from {instant(period.since)}" if with_start or period.lasts else ""
     if period.lasts:
         return f"{since} to the end of the run"

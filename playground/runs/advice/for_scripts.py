@@ -51,7 +51,7 @@ BARE_WORDS = {
     r"\bconsumer[ _-]lag\b": "unread-for",
     r"\bduplicates\b": "read-twice",
     r"\bsaturates[ _-]at\b": "ceiling",
-    r"\bhighest[ _-]utilization\b": "utilization",
+    r"\bhighest[ _-]utilization(?:[ _-]at[ _-]end)?\b": "utilization",
     r"\b(unread|peak|lost|stale|full|total|never|read)[ _](for|lag|writes|reads|outage|read|twice)\b": r"\1-\2",
     r"\b(held|stayed)[ _-](back|down)(?:[ _-]for)?\b": r"\1-\2-for",
     r"\bserved[ _-](?:with)?in[ _-](\d+)[ _-]?(m?s)\((\w+)\)": r"served-within(\3, \1\2)",
@@ -82,7 +82,7 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     if refusal.is_unknown("question"):  # The list of all would fill the screen.
         problem = f'{refusal.place}unknown function "{refusal.word}"'
     if line.startswith(("//", ";", "--")):
-        return f"{problem}; comments start with #"
+        return f"{refusal.place}comments start with #"
     dotted = re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line)
     if setting := f"{dotted[1]}={dotted[2]}" if dotted else setting_in(line, spec):
         return f'{problem}; settings go before the steps, as in "set {setting}"'
@@ -99,10 +99,20 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
         return f"{refusal.place}{intent.why}" + (f"; examples: {offers}" if offers else "")
     meanings = (each for each in _meanings(situation, line, refusal, names) if keeps_meaning(line, each, names.nodes))
     if meant := next(filter(works, meanings), None):
-        return f"{problem}; did you mean: {meant}"
+        return _with_hint(problem, f"did you mean: {meant}")
     examples = dict.fromkeys(filter(works, (*_related(line, names), *_examples(line.lower()))))
     lines = [*examples] or [*filter(works, FIRST_LINES)]
-    return f"{problem}; examples: " + ", ".join(f'"{each}"' for each in lines[:MOST_EXAMPLES])
+    with_same_verb = [example for example in lines if example.split()[:1] == line.split()[:1]]
+    quoted = [f'"{example}"' for example in with_same_verb or lines]
+    return _with_hint(problem, f"examples: {', '.join(quoted[:MOST_EXAMPLES])}")
+
+
+def _with_hint(problem: str, hint: str) -> str:
+    """Append a hint to an error message, as a new sentence if the message already has a second clause."""
+    if "; " not in problem:
+        return f"{problem}; {hint}"
+    stop = "" if problem.endswith(("?", ".")) else "."
+    return f"{problem}{stop} {hint[0].upper()}{hint[1:]}"
 
 
 def _meanings(situation: Situation, line: str, problem: Problem, names: Names) -> Iterator[str]:

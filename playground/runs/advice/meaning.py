@@ -47,6 +47,7 @@ def keeps_meaning(typed: str, advice: str, nodes: Collection[str]) -> bool:
     given = words_in(advice)
     verb, _, rest = typed.partition(" ")
     rest = re.sub(r" --?[a-z]+\b", "", rest)  # The flag of `nodetool repair -full` names no fault.
+    rest = rest.replace("duplicates(", "(")  # This is a metric's label, not the fault `duplicate`.
     breaks = any(each.undo and each.name == verb != "stop" for each in DESCRIPTIONS)
     is_repair = advice.startswith(_REPAIRS) and not breaks
     selectors = (each.verb for each in language().selectors if "-" in each.verb)

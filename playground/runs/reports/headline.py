@@ -57,7 +57,7 @@ def _ending_and_verdict(result: RunResult) -> str:
         verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
         sentences = [harm, stale, moved, f"A guarantee was broken, as the scenario {verb}."]
     elif result.excused:
-        sentences = [ending, _nothing_lost(result), f"The run passes: {_allowed(result)} by design."]
+        sentences = [ending, _nothing_lost(result), f"The run passes: {_allowed(result)} expected."]
     elif ending or stale or load_headline(list(result.figures.values())):
         sentences = [harm, stale, moved if harm else ending, "No guarantee was broken."]
     else:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from playground.figures.record import ServiceFigures
-from playground.figures.words.moves import held_noun, idle_words
+from playground.figures.words.moves import idle_words
 from playground.io.escaping import visible
 from playground.status.holdings import Held, Move, Shares
 
@@ -32,7 +32,7 @@ class Development(NamedTuple):
 
     @property
     def label(self) -> str:
-        return visible(f"{self.after.group or self.service} {held_noun(self.after.kind)}")
+        return visible(self.after.label_in(self.service))
 
     @property
     def nodes(self) -> list[str]:

@@ -84,7 +84,7 @@ def tally(result: RunResult) -> str:
         if number := kinds[kind]:
             parts.append(f"{number if parts else counted(number, 'check')} {one if number == 1 else many}")
     every = "All " if kinds["pass"] == len(result.checks) > 1 else ""
-    return f"{every}{listed(parts)}"
+    return f"{every}{', '.join(parts)}"
 
 
 def unserved_line(result: RunResult) -> str:

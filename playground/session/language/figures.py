@@ -330,7 +330,7 @@ DECLARED = (
     ),
     Figure(
         "utilization",
-        "highest utilization",
+        "highest utilization at end",
         Unit.SHARE,
         Topic.LOAD,
         _question(

@@ -153,26 +153,26 @@ def test_a_sweep_that_passes_exits_0(folder: Path, capsys: pytest.CaptureFixture
 # ---------------------------------------------------------------- mistakes
 
 MISTAKES = [
-    (["rnu"], 'there is no command "rnu"', "run"),
-    (["sweeep", "good.toml"], 'there is no command "sweeep"', "sweep"),
-    (["xyzzy"], 'there is no command "xyzzy"', "playground --help"),
+    (["rnu"], 'unknown command "rnu"', "run"),
+    (["sweeep", "good.toml"], 'unknown command "sweeep"', "sweep"),
+    (["xyzzy"], 'unknown command "xyzzy"', "playground --help"),
     (["run"], "Missing argument", ""),
     (["replay"], "Missing argument", ""),
     (["run", "good.toml", "--sed", "5"], "No such option", "--seed"),
     (["run", "good.toml", "--seed", "x"], "Invalid value for '--seed'", ""),
-    (["run", "raft-leader-cras"], 'no scenario and no file "raft-leader-cras"', "raft-leader-crash"),
-    (["run", "none.toml"], 'no scenario and no file "none.toml"', ""),
+    (["run", "raft-leader-cras"], 'no such scenario or file "raft-leader-cras"', "raft-leader-crash"),
+    (["run", "none.toml"], 'no such scenario or file "none.toml"', ""),
     (["run", "wrong.toml"], "wrong.toml, line 3, column 1", "kill"),
     (["run", "no.toml"], "no.toml is not valid TOML", ""),
     (["run", "good.toml", "bad.toml", "--json", "-"], "one scenario only", ""),
     (["run", "good.toml", "--json", "nowhere/report.json"], "nowhere/report.json cannot be written", ""),
-    (["sweep", "raft-leader-cras"], 'no scenario and no file "raft-leader-cras"', "raft-leader-crash"),
-    (["sweep", "good.toml", "--seeds", "0"], "--seeds takes a number above 0", ""),
+    (["sweep", "raft-leader-cras"], 'no such scenario or file "raft-leader-cras"', "raft-leader-crash"),
+    (["sweep", "good.toml", "--seeds", "0"], 'invalid --seeds "0"; expected a positive number', ""),
     (["replay", "none.json"], "none.json cannot be read", ""),
-    (["replay", "good.toml"], "good.toml is not a recording", ""),
+    (["replay", "good.toml"], "good.toml is a TOML file, not a recording", ""),
     (["check", "none.jsonl"], "none.jsonl cannot be read", ""),
     (["learn", "raft-electoin"], 'no lesson "raft-electoin"', "raft-election"),
-    (["play"], "the screen needs a terminal", "playground run raft-leader-crash"),
+    (["play"], "the interactive UI needs a terminal", "playground run raft-leader-crash"),
 ]
 
 
@@ -302,16 +302,16 @@ def test_a_run_with_a_file_is_verified_and_replayed(keeping, capsys, monkeypatch
     assert "a run starts at 0s, so it cannot stop at -1s" in capsys.readouterr().err
     (keeping / "my report.bin").write_bytes(b"other")
     assert _main(["replay", "run.json"]) == 2
-    assert "my report.bin is not the file that was put then" in capsys.readouterr().err
+    assert "my report.bin has changed since it was stored" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
     ("line", "sentence"),
     [
-        (f"sweep raft-leader-crash --from {2**63 - 1} --seeds 2", f"2 seeds from {2**63 - 1} on exceed the largest"),
-        ("run raft-leader-crash --save -", "--save writes to a file, and - is not one"),
-        ("run raft-leader-crash --history -", "--history writes to a file, and - is not one"),
-        ("learn --text", "--text needs the name of a lesson"),
+        (f"sweep raft-leader-crash --from {2**63 - 1} --seeds 2", f"2 seeds starting at {2**63 - 1} would exceed"),
+        ("run raft-leader-crash --save -", "--save requires a file path and does not accept -"),
+        ("run raft-leader-crash --history -", "--history requires a file path and does not accept -"),
+        ("learn --text", "--text requires a lesson name"),
     ],
 )
 def test_options_that_would_do_something_else_are_refused(
@@ -325,9 +325,9 @@ def test_options_that_would_do_something_else_are_refused(
     ("arguments", "sentence"),
     [
         (["keeping.toml", "--input", "nothing.bin"], "nothing.bin cannot be read: No such file or directory"),
-        (["keeping.toml", "--input", "."], ". is a folder"),
-        (["keeping.toml", "--input", ""], "--input needs the path of a file"),
-        (["good.toml", "--input", "my report.bin"], "good puts no file anywhere; --input is for scenarios with"),
+        (["keeping.toml", "--input", "."], ". is a directory"),
+        (["keeping.toml", "--input", ""], "--input requires a non-empty file path"),
+        (["good.toml", "--input", "my report.bin"], "good does not store a file; --input is for scenarios with"),
         (
             ["good.toml", "keeping.toml", "--input", "x"],
             "--json, --history, --save, --events-to and --input work with",

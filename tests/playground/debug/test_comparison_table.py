@@ -60,7 +60,9 @@ def test_harm_keeps_its_row_if_it_is_rare_or_the_same_in_all_and_is_never_put_do
     assert rows(column("a", quiet), column("b", quiet, lost={3: 2})) == {"lost writes": ["0", "0 (2)"]}
     same = [column(name, quiet, lost={3: 2}, broken={3: ("lost-write",)}) for name in "ab"]
     assert rows(*same) == {"lost writes": ["0 (2)"] * 2, "lost-write": ["fails in 1 of 5"] * 2}
-    assert ComparisonTable(same).same_in_all() == ["The same in all: served 100%; no outage; no stale read."]
+    assert ComparisonTable(same).same_in_all() == [
+        "In all configurations: availability 100%; no outage; no stale reads."
+    ]
 
 
 def test_clear_differences_come_before_those_that_may_be_chance():
@@ -128,12 +130,12 @@ def test_a_long_name_of_a_setting_does_not_split_the_table():
 def test_a_single_design_has_a_row_for_each_figure_that_is_not_zero():
     table = ComparisonTable([column("", [100, 300, 200])])
     assert rows(*table.columns) == {
-        "served": ["100%"],
+        "availability": ["100%"],
         "longest outage": ["200 ms (300 ms)"],
         "latency p50": ["1 ms"],
         "latency p99": ["1 ms"],
     }
-    assert table.same_in_all() == ["In every run: no lost write; no stale read."]
+    assert table.same_in_all() == ["In every run: no lost writes; no stale reads."]
 
 
 def test_each_service_has_one_block_and_lost_data_comes_first():
@@ -176,7 +178,7 @@ def test_a_throughput_far_from_the_ceiling_is_explained_among_sizes(throughput, 
 
     small = size("abc", ceiling=100, throughput=100, overloaded_for=1)
     large = size("abcdef", ceiling=200, throughput=throughput, overloaded_for=overloaded_for)
-    assert any("judge the sizes" in note for note in ComparisonTable([small, large]).notes()) == is_explained
+    assert any("compare cluster sizes" in note for note in ComparisonTable([small, large]).notes()) == is_explained
 
 
 def ring(of_keys, of_ranges, **fields):
@@ -186,14 +188,14 @@ def ring(of_keys, of_ranges, **fields):
 
 
 def test_the_ranges_have_a_row_only_if_the_keys_rank_the_designs_otherwise():
-    assert "fullest if keys are many" not in rows(ring(150, 140), ring(120, 110))
-    assert "fullest if keys are many" in rows(ring(150, 110), ring(120, 140))
+    assert "imbalance with many keys" not in rows(ring(150, 140), ring(120, 110))
+    assert "imbalance with many keys" in rows(ring(150, 110), ring(120, 140))
 
 
 def test_the_balance_is_left_out_if_only_some_designs_lose_data():
     losing = ring(150, 150, lost_writes=1)
     assert list(rows(losing, ring(120, 120))) == ["lost writes"]
-    assert "copies per node" in rows(losing, ring(120, 120, lost_writes=2))
+    assert "replicas per node" in rows(losing, ring(120, 120, lost_writes=2))
 
 
 def test_each_of_several_settings_has_a_line_with_its_values():

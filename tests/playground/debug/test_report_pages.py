@@ -43,7 +43,7 @@ def test_a_page_has_every_part_and_its_line_repeats_the_run() -> None:
     parts = ["What", "Timeline", "Messages", "What", "Operations", "Checks", "Faults", "Settings", "Share"]
     assert re.findall(r"<h2>(\w+)", page) == parts
     assert "playground run primary-backup-lost-write --seed" in page
-    assert "this check fails, as the scenario expects. It verifies that some server" in page.partition("<h2>Checks")[2]
+    assert "check failed, as the scenario expects. It verifies that some server" in page.partition("<h2>Checks")[2]
     assert "as it must here" not in page
     assert "cannot be placed" in page.partition("<h2>Operations")[2].partition("</svg>")[0]
     replay(from_line(re.findall("playground open (.*)</pre>", page)[0]), observers=(digest.observe,))

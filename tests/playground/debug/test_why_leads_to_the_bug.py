@@ -156,7 +156,7 @@ def test_why_explains_the_run_whose_repeat_line_it_is_given(tmp_path, capsys):
     report = capsys.readouterr().out
     assert _main(["why", report.splitlines()[-1]]) == 0
     name, time, finding = re.match(r"(\S+): at (\S+ s), (.+)", capsys.readouterr().out).groups()
-    line = report.partition(f"✗ {name}: this check fails.")[2].splitlines()[1]
+    line = report.partition(f"✗ {name}: this check failed.")[2].splitlines()[1]
     assert f"violation at {time}: {finding}" in re.sub(r" \(the first of \d+\)", "", line)
 
 

@@ -58,6 +58,6 @@ def test_a_service_that_nobody_asks_has_no_figure_for_outages_in_the_overview() 
     with closing(Watched(spec)) as board:
         board.do('redis_server: call "PING"', then=1_000_000)
         board.do("kill n1", then=board.run.now)
-        assert "longest outage nobody asked" in " ".join(board.text("charts", (120, 20)).split())
+        assert "longest outage no traffic" in " ".join(board.text("charts", (120, 20)).split())
         meter = board.run.monitor.services["redis_server"].meter
         assert (meter.ends.total(), meter.uncounted) == (0, 1)

@@ -55,7 +55,7 @@ def test_a_comparison_does_not_say_that_the_death_of_all_nodes_hit_no_range(tmp_
     file = tmp_path / "dead.chaos"
     file.write_text('set services=["ring"]\nset ring.sloppy_quorum=false\nkill n1 n2 n3\nwait 3s\n', encoding="utf-8")
     table = playground("run", str(file), "--compare", "nodes=3,5", "--seeds", "1", "--jobs", "1", "-v").out
-    assert re.search(r"ranges it hit +6 of 6 +\d+ of 10", table)
+    assert re.search(r"ranges affected +6 of 6 +\d+ of 10", table)
 
 
 def test_a_script_can_forbid_that_something_stays_down():
@@ -112,7 +112,7 @@ def test_a_group_commits_only_while_its_offsets_have_a_replica(replicas, stopped
 def test_acknowledged_records_are_held_back_until_their_consumer_may_see_them(steps, settings, is_held):
     figures = figures_of(f"{PRODUCTION}{steps}wait 2s", *BROKER, *settings)
     assert figures.held_back_for == pytest.approx(2 * SECOND * is_held, abs=SECOND / 2)
-    assert ("held back" in told(figures)) is is_held
+    assert ("not visible to" in told(figures)) is is_held
 
 
 # ---------------------------------------------------------------- outages and their causes

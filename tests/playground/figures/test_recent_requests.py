@@ -107,9 +107,9 @@ def test_a_client_is_failing_for_half_a_second_unless_it_is_forgotten():
 @pytest.mark.parametrize(
     ("requests", "since", "told"),
     [
-        ([], 0, "0 requests are open."),
-        ([("c1", 0, None, OK)], 500, "1 request is open."),
-        ([("c1", 0, None, OK), ("c2", 0, None, OK)], 491, "2 requests are open."),
+        ([], 0, "0 requests are pending."),
+        ([("c1", 0, None, OK)], 500, "1 request is pending."),
+        ([("c1", 0, None, OK), ("c2", 0, None, OK)], 491, "2 requests are pending."),
         ([("c1", 0, None, OK)], 0, "0 of 1 request was served in the last 500 ms."),
         (
             [("c1", 0, 99, OK), ("c1", 0, 100, OK), ("c1", 0, 120, FAILED)],

@@ -98,7 +98,7 @@ PAUSES = [interval("a", at, at + 1_500) for at in (0, 2_000, 4_000)]
 
 def test_pauses_between_late_answers_are_one_sentence():
     (period,) = periods(log_of(*PAUSES))
-    assert "come late from 0.0 s to 5.5 s, with 3 pauses of up to 1.5 s" in of_period(period, "range")
+    assert "are delayed from 0.0 s to 5.5 s, with 3 pauses of up to 1.5 s" in of_period(period, "range")
 
 
 @pytest.mark.parametrize("fields", [{"failures": [(0, SECOND)]}, {"looks": {0: servers("a")}}])
@@ -126,7 +126,7 @@ def test_a_cause_ends_when_its_node_is_back_whatever_steps_lie_between():
     worse = Cause(Reason.NO_MAJORITY, (*N1_DOWN, Missing("n2", "down")))
     looks = {0: servers("a", NO_MAJORITY), 1_000: servers("a", worse), 2_000: servers("a")}
     (period,) = periods(log_of(interval("a", 0, 4_000), looks=looks), until=1_000)
-    assert "for 4 s: until 2.0 s, n1 is down" in of_period(period, "range", during(0, 1_000))
+    assert "for 4 s. Until 2.0 s, n1 is down" in of_period(period, "range", during(0, 1_000))
 
 
 def test_too_few_replicas_stay_a_cause_when_a_later_fault_gives_a_graver_one():
@@ -142,10 +142,10 @@ def test_records_are_held_back_by_a_cut_only_while_it_is_there():
     figures = script(steps, BROKER, "broker.client.acks=1")[1].figures["broker"]
     wait = figures.groups["billing"].held_back
     (phase,) = wait.phases
-    assert "cut off" in phase.cause
+    assert "partitioned" in phase.cause
     assert wait.since < 1_500 * MS <= phase.since < phase.until <= 3_500 * MS
     assert ": from " in held_back_words(wait)
-    assert {each.cause_until for each in figures.came_back if "cut off" in each.cause} == {3_500 * MS}
+    assert {each.cause_until for each in figures.came_back if "partitioned" in each.cause} == {3_500 * MS}
 
 
 @pytest.mark.slow

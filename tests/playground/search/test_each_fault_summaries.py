@@ -30,7 +30,7 @@ def test_the_broker_that_lacks_the_only_replica_is_lucky_and_a_separate_controll
     (holder,) = survey.harmful
     (other,) = {"n2", "n3"} - {holder.fault.target}
     assert [fault.target for fault in survey.spared(holder.stopped[0])] == [other]
-    assert "whichever broker holds it" in survey.answer()
+    assert "any broker that hosts it" in survey.answer()
 
 
 def test_an_answer_and_a_cure_say_that_a_paused_member_of_three_keeps_a_third_of_the_requests():
@@ -54,4 +54,4 @@ def test_reads_are_said_to_stop_only_if_they_lack_their_quorum_too(settings, ans
 def test_clients_in_an_isolated_minority_are_not_said_to_reach_the_others():
     survey = survey_of(f'{ETCD} zones=3 client_zones=["app1=a"]', NO_FAULT, SingleFault("isolate", "a", is_zone=True))
     assert "some clients are not served" in survey.answer()
-    assert any("cuts the links of clients too" in note for note in FaultReport(survey, None, Detail.BRIEF).notes())
+    assert any("also isolates the clients" in note for note in FaultReport(survey, None, Detail.BRIEF).notes())

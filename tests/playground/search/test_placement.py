@@ -238,8 +238,8 @@ def test_json_says_the_same(capsys: pytest.CaptureFixture[str], tmp_path: Path) 
 @pytest.mark.parametrize(
     ("options", "sentence"),
     [
-        ("--strategy rign", 'there is no strategy "rign"; did you mean "ring"?'),
-        ("--strategy xyz", 'there is no strategy "xyz"; there are modulo, ring, bounded-ring'),
+        ("--strategy rign", 'unknown strategy "rign"; did you mean "ring"?'),
+        ("--strategy xyz", 'unknown strategy "xyz"; valid strategies: modulo, ring, bounded-ring'),
         ("--remove 10", "removing 10 of 10 nodes leaves none; at least one must stay"),
         ("--nodes 1 --remove 1", "removing 1 of 1 nodes leaves none; at least one must stay"),
         ("--nodes 0", "0 is not in the range 1<=x<=1000"),
@@ -250,7 +250,10 @@ def test_json_says_the_same(capsys: pytest.CaptureFixture[str], tmp_path: Path) 
         ("--hash sha0", 'there is no hash "sha0"; there are blake2b'),
         ("--strategy bounded-ring --load-bound 1", "the load bound is 1; it must be above 1"),
         ("--plot --json -", "--plot and --json - both write to standard output"),
-        ("--json /nowhere/told.json --keys 9", "/nowhere/told.json cannot be written: there is no folder"),
+        (
+            "--json /nowhere/told.json --keys 9",
+            "/nowhere/told.json cannot be written: directory /nowhere does not exist",
+        ),
     ],
 )
 def test_a_mistake_is_one_sentence_and_exit_code_2(
@@ -273,7 +276,7 @@ def test_strategies_come_once_and_in_their_order() -> None:
 
 def test_the_help_names_every_hash() -> None:
     (option,) = [each for each in placement.params if each.name == "hash"]
-    assert getattr(option, "help", "") == f"{', '.join(HASHES[:-1])} or {HASHES[-1]}."
+    assert getattr(option, "help", "") == f"Hash function: {', '.join(HASHES[:-1])} or {HASHES[-1]}."
 
 
 @pytest.mark.slow

@@ -85,10 +85,10 @@ def test_with_all_its_draws_named_a_run_has_the_same_turns_under_any_seed() -> N
     [
         ('cluster.draws = ["dorp n1->n2 A #1"]', 'did you mean "drop"'),
         ('cluster.draws = ["delay n1->n2 A #0 by 1ms"]', "the form delay NODE->TARGET NAME #NUMBER by TIME"),
-        ('cluster.draws = ["drop n1 -> n9 A #1"]', 'no node "n9"'),
-        ('cluster.draws = ["ring: drop n1->n2 A #1"]', 'no service "ring"'),
+        ('cluster.draws = ["drop n1 -> n9 A #1"]', 'unknown node "n9"'),
+        ('cluster.draws = ["ring: drop n1->n2 A #1"]', 'unknown service "ring"'),
         ('workload.only = ["c1.1 lock k1"]', "the mix of c1 has no lock"),
-        ('workload.only = ["c2.1 put k1"]', "operations of busy clients"),
+        ('workload.only = ["c2.1 put k1"]', "must list workload operations"),
     ],
 )
 def test_what_cannot_happen_is_refused(text: str, sentence: str) -> None:
@@ -185,7 +185,7 @@ def test_the_file_keeps_the_expectations_and_fails_only_before_the_fix(tmp_path,
     large.write_text(f'title = "t"\n{STALE_AND_BROKEN}')
     assert _main(["run", str(large), "--plant", "context-ignored"]) == 1
     report = capsys.readouterr().out
-    assert "fresh-reads: this check fails, which the scenario allows" in report
+    assert "fresh-reads: this check failed, which the scenario allows" in report
     assert _main(["shrink", report.splitlines()[-1], "--limit", "1h", "--to", file]) == 0
     small = load(file)
     assert (small.expect.may_fail, small.expect.because) == (("fresh-reads", "steps"), "Quorums are sloppy.")
@@ -256,7 +256,7 @@ def test_only_large_counts_are_lowered():
 
 def test_a_limit_is_a_time_with_a_unit_or_a_number_of_seconds():
     assert [Seconds().convert(each, None, None) for each in ("90", "90s", "1.5min", "90 s")] == [90] * 4
-    for wrong, sentence in (("2m", "with its unit"), ("0", "between 1s and 24h"), ("", "is not a time")):
+    for wrong, sentence in (("2m", "with a unit"), ("0", "between 1s and 24h"), ("", "invalid duration")):
         with pytest.raises(click.BadParameter, match=sentence):
             Seconds().convert(wrong, None, None)
 

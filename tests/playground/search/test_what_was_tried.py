@@ -101,7 +101,7 @@ def test_a_system_gets_only_what_it_survives_unless_a_scenario_lists_more(monkey
 def test_a_node_gets_crashes_only_if_it_saves_state_and_lists_no_faults(capsys):
     code, report = swept("plain.py", PROXY, "--seeds", "3")
     assert (code, "kill" in report["tried"]["never"], "partition" in report["tried"]["faults"]) == (0, True, True)
-    assert capsys.readouterr().out.startswith("The code saves no state, so it gets")
+    assert capsys.readouterr().out.startswith("The code saves no state, so restarts are not tested")
     assert swept("listing.py", f'{PROXY}{COUNTS_BOOTS}    faults = "partition"\n', "--seeds", "3")[0] == 0
     assert swept("saving.py", PROXY + COUNTS_BOOTS, "--seeds", "3", "--with", "faults=partition")[0] == 0
     code, report = swept("saving.py", PROXY + COUNTS_BOOTS, "--seeds", "20", "--until-failure")
@@ -113,7 +113,7 @@ def test_a_node_gets_crashes_only_if_it_saves_state_and_lists_no_faults(capsys):
 @pytest.mark.slow
 def test_a_single_server_that_must_answer_everything_passes_without_faults(capsys):
     assert swept("echo.py", PROXY.replace("Proxy", "Echo").replace("lin-kv", "echo"), "--seeds", "1")[0] == 0
-    assert "so it gets no faults" in capsys.readouterr().out
+    assert "so no faults are injected" in capsys.readouterr().out
 
 
 @pytest.mark.slow
@@ -170,7 +170,7 @@ def test_a_pass_names_what_was_and_was_not_injected(capsys):
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
-        (f"{CLUSTER}[chaos]\nduration = '1ms'\ngap = '60s'", "faults were asked for, and none was injected"),
+        (f"{CLUSTER}[chaos]\nduration = '1ms'\ngap = '60s'", "faults were requested, but none were injected"),
         (
             f"steps = '''kill all\nwait 9s'''\n{CLUSTER}[cluster.raft.client]\nrequest_timeout = '200ms'",
             "no request succeeded",

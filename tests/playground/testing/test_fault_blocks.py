@@ -124,7 +124,7 @@ async def test_a_timed_fault_of_a_script_inside_a_block_leaves_it_its_fault(clus
 
 async def test_a_mistake_injects_nothing(cluster):
     mistakes = {
-        "no fault that lasts": lambda: cluster.fault("restart n1"),
+        "not a lasting fault": lambda: cluster.fault("restart n1"),
         "n9": lambda: cluster.killed("n1", "n9"),
         "with a star": lambda: cluster.killed(["n1"]),
         "from 0 to 1": lambda: cluster.lossy("n1", "n2", 30),

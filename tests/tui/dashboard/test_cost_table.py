@@ -115,13 +115,13 @@ def _false_claims(cell, said):
     if ("still down" in cell) != any("to the end" in time for time in outages):
         yield "still down"
     lengths = [microseconds(re.search(rf"{TIME}$", time)[0]) for time in outages if time.startswith("for")]
-    if found := re.search(rf"(?:was|were) down ({TIME})", cell):
+    if found := re.search(rf"(?:was|were) down (?:for )?({TIME})", cell):
         if not any(abs(length - microseconds(found[1])) <= 50 * MS for length in lengths):
             yield "length"
     elif lengths and "outages" not in cell:
         yield "length"
-    if re.match("no harm|not affected", cell) and re.search("slow|down|fail|stale|behind", said):
-        yield "no harm"
+    if re.match("no impact|not affected", cell) and re.search("slow|down|fail|stale|lags", said):
+        yield "no impact"
 
 
 @pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 41)))
@@ -183,8 +183,8 @@ def test_an_outage_changes_its_tense_when_it_ends_and_stays_under_its_action(boa
     outage = board.run.monitor.services["raft"].meter.figures(board.run.now).longest_outage
     kill, restart = table_of(board).rows
     assert (kill["action"][6:], restart["action"][6:]) == ("killed n1, n2 and n3", "restarted n1, n2 and n3")
-    assert microseconds(re.match(rf"was down ({TIME})", kill["raft"])[1]) == pytest.approx(outage, abs=50 * MS)
-    assert re.match(rf"served again after {TIME}; n\d elected", restart["raft"])
+    assert microseconds(re.match(rf"was down (?:for )?({TIME})", kill["raft"])[1]) == pytest.approx(outage, abs=50 * MS)
+    assert re.match(rf"recovered after {TIME}; n\d elected", restart["raft"])
 
 
 def test_no_harm_is_said_only_once_that_is_known(board):
@@ -192,9 +192,9 @@ def test_no_harm_is_said_only_once_that_is_known(board):
     board.do(f"kill {follower}", then=50 * MS)
     assert latest_cell(board, "raft") == "too early to tell"
     board.do(then=2 * SECOND)
-    assert latest_cell(board, "raft") == "no harm so far"
+    assert latest_cell(board, "raft") == "no impact so far"
     board.do(f"restart {follower}", then=2 * SECOND)
-    assert [row["raft"] for row in table_of(board).rows] == ["no harm", "no harm"]
+    assert [row["raft"] for row in table_of(board).rows] == ["no impact", "no impact"]
 
 
 def test_an_election_that_no_request_has_met_is_not_called_harmless(board):
@@ -212,7 +212,7 @@ def test_a_fault_at_the_very_start_has_its_row():
     with closing(Watched(run=fresh(spec_of("raft", ()), 1, AUTOMATIC, paused=True))) as board:
         board.do("kill n1 n2 n3", then=1_500 * MS)
         board.do("calm", then=500 * MS)
-        assert re.match(r"was down 1\.\d s", table_of(board).rows[0]["raft"])
+        assert re.match(r"was down for 1\.\d s", table_of(board).rows[0]["raft"])
 
 
 def test_requests_whose_outcome_is_unknown_count_as_failed():

@@ -26,7 +26,7 @@ from tui.live.runs import fresh, go_to_result, presented
 from tui.screens.comparison import Side
 
 COUNTED = ("requests", "served", "failed", "waiting", "slow", "longest_outage", "total_outage", "peak")
-BEFORE_HEALING = ("served", "longest outage", "latency p50/p99")
+BEFORE_HEALING = ("availability", "longest outage", "latency p50/p99")
 """The other rows of a report include its settle phase."""
 
 
@@ -127,7 +127,7 @@ def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_tha
     whole = played(scenario).result().overview
     assert (picture(live), rows(live)) == (picture(whole), rows(whole))
     assert live.figures["ring"].recovery["hints"]
-    assert "too old to be counted" in str(timeline_of(live, verbose=True))
+    assert "no longer available" in str(timeline_of(live, verbose=True))
 
 
 @pytest.mark.slow

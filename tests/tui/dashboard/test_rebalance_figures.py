@@ -14,7 +14,7 @@ def test_the_table_and_the_bars_count_the_copies_that_a_new_node_has():
     with alone("ring") as board:
         board.do("ring: add node n6", then=2 * SECOND)
         held = len(board.run.session.world.machine("n6", "ring").state.storage.keys)
-        assert latest_cell(board, "ring") == f"{held} copies moved to n6; no harm"
+        assert latest_cell(board, "ring") == f"{held} replicas moved to n6; no impact"
         assert re.search(rf"n6 \S+ +0→{held}", board.text(CHARTS, (80, 20)))
 
 
@@ -22,9 +22,9 @@ def test_the_table_and_the_bars_count_the_copies_that_a_new_node_has():
 def test_a_cell_leads_with_the_harm_once_clients_have_suffered():
     with alone("broker") as board:
         board.do("add consumer", then=SECOND // 2)
-        assert re.match(r"\d partitions without a reader", latest_cell(board, "broker"))
+        assert re.match(r"\d partitions unassigned", latest_cell(board, "broker"))
         board.do(then=3 * SECOND // 2)
-        assert "3 partitions changed reader" in latest_cell(board, "broker")
+        assert "3 partitions reassigned" in latest_cell(board, "broker")
         board.do("add consumer")
         board.do("kill n1", then=3 * SECOND)
         assert re.match(r"\d partitions were down", latest_cell(board, "broker"))

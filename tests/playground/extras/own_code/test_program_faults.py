@@ -96,7 +96,7 @@ with open("log", "w") as log:
         time.sleep(1e6)
 """
     code, report = command("test", "app.py", "--jobs", "1", app=source)
-    assert (code, "The seed has varied these settings" in report) == (1, names_them)
+    assert (code, "Settings varied by this seed" in report) == (1, names_them)
     assert _main(["run", "app-failure.toml"]) == 1
 
 
@@ -135,7 +135,7 @@ def test_nor_is_one_that_only_a_fault_brings_about(command, source, service, nam
     )
     arguments = ("app.py", "--service", service) if way == "test" else ("s.toml",)
     code, report = command(way, *arguments, "--jobs", "1", "--seeds", "12", app=app)
-    assert (code, f"does not serve, {name}" in report) == (2, True), report
+    assert (code, f"does not support, {name}" in report) == (2, True), report
 
 
 @pytest.mark.slow
@@ -143,4 +143,4 @@ def test_nor_is_it_in_a_single_run(command):
     cluster = "[cluster]\nclients = ['admin', 'app']\nservices = ['broker', 'program']\nprogram.start = '1.5s'\n"
     Path("s.toml").write_text(f"title = 't'\nsteps = 'wait 2s'\n{cluster}program.client.app.program = 'app.py'\n")
     code, report = command("run", "s.toml", app=f"{ASKS_KAFKA}ask()")
-    assert (code, "does not serve, DescribeAcls" in report) == (2, True), report
+    assert (code, "does not support, DescribeAcls" in report) == (2, True), report

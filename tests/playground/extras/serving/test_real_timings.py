@@ -123,10 +123,11 @@ def test_a_recovery_may_outlast_the_timeouts_of_the_simulated_clients() -> None:
 
 def test_a_run_says_which_timings_it_has() -> None:
     assert list(timings_in_words(served("broker", "raft").spec)) == [
-        "Timings are shorter than Kafka's: a silent server is noticed after 900ms, not 9s; use --real-timings."
+        "Timings are shorter than Kafka's: an unresponsive server is detected after 900ms, not 9s; use --real-timings."
     ]
     assert list(timings_in_words(served("keeper", settings=["keeper.init_limit=5"], real_timings=True).spec)) == [
-        "Timings are ZooKeeper's own (--real-timings) except for init_limit: a silent server is noticed after 10s."
+        "Timings match ZooKeeper's defaults (--real-timings) except for init_limit: "
+        "an unresponsive server is detected after 10s."
     ]
     with pytest.raises(BadInput, match="this cluster has neither"):
         served("raft", real_timings=True)

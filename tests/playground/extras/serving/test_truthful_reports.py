@@ -52,7 +52,7 @@ def test_the_first_lines_say_if_nothing_was_served_before_the_healing(capsys, st
     Path("s.toml").write_text(scenario(steps))
     assert _run(["run", "s.toml", "--json", "r.json"]) == 0
     first, second, *_ = capsys.readouterr().out.splitlines()
-    assert (first.endswith("(nothing was served)"), "No request succeeded" in second) == (is_empty, is_empty)
+    assert (first.endswith("(no requests were served)"), "No requests succeeded" in second) == (is_empty, is_empty)
     assert json.loads(Path("r.json").read_text()).get("unserved", 0) == is_empty
 
 
@@ -112,4 +112,4 @@ def test_an_internal_error_leaves_the_run_in_the_files(monkeypatch, capsys, comm
     assert (300_000 <= saved.until < 400_000, "put x 1" in str(saved.interventions)) == (True, True)
     assert '"put"' in Path("h.jsonl").read_text()
     assert "--events-to" not in command or "wins" in Path("e.jsonl").read_text()
-    assert "the file of --save has the run up to 0.3" in capsys.readouterr().err
+    assert "the --save file contains the run up to 0.3" in capsys.readouterr().err

@@ -47,7 +47,7 @@ def test_a_shard_that_nobody_asked_for_is_not_called_down():
     (period,) = one_key().figures["ring"].periods
     assert len(period.shards) == 1
     assert "1 of 144 ranges is down" in flowing(one_key())
-    assert "clients ask for no other" in flowing(one_key())
+    assert "the others have no traffic" in flowing(one_key())
 
 
 @pytest.mark.slow

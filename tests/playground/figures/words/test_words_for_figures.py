@@ -64,13 +64,13 @@ def test_only_a_lower_bound_has_its_sign():
 
 
 def test_each_figure_is_labelled_after_its_name_and_only_more_served_is_better():
-    labels = {"availability": "served", "served_in_time": "served in 1 s", "outage_count": "outages"}
-    labels |= {"unread_for": "consumer lag", "moved_share": "data moved", "imbalance": "fullest node vs. average"}
+    labels = {"read_twice": "duplicates", "served_in_time": "served in 1 s", "outage_count": "outages"}
+    labels |= {"unread_for": "consumer lag", "moved_share": "data moved", "imbalance": "imbalance (max/mean)"}
     labels |= {"under_replicated_for": "under-replicated for", "busiest_share": "requests on busiest node"}
-    labels |= {"ceiling": "first server full at", "utilization": "busiest server at end"}
+    labels |= {"ceiling": "saturates at", "utilization": "highest utilization at end"}
     for name in (*MEASURES, *DETAILS, "copied-keys"):
         label = labels.get(name, name.replace("_", " ").replace("-", " "))
-        counts_served = label.startswith("served") or name in ("throughput", "ceiling")
+        counts_served = label.startswith("served") or name in ("availability", "throughput", "ceiling")
         assert (measure_of(name).label, measure_of(name).is_more_better) == (label, counts_served)
 
 
@@ -135,11 +135,11 @@ def phase(text, since=1, until=3):
 @pytest.mark.parametrize(
     ("phases", "why"),
     [
-        ((), "; the servers show no cause."),
+        ((), "; no server-side cause was found."),
         ((phase("A\n"),), ": A\\x0a."),
-        ((phase("A", 1, 2), phase("B", 2, 3)), ": until 2.0 s, A; then, B."),
-        ((phase("A", 2, 3),), ": from 2.0 s, A."),
-        ((phase("A", 1, 1.5),), ": until 1.5 s, A; after 1.5 s, the servers show no cause."),
+        ((phase("A", 1, 2), phase("B", 2, 3)), ". Until 2.0 s, A. Then, B."),
+        ((phase("A", 2, 3),), ". From 2.0 s, A."),
+        ((phase("A", 1, 1.5),), ". Until 1.5 s, A. After 1.5 s, no server-side cause was found."),
     ],
 )
 def test_each_cause_is_told_for_its_own_time(phases, why):
@@ -150,12 +150,12 @@ def test_each_cause_is_told_for_its_own_time(phases, why):
     ("fields", "told"),
     [
         ({}, "down for 2 s"),
-        ({"is_open": True, "lasts": True}, "down from 1.0 s to the end"),
+        ({"is_open": True, "lasts": True}, "down from 1.0 s to the end of the run"),
         ({"is_open": True, "shortest": 1_975 * MS}, "down for at least 1.9 s"),
         ({"shards": ("a", "b"), "shard_count": 6, "shortest": SECOND}, "2 of 6 ranges are down for 1.0 to 2.0 s"),
         ({"shards": ("a",), "shard_count": 6, "only": "writes"}, "writes to 1 of 6 ranges are down for 2 s"),
         ({"client": "c1"}, "c1's requests are not served for 2 s"),
-        ({"is_earlier": True}, "still down, until 3.0 s"),
+        ({"is_earlier": True}, "still down until 3.0 s"),
     ],
 )
 def test_under_its_step_an_outage_is_told_with_its_extent_and_its_length(fields, told):
@@ -165,7 +165,7 @@ def test_under_its_step_an_outage_is_told_with_its_extent_and_its_length(fields,
 
 def test_an_outage_that_goes_on_repeats_no_cause():
     period = replace(PERIOD, phases=(phase("A"),), is_earlier=True, lasts=True)
-    assert of_period(period, "", range(SECOND, 3 * SECOND), known=[phase("A").cause]) == "still down, to the end."
+    assert of_period(period, "", range(SECOND, 3 * SECOND), known=[phase("A").cause]) == "still down when the run ends."
 
 
 @pytest.mark.parametrize(
@@ -198,8 +198,8 @@ def test_a_backlog_is_told_if_a_second_of_it_lies_outside_the_outage(until, outa
 
 def test_a_backlog_is_told_for_all_the_time_in_which_the_group_was_behind():
     longest = Unread("g", "a", 2 * SECOND, 5 * SECOND, False)
-    assert lagging(longest) == ['the group "g" is behind from 2.0 s to 5.0 s, by up to 3 s.']
+    assert lagging(longest) == ['the group "g" lags from 2.0 s to 5.0 s, by up to 3 s.']
     behind = Unread("g", "a", SECOND, 9 * SECOND, True, cause="B", phases=A_THEN_B)
     assert lagging(longest, behind, at_least=("unread_for",)) == [
-        'the group "g" is behind from 1.0 s on, by ≥ 3 s: until 2.0 s, A; then B.'
+        'the group "g" lags from 1.0 s onward, by ≥ 3 s. Until 2.0 s, A. Then B.'
     ]

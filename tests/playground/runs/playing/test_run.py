@@ -151,7 +151,7 @@ def test_a_cluster_that_makes_no_progress_fails(settings: RaftSettings) -> None:
     service = msgspec.structs.replace(CALM.spec.services[0], settings=settings)
     result = run(msgspec.structs.replace(CALM, spec=msgspec.structs.replace(CALM.spec, services=(service,))))
     assert verdict(result, "liveness") == "fail"
-    assert "after everything healed no client request has succeeded, although n" in detail(result, "liveness")
+    assert "after all faults were cleared, no client request has succeeded, although n" in detail(result, "liveness")
 
 
 def test_a_cluster_without_a_leader_fails() -> None:
@@ -159,7 +159,7 @@ def test_a_cluster_without_a_leader_fails() -> None:
     service = msgspec.structs.replace(CALM.spec.services[0], settings=timid)
     result = run(msgspec.structs.replace(CALM, spec=msgspec.structs.replace(CALM.spec, services=(service,))))
     # Its timeout gains it the five minutes of overtime, and no more.
-    assert detail(result, "liveness") == "305s after everything healed there is no leader"
+    assert detail(result, "liveness") == "305s after all faults were cleared, there is no leader"
 
 
 def plant(monkeypatch: pytest.MonkeyPatch, machine: type[RaftMachine]) -> None:
@@ -245,7 +245,7 @@ def test_the_json_report_says_that_an_expected_failure_did_not_hold(story) -> No
 
 def test_a_check_that_does_not_exist_cannot_be_expected_to_fail() -> None:
     odd = scenario("wait 1s", '[expect]\nfails = ["linearisable"]\nbecause = "of me"')
-    with pytest.raises(BadInput, match=r't\.toml: there is no check "linearisable"; did you mean "linearizable"\?'):
+    with pytest.raises(BadInput, match=r't\.toml: unknown check "linearisable"; did you mean "linearizable"\?'):
         Run(odd)
 
 
@@ -315,7 +315,7 @@ def test_the_report_tells_the_verdict_the_leaders_and_how_to_do_it_again() -> No
 
 def test_the_checks_that_pass_are_only_counted() -> None:
     result = run(CALM)
-    assert printed(result).split("\n")[1].startswith(f"  All {len(result.checks)} checks pass (")
+    assert printed(result).split("\n")[1].startswith(f"  All {len(result.checks)} checks passed (")
     assert "log-matching" not in printed(result)
     assert "log-matching" in printed(result, verbose=True)
 
@@ -327,8 +327,8 @@ def test_what_fails_speaks_for_itself_among_what_holds() -> None:
         for each in result.checks
     ]
     text = printed(msgspec.structs.replace(result, checks=tuple(broken)))
-    assert f"1 check fails and {len(broken) - 1} pass" in text
-    assert "✗ log-matching: this check fails.\n    reason: n1 forgot k\n" in text
+    assert f"1 check failed, {len(broken) - 1} passed" in text
+    assert "✗ log-matching: this check failed.\n    reason: n1 forgot k\n" in text
 
 
 @pytest.mark.parametrize(

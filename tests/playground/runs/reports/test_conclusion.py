@@ -51,7 +51,7 @@ def test_two_designs_stand_side_by_side_and_an_expected_loss_is_still_a_loss():
 @pytest.mark.parametrize(
     ("name", "words"),
     [
-        ("two-designs-ring-and-modulo", "data on six nodes: ring copies: n1 "),
+        ("two-designs-ring-and-modulo", "data on six nodes: ring replicas: n1 "),
         ("file-on-three-nodes", "came back whole, SHA-256"),
         ("raft-deposed-leader-read", "Clients got 1 stale read in Raft."),
         ("paxos-happy-path", "red"),
@@ -188,7 +188,7 @@ def test_a_read_is_stale_only_if_its_value_was_certainly_replaced(others, is_sta
 def test_a_request_that_still_waits_is_not_among_all_that_were_answered():
     steps = 'title = "t"\nsteps = """\nput x 1\nwait 1s\nkill n1 n2 n3\nput x 2\nwait 300ms\n"""'
     conclusion = concluded(read_scenario(steps, "waiting", "waiting.toml"))
-    assert "put x 2 → ok, after the final healing" in text_of(conclusion)
+    assert "put x 2 → ok, after all faults were cleared" in text_of(conclusion)
     assert conclusion.sentence == ("At the end, Raft is still down. No guarantee was broken.", "waiting")
 
 
@@ -226,7 +226,7 @@ def test_the_request_of_a_killed_client_is_not_among_all_that_were_answered():
 
 def test_a_step_that_was_only_just_sent_is_not_among_all_that_were_answered():
     conclusion = of_steps("put x 1\nwait 600ms\nput x 2\nwait 1ms")
-    assert "put x 2 → ok, after the final healing" in text_of(conclusion)
+    assert "put x 2 → ok, after all faults were cleared" in text_of(conclusion)
 
 
 def test_a_run_that_goes_otherwise_tells_only_where_it_first_did():

@@ -88,8 +88,8 @@ def test_a_joining_node_copies_as_many_keys_as_it_then_has():
 def test_servers_that_nobody_asks_have_no_outage_and_meet_no_expectation():
     result = toml(ALL_DEAD + "expect outage(raft) < 1s\n", TWO)
     assert (result.outcome, result.stats.longest_outage, result.overview.idle) == ("fail", 0, ["ring", "raft"])
-    assert "nothing was sent under the faults" in report(result).splitlines()[0]
-    assert "no outage was measured" in report(toml(ALL_DEAD, ""))
+    assert "no traffic during the faults" in report(result).splitlines()[0]
+    assert "outages were not measured" in report(toml(ALL_DEAD, ""))
 
 
 def test_traffic_before_the_fault_does_not_test_a_service():
@@ -164,7 +164,7 @@ def test_a_loss_that_shows_only_after_the_final_healing_fails_the_last_expectati
     run, result = script("wait 1s\npower-loss n1 n2 n3 n4 n5\nwait 200ms\nexpect lost-writes() == 0")
     lost = result.overview.figures["broker"].lost_writes
     assert result.outcome == "fail"
-    assert f"after the final healing, lost-writes() is {lost}" in report(result)
+    assert f"after all faults were cleared, lost-writes() is {lost}" in report(result)
     assert "is not in the log" in story_of(run, result)[0]
 
 
@@ -207,4 +207,4 @@ def test_a_sweep_gives_the_median_and_the_worst_with_its_seed():
     spread = Spread()
     for seed, served, outage in ((4, 90, 3), (1, 50, 1), (2, 70, 3), (3, 100, 2), (5, 95, 0)):
         spread.add({"raft": ServiceFigures(100, served, served, outage * SECOND, None, None)}, seed, "")
-    assert sweep_rows(spread.facts())[1:3] == [("served", "90%/50% #1"), ("longest outage", "2 s/3 s #2")]
+    assert sweep_rows(spread.facts())[1:3] == [("availability", "90%/50% #1"), ("longest outage", "2 s/3 s #2")]

@@ -32,10 +32,10 @@ def test_a_join_has_a_sentence_for_each_system_and_one_number_for_its_copies():
     (entry,) = timeline_of_run(result, verbose=False).entries
     said = dict(entry.lines)
     held = result.figures["ring"].spread.counts["n6"]
-    assert said["ring"].startswith(f"{held} of {3 * 240} copies move to n6")
+    assert said["ring"].startswith(f"{held} of {3 * 240} replicas move to n6")
     assert f"an even share is {3 * 240 // 6}" in said["ring"]
     assert said["broker"].startswith("3 of 18 replicas move to n6")
-    assert "no vote" in said["raft"]
+    assert "not a voter" in said["raft"]
     assert f"0→{held}" in report(result)
     assert "copied keys" not in report(result)
     assert f">n6: {held}</text>" in chapter(run, result).html
@@ -44,7 +44,7 @@ def test_a_join_has_a_sentence_for_each_system_and_one_number_for_its_copies():
 def test_a_run_in_which_nothing_changes_hands_says_nothing_of_it():
     _, result = script("pause n2 for 200ms\nwait 1500ms", RING)
     assert result.figures["ring"].under_replicated_for
-    assert not re.search("who holds|lack|move", report(result))
+    assert not re.search("distribution|missing|preferred|move", report(result))
 
 
 @pytest.mark.slow
@@ -56,7 +56,7 @@ def test_replicas_that_stay_missing_stand_under_the_kill_that_they_are_missing_f
 
 def test_a_lock_moves_when_its_holders_session_expires():
     _, result = script('set services=["keeper"]\nlock /l on app1\nat 1.5s lock /l on app2\npause app1\nwait 2s')
-    told = r"app1 expires at (\S+) s, and with it the lock /l\. The lock /l passes from app1 to app2 at \1 s"
+    told = r"app1 expires at (\S+) s, which removes the lock /l\. The lock /l passes from app1 to app2 at \1 s"
     assert re.search(told, " ".join(steps_in(result)))
 
 
@@ -108,7 +108,8 @@ def test_the_broker_has_holdings_to_show():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("action", "words"), [("add consumer", "of 6 partitions get a new"), ("pause c1", "3 of 6"), ("kill n2", "leads")]
+    ("action", "words"),
+    [("add consumer", "of 6 partitions are reassigned"), ("pause c1", "3 of 6"), ("kill n2", "leads")],
 )
 def test_a_move_stands_under_its_own_step_although_an_unrelated_fault_comes_first(action, words):
     _, result = script(f"at 1s {action}\nat 1500ms skew n5 +1ms\nwait 3s", BROKER)

@@ -78,11 +78,11 @@ def test_a_header_an_option_and_toml_give_the_same_cluster():
     [
         ("# nothing\n", "my.chaos has no commands"),
         ("kill n1\nseed 2", 'line 2: "seed" applies to the whole run, so move it above line 1'),
-        ("seed x\nheal", "line 1: a seed is a whole number"),
+        ("seed x\nheal", "line 1: the seed must be a 64-bit integer"),
         ("use dashbord\nheal", 'did you mean "dashboard"'),
-        ("\nset ring.ww=1\nheal", "line 2: there is no setting"),
+        ("\nset ring.ww=1\nheal", "line 2: unknown setting"),
         ("set ring.client.w=1\nheal", "did you mean: ring.w=1"),
-        ("// why", "a comment begins with #"),
+        ("// why", "comments start with #"),
         ("nodes 3", '"set nodes=3"'),
     ],
 )
@@ -123,13 +123,13 @@ def test_english_with_one_meaning_is_accepted(typed, meant):
     ],
 )
 def test_a_mistake_gives_its_line_and_what_it_may_mean(typed, meant):
-    assert re.fullmatch(rf"my.chaos, line 2\b.*; did you mean: {re.escape(meant)}", mistake(f"wait 1s\n{typed}"))
+    assert re.fullmatch(rf"my.chaos, line 2\b.*(; d|\. D)id you mean: {re.escape(meant)}", mistake(f"wait 1s\n{typed}"))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("typed", ["echo hello", "remove node", "expect peace", "repeat 3 times:"])
 def test_any_other_mistake_gives_lines_that_work(typed):
-    offered = re.findall(r'"([^"]+)"', mistake(typed).partition("lines that work: ")[2])
+    offered = re.findall(r'"([^"]+)"', re.split("[Ee]xamples: ", mistake(typed))[1])
     assert offered
     assert sum(line.number > 0 for line in script("\n".join(offered)).lines) == len(offered)
 
@@ -150,16 +150,16 @@ def test_a_sweep_begins_with_the_given_seed():
 
 
 def test_one_run_names_several_mistakes():
-    Path("my.chaos").write_text("kil n1\nheal\nexpect duplicates(broker) == 0\n", "utf-8")
+    Path("my.chaos").write_text("kil n1\nheal\nexpect duplicated(broker) == 0\n", "utf-8")
     first, second = playground("run", "my.chaos").err.splitlines()
     assert first.endswith("did you mean: kill n1")
-    assert 'line 3, column 8: there is no question "duplicates"; lines that work: "expect doubled(orders)' in second
+    assert 'line 3, column 8: unknown function "duplicated"; examples: "expect doubled(orders)' in second
 
 
 @pytest.mark.slow
 def test_a_service_in_the_place_of_a_group_gets_the_form_of_the_question():
     (claim,) = played(script("wait 1ms\nexpect lag(broker) == 0 or not up(n1)")).script.claims
-    assert claim.detail.endswith("the form is lag(GROUP[, TOPIC/N])")
+    assert claim.detail.endswith("usage: lag(GROUP[, TOPIC/N])")
 
 
 @pytest.mark.slow

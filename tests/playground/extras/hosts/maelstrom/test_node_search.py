@@ -175,7 +175,9 @@ def test_a_failure_is_short_is_told_with_its_copy_and_fails_in_a_replay() -> Non
     failure = searched(RELAY).failure
     story = "\n".join(failure.story)
     assert (failure.check, failure.steps <= 7) == ("consistency", True)
-    assert re.search(r"n0 gets relay\(request=write \d+\) from n\d AGAIN \(a duplicate from step \d\):\s+store", story)
+    assert re.search(
+        r"n0 receives relay\(request=write \d+\) from n\d AGAIN \(a duplicate from step \d\):\s+store", story
+    )
     assert len(re.findall(r"Steps? \d", story)) >= 2
     assert played(failure.recording).is_broken("consistency")
 
@@ -221,7 +223,7 @@ def test_a_failure_that_the_simulator_does_not_repeat_is_not_the_users(monkeypat
     monkeypatch.setattr(searching, "realized", lambda spec, plan, setting, moves: realized(spec, plan, setting, ()))
     found = searched(STALE, 1_000)
     assert found.failure is None
-    assert "the simulator did not repeat a failure of consistency" in found.evidence.doubts[0].fact
+    assert "the simulator did not reproduce a failure of consistency" in found.evidence.doubts[0].fact
 
 
 @pytest.mark.slow
@@ -313,7 +315,7 @@ def test_explore_saves_a_run_that_needs_no_code(capsys: pytest.CaptureFixture[st
 def test_a_sweep_reports_the_failure_of_the_search_as_its_run(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["sweep", written(STALE), "--jobs", "1", "--no-store", "--json", "out.json"]) == 1
     (run,) = json.loads(Path("out.json").read_text(encoding="utf-8"))["runs"]
-    assert "ANSWERS" in capsys.readouterr().out
+    assert "REPLIES to" in capsys.readouterr().out
     assert "consistency" in run["checks"]
 
 
@@ -322,7 +324,7 @@ def test_a_sweep_reports_the_failure_of_the_search_as_its_run(capsys: pytest.Cap
 )
 def test_shrink_writes_the_run_of_the_search(run: tuple[str, ...], capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["shrink", written(STALE), *run, "--to", "small.toml"]) == 0
-    assert "ANSWERS" in capsys.readouterr().err
+    assert "REPLIES to" in capsys.readouterr().err
     assert len(load("small.toml").lines) <= 5
     assert _main(["run", "small.toml", "--node", "node.py"]) == 1
     assert "✗ consistency" in capsys.readouterr().out
@@ -331,13 +333,16 @@ def test_shrink_writes_the_run_of_the_search(run: tuple[str, ...], capsys: pytes
 def test_a_report_gives_no_tick_to_a_check_that_saw_nothing(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "maelstrom-echo", "--with", "time=200ms", "-v"]) == 0
     said = capsys.readouterr().out
-    assert re.search(r"- one-leader +saw no leader with a term; .*`role`", said)
-    assert "checks pass and 3 saw nothing" in said
+    assert re.search(r"- one-leader +no leader with a term was observed; .*`role`", said)
+    assert "checks passed, 3 had no data" in said
 
 
 @pytest.mark.parametrize(
     ("words", "said"),
-    [(["node.py", "--crashes", "1"], "--crashes is for a model"), (["synod", "--steps", "5"], "--steps is for your")],
+    [
+        (["node.py", "--crashes", "1"], "--crashes applies only to a model"),
+        (["synod", "--steps", "5"], "--steps applies only to your"),
+    ],
 )
 def test_an_option_of_the_other_kind_is_refused(
     words: list[str], said: str, capsys: pytest.CaptureFixture[str]

@@ -217,7 +217,7 @@ def test_a_client_that_only_ever_fails_does_not_pass() -> None:
     failed = [
         each.detail for each in run(with_settings("client.program = 'client.py'")).checks if each.verdict != "pass"
     ]
-    assert failed == ["5s after everything healed no get has succeeded: NameError"]
+    assert failed == ["5s after all faults were cleared, no get has succeeded: NameError"]
 
 
 @pytest.mark.slow
