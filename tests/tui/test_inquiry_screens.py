@@ -204,7 +204,7 @@ async def test_jumps_go_by_faults_events_and_marks() -> None:
         assert main.run.now == at
         typed(main, "go next mark", "go previous violation")
         assert main.run.now == 2 * SECOND
-        assert "No violation is known before" in main.console.plain
+        assert "No violation found before" in main.console.plain
 
 
 @pytest.mark.parametrize("key", ["escape", "x", "space"])

@@ -42,7 +42,7 @@ async def test_what_was_saved_is_loaded_into_the_screen_of_another_cluster(name:
         (tmp_path / "mine.json").write_bytes(save(saved.recording()))
     async with opened() as (app, pilot), asyncio.timeout(300):
         await pilot.press("x")
-        assert "no scenario and no file" in answer(app, "load nothing.toml")
+        assert "No such scenario or file" in answer(app, "load nothing.toml")
         assert Path(answer(app, f"load {tmp_path / name}").rpartition(" is in ")[2]).is_file()
         while app.main.run.now != saved.world.now or not app.main.is_mounted:
             await pilot.pause(0.02)

@@ -79,7 +79,8 @@ def fail_over(now: Situation) -> Sight | None:
         return None
     if state.has_stuck_shards and state.status.episode:
         return Sight(
-            f"Each partition has copies (replicas) on several nodes. Writes that need {dead} wait for a timeout."
+            "Each partition has a set of in-sync copies (replicas), its ISR. "
+            f"Writes that need {dead} wait for a timeout."
         )
     if state.has_stuck_shards or not all(state.shard_leaders.values()):
         return None
@@ -164,7 +165,8 @@ def full_leader(now: Situation) -> Sight | None:
     sentence = f"{now.title} leader {leader} gets every request and cannot keep up (saturated)."
     coping = [title for title, other in now.loads.items() if other.window.peak < FULL]
     if coping:
-        sentence += f" There is spare capacity in {listed(coping)}."
+        others = listed(coping)
+        sentence += f" {others[0].upper()}{others[1:]} still can."
     return Sight(sentence, is_final=now.waited >= QUEUED)
 
 

@@ -62,7 +62,7 @@ TWELVE: tuple[Key, ...] = (
     Key("forth", "right", "arrows", "Select", "Select a node, or a tile with Shift."),
     Key("kill", "x", "x", "Kill", "Kill or restart the selected node."),
     Key("partition", "p", "p", "Partition", "Partition the network or cut one link.", opens=True),
-    Key("heal", "H", "H", "Heal", "Heal all network links."),
+    Key("heal", "H", "H", "Heal", "Heal every network link."),
     Key("grow", "n", "n", "Add node", "Add a node to the cluster."),
     Key("add_consumer", "m", "m", "Add consumer", "Add a consumer to the consumer group."),
     Key("pause", "space", "space", "Pause", "Pause or resume the simulation."),

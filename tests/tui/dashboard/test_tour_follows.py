@@ -79,7 +79,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
 
         said = board.result(while_electing)
         assert f"{board.leading} {'still leads' if victim else 'has won'}" in said
-        assert "d: diagram" in board.tour.way_on(board.run, dead)
+        assert "d: sequence diagram" in board.tour.way_on(board.run, dead)
 
         def while_failing_over(said):
             records = board.session.state("broker").partitions
@@ -141,7 +141,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         board.user("load 3")
         said = board.result()
         assert f"Raft leader {board.leading} gets every request and cannot keep up" in said
-        assert "spare capacity in the ring and the broker" in said
+        assert "The ring and the broker still can" in said
         assert f"{board.leading} is saturated" in board.text("raft")
         assert board.way_on.startswith("W: ")
         board.user("load 1")

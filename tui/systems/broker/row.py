@@ -105,7 +105,7 @@ class Row:
             name = owner.name if owner else "free"
             yield News((f"{name} → {heir.name}", f"{name}→{heir.name}", f"→{heir.name}"), "gold", "→", PROMISED)
         elif self.reader and (former := former_reader(self._scene, self._group, partition.key, self.reader)):
-            yield _hand_over("consumer", former, self.reader)
+            yield _hand_over("owner", former, self.reader)
         if takers := [name for name in partition.record.adding if name not in partition.record.in_sync_replicas]:
             yield self._copying(takers)
 
