@@ -259,7 +259,7 @@ def test_a_recording_runs_no_program_without_consent(monkeypatch: pytest.MonkeyP
 @pytest.mark.parametrize(
     ("settings", "sentence"),
     [
-        ("program = 'brokn.py'", 'line 7: .* no script "brokn.py"; did you mean "broken.py"'),
+        ("program = 'brokn.py'", 'line 7: .* cannot find the script "brokn.py"; did you mean "broken.py"'),
         ("program = 'broken.py'", "broken.py, line 1: invalid syntax"),
         ("program = '\"broken.py'", "No closing quotation"),
         ("on = ['n9: broken.py']", "a node and its program"),
