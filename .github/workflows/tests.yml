@@ -1,4 +1,5 @@
 # What `make test` runs, with the same versions, on Linux, macOS and Windows. Windows has no make, so it is spelt out.
+# The slow tests run on Linux only.
 # Once a week, and when it is started by hand, also `make test-long` on Linux.
 name: Tests
 on:
@@ -40,6 +41,23 @@ jobs:
       - run: uv run --no-sync python -m pytest --numprocesses auto --dist worksteal
       - if: ${{ !cancelled() }}
         run: uv run --no-sync mypy
+
+  slow:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      # Tests are skipped if their program is missing. The runner image already includes Chromium.
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends tmux kcat redis-tools zsh fish
+      - run: make test-ci
 
   long:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
