@@ -21,7 +21,7 @@ TREE = Path(__file__).resolve().parents[2]
 TARGETS = {
     "nothing": 1.1,
     "figures and a report": 1.1,
-    "nothing, with measure=False": 0.75,
+    "nothing, with measure=False": 0.55,
     "figures and a report, with measure=False": None,
 }
 PROGRAM = """
