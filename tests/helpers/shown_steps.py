@@ -13,9 +13,9 @@ SIGNS = {
     "a power loss": "LOSES|STALLS",
     "a duplicate": "AGAIN",
     "a lost message": "LOST",
-    "a server that pauses": "PAUSE",
-    "a message that overtakes": "LATE|AGAIN|LOST|not yet delivered",
-    "a slow message": "LATE|Time passes|LOST|not yet delivered",
+    "a server pause": "PAUSE",
+    "a reordered message": "LATE|AGAIN|LOST|not yet delivered",
+    "a delayed message": "LATE|Time passes|LOST|not yet delivered",
 }
 """By the words for a needed fault: how a step shows it."""
 
@@ -25,9 +25,9 @@ def shown_steps(text: str, told: Told) -> set[int]:
     shown = set()
     for first, last, words in ENTRY.findall(text):
         steps = told.steps[int(first) - 1 : int(last or first)]
-        if re.search(r"talk(s|ing)\s+to", words):
+        if re.search(r"(and\s+contacts|after\s+contacting)\s", words):
             shown |= {step.number for step in steps if step.kind != "deliver"}
-        elif not words.startswith("(steps left out"):
+        elif not words.startswith("(steps omitted"):
             shown |= {step.number for step in steps}
     return shown
 

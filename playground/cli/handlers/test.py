@@ -66,7 +66,7 @@ def test_code(
     retrial = Retrial(recipe_in(file), is_alone=True) if file else None
     options = retrial.recipe.completing(options) if retrial else options
     if not options.programs and not options.servers:
-        raise BadInput('name the code to test, as in "playground test raft.py"')
+        raise BadInput('specify the code to test, as in "playground test raft.py"')
     kind = kind_of(options)
     _refuse_useless_options(kind, options.programs, given)
     refuse_empty(options.known)
@@ -145,7 +145,10 @@ def _examined(
             return examination, rows
         if not (examination.sweep.has_ended_later or is_only_slow(examination.failures, examination.experiment)):
             return examination, rows
-        tell("It was only a long computation. The search begins again, with time for those.")
+        tell(
+            "The suspected infinite loop was only a long computation. Restarting "
+            "the search with a higher CPU time limit."
+        )
         retrial = retrial and Retrial(retrial.recipe, retrial.is_alone, retrial.was_gone)
     examination = Examination(experiment, limits)
     return examination, _examine(examination, retrial, console)
@@ -170,7 +173,7 @@ def _preparing(limits: Limits) -> Iterator[None]:
     progress = SweepProgress(math.inf, math.inf)
     end = monotonic() + limits.sweep_time if limits.total_time < math.inf else math.inf
     try:
-        with deadline(end, lambda: progress.show_words(f"Trying it without faults ({span(progress.elapsed)})")):
+        with deadline(end, lambda: progress.show_words(f"Running without faults ({span(progress.elapsed)})")):
             yield
     finally:
         progress.hide()
@@ -199,9 +202,11 @@ def _without_failure_file(options: Options, given: Typed) -> tuple[Options, str]
     """The options with only code as their programs, and the file among those; empty if there is none."""
     files = [line for line in options.programs if is_a_failure_file(line)]
     if files[1:]:
-        raise BadInput(f"one saved failure is tried at a time, so run a second test for {visible(files[1])}")
+        raise BadInput(f"only one saved failure can be replayed at a time; run a second test for {visible(files[1])}")
     if files and (useless := [words[0] for name, words in given.items() if name in OF_THE_EFFORT and name != "jobs"]):
-        raise BadInput(f"{useless[0]} is for a search, and with {visible(files[0])} only that failure is tried")
+        raise BadInput(
+            f"{useless[0]} applies only to a search, but with {visible(files[0])} only the saved failure is replayed"
+        )
     return replace(options, programs=tuple(line for line in options.programs if line not in files)), "".join(files)
 
 
@@ -211,9 +216,11 @@ def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: Typed) -
         if name in FOR_ALL or (name in OF_A_NODE) == (kind != "programs"):
             continue
         if kind == "programs":
-            raise BadInput(f"{words[0]} is for a class or a Maelstrom program; if this is one, add --as node")
+            raise BadInput(f"{words[0]} applies only to a class or a Maelstrom program; if this is one, add --as node")
         what = f"{visible(programs[0])} is {IN_WORDS[kind]}"
-        raise BadInput(f"{words[0]} is for plain programs, and {what}; if it is a plain program, add --as programs")
+        raise BadInput(
+            f"{words[0]} applies only to plain programs, but {what}; if it is a plain program, add --as programs"
+        )
 
 
 def _command(programs: Sequence[str], given: Typed) -> str:

@@ -19,9 +19,9 @@ from playground.io.wording import listed
 from playground.session.own_code import is_hosted
 
 OF_CONDUCT = {
-    "no-crash": "no crash",
+    "no-crash": "no crashes",
     "one-leader": "one leader per term",
-    ELECTED: "one leader in the end",
+    ELECTED: "one leader at the end",
     "one-vote": "one vote per term",
     "one-holder": "one holder per lock",
     "progress": "progress",
@@ -31,8 +31,8 @@ OF_CONDUCT = {
 OF_DATA = {
     "echo": "correct echoes",
     "unique-ids": "unique ids",
-    "broadcast": "no lost broadcast",
-    "g-set": "no lost element",
+    "broadcast": "no lost broadcasts",
+    "g-set": "no lost elements",
     "g-counter": "correct counts",
     "pn-counter": "correct counts",
     "kafka": "consistent logs",
@@ -40,14 +40,14 @@ OF_DATA = {
     "txn-list-append": "isolated transactions",
     "txn-rw-register": "isolated transactions",
     "lock": "mutual exclusion",
-    "own": "answers that fit your model",
+    "own": "responses that match your model",
     "linearizable": "linearizability",
-    "same-commits": "no committed entry lost or changed",
+    "same-commits": "no committed entries lost or changed",
     "same-applied": "the same value applied at each index",
-    "same-store": "equal stores",
-    "at-least-once": "no lost record",
+    "same-store": "identical stores",
+    "at-least-once": "no lost records",
     "durable-output": "durable output files",
-    "at-most-once": "no duplicate record",
+    "at-most-once": "no duplicate records",
     "in-order": "records in order",
     "rule": "your rules",
     "always": "your rules",
@@ -95,12 +95,15 @@ def in_words(keys: list[str], evidence: Evidence) -> str:
     words = OF_CONDUCT | OF_DATA
     if any(part.kind == HEARTBEAT for part in evidence.seen):  # Such a line may come from a second holder after all.
         words[ONE_HOLDER] = "no lock held by two programs"
-    properties = listed([*dict.fromkeys(words[key] for key in keys)] or ["no failure"])
+    phrases = list(dict.fromkeys(words[key] for key in keys))
+    # Negations go last, because "no crashes and progress" would read as "no progress".
+    phrases.sort(key=lambda phrase: phrase.startswith("no "))
+    properties = listed(phrases or ["no failures"])
     if OF_DATA.keys() & keys:
         return properties
     has_seen_data = any(part.times and part.kind in OF_DATA for part in evidence.seen)
     if has_seen_data:
-        return f"{properties}; the data was checked only in part"
+        return f"{properties}; the data was only partially checked"
     if keys == [NO_CRASH]:
         return f"{properties}. Nothing else was checked"
     return f"{properties}; no data was checked"

@@ -35,4 +35,4 @@ def debug(examination: Examination, asked: str) -> None:
     elif any(remark.kind == BREAKPOINT for remark in examination.evidence.remarks):
         stop_at_breakpoints(examination.experiment.scenario)
     else:
-        tell("There is no failure to stop in. To stop elsewhere, put breakpoint() into your code.")
+        tell("There is no failure to debug. To stop elsewhere, add breakpoint() to your code.")

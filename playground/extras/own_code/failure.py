@@ -22,7 +22,7 @@ from playground.search.own_nodes import Counterexample
 from playground.search.stored_story import save_with_story
 from playground.session.recording import Recording, save
 
-NUMBERED = "Its steps name messages by their numbers, so it fits only this version of the code."
+NUMBERED = "The steps refer to messages by number, so this scenario works only with this version of the code."
 
 
 class Failure(NamedTuple):
@@ -136,7 +136,7 @@ class Failure(NamedTuple):
         return save(self.recording, replace(origin_of(self.recording), recipe=self.recipe.packed))
 
     def _as_scenario(self) -> str:
-        title = f"A small run that breaks {self.check}"
+        title = f"A small run that breaks {self.check}"  # `own_files` recognizes a saved failure by this title.
         text = tidied(as_scenario(self.before_settling, title, self.settle, f"{self.description}\n"))
         if not self.may_fail:
             return text

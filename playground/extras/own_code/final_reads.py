@@ -28,8 +28,11 @@ def stale_final_reads(scenario: Scenario) -> tuple[Remark, ...]:
     for seed in range(1 if hosting.is_real_time(scenario.spec) else SEEDS):
         with Run.guarded(strict, seed) as run:
             if run.play().is_broken(CONSISTENCY):
-                fact = f"Maelstrom would fail it: its only final read was wrong, and a read of {store} may be stale"
+                fact = (
+                    "Maelstrom would fail this code: its single final read returned the "
+                    f"wrong value, and reads from {store} may be stale"
+                )
                 command = f"playground test {as_argument(node)} --workload {settings.workload} --with {ONE_FINAL_READ}"
-                advice = f"to see that: {command}"
+                advice = f"to reproduce: {command}"
                 return (Remark("stale-final-read", fact, advice, ends_with_command=True),)
     return ()

@@ -32,8 +32,11 @@ USUAL_RATE = 60
 RATES = {"broadcast": 30, "g-set": 30}
 """The rates of workloads that get fewer requests, because a read of a set grows with every write."""
 EASIER_VARIANTS = {
-    "g-counter": ("the counter only grows", "--workload pn-counter"),
-    "txn-rw-register": ("transactions need only be read committed", "--with consistency=serializable"),
+    "g-counter": ("the counter is assumed to be grow-only", "--workload pn-counter"),
+    "txn-rw-register": (
+        "transactions are checked only for read committed isolation",
+        "--with consistency=serializable",
+    ),
 }
 """By workload: what we assume, because no dry run can tell it from a harder exercise with the same requests."""
 
@@ -43,20 +46,22 @@ def plan_node(stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservati
     plan = Plan()
     if seen.workload in EASIER_VARIANTS and not {"workload", "consistency"} & {*stated, *seen.declared}:
         plan = plan.choosing(
-            Choice("workload", "no workload was stated", *EASIER_VARIANTS[seen.workload], narrows=True)
+            Choice("workload", "no workload was specified", *EASIER_VARIANTS[seen.workload], narrows=True)
         )
     if seen.workload == "lin-kv" and "cas" not in stated and _lacks_cas(syntax, seen):
-        choice = Choice("cas", "the code has no cas", "clients only read and write", "--with cas=0.2", narrows=True)
+        choice = Choice(
+            "cas", "the code does not implement cas", "clients only read and write", "--with cas=0.2", narrows=True
+        )
         plan = plan.choosing(choice, cas="0")
     if "nodes" not in stated and _is_for_one_server(syntax, seen):
-        reason = "the code never sends a message to another server, and its path names an exercise for a single one"
-        choice = Choice("nodes", reason, "it gets one", f"--nodes {min(SIZES)}", narrows=True)
+        reason = "the code never sends a message to another server, and its path names a single-server exercise"
+        choice = Choice("nodes", reason, "it is tested on one server", f"--nodes {min(SIZES)}", narrows=True)
         plan = plan.choosing(choice, nodes="1")
         seen = seen._replace(servers=1)
     else:
         plan = _with_servers(plan, stated, syntax, seen)
     if seen.is_real_time and seen.workload != "election" and stated.keys().isdisjoint(OF_THE_LOAD):
-        reason = "no schedule search can make requests overlap in real time"
+        reason = "the schedule search is not available to overlap requests in real time"
         what = "each server gets several clients"
         clients = min(CLIENTS_PER_SERVER * seen.servers, max(MOST_CLIENTS, seen.servers))
         choice = Choice("load", reason, what, f"--with concurrency={seen.servers}")
@@ -78,7 +83,7 @@ def _is_for_one_server(syntax: NodeSyntax, seen: NodeObservations) -> bool:
 def _with_servers(plan: Plan, stated: Mapping[str, str], syntax: NodeSyntax, seen: NodeObservations) -> Plan:
     if "nodes" not in stated and seen.needs_its_size:
         reason = f"the code crashes on {min(SIZES)} servers"
-        what = f"it gets {seen.servers}"
+        what = f"it is tested on {seen.servers}"
         choice = Choice("nodes", reason, what, f"--nodes {min(SIZES)}", narrows=True)
         plan = plan.choosing(choice, nodes=str(seen.servers))
     elif "nodes" not in stated:
@@ -89,7 +94,7 @@ def _with_servers(plan: Plan, stated: Mapping[str, str], syntax: NodeSyntax, see
     if seen.serves:
         fact = "the code never sends a message to another server"
         needed = replace(needed, if_never=Remark("apart", fact, "if it is meant for a single server, add --nodes 1"))
-        what = "it may be meant for one, but it gets several"
+        what = "it may be meant for a single server, but it is tested on several"
         plan = plan.choosing(Choice("nodes", fact, what, "--nodes 1", suspect_in="several-servers"))
     if seen.serves and plan.sizes:
         plan = replace(plan, alone=plan_node({**stated, "nodes": "1"}, syntax, seen._replace(servers=1)))
@@ -103,8 +108,10 @@ def _with_faults(plan: Plan, stated: Mapping[str, str], seen: NodeObservations, 
     errors of a disk.
     """
     if "faults" in seen.declared:
-        reason = "the class lists its faults"
-        return plan.choosing(Choice("faults", reason, "it gets no others", "--with faults=all", narrows=True))
+        reason = "the class declares its faults"
+        return plan.choosing(
+            Choice("faults", reason, "no other faults are injected", "--with faults=all", narrows=True)
+        )
     faults = OF_A_CLASS if seen.is_class else OF_A_PROGRAM
     widest = f"--with faults={faults}+crash"
     if seen.has_goals:  # Other faults would excuse it from them. And no partition can hit a single server.
@@ -113,15 +120,17 @@ def _with_faults(plan: Plan, stated: Mapping[str, str], seen: NodeObservations, 
         if saves:
             kinds.append("restarts")
         reason = "the code must stay available" if seen.must_be_available else "the code has performance goals"
-        what = f"it gets only {' and '.join(kinds)}" if kinds else "it gets no faults"
+        what = f"only {' and '.join(kinds)} are injected" if kinds else "no faults are injected"
         plan = plan.choosing(Choice("faults", reason, what, widest, narrows=True), faults=faults)
         # The schedule search checks no goals, so it can have the restarts.
         return replace(plan.choosing(_crashes(faults)), search_faults=f"{faults}+crash") if saves else plan
     varied = _varied({**stated, **plan.settings}, seen.workload, saves)
     if saves:
         return plan.choosing(_crashes(faults), faults=f"{faults}+crash", **varied)
-    reason = "the code saves no state" if seen.is_class else "the code syncs no file"
-    return plan.choosing(Choice("faults", reason, "it gets no restarts", widest, narrows=True), faults=faults, **varied)
+    reason = "the code saves no state" if seen.is_class else "the code syncs no files"
+    return plan.choosing(
+        Choice("faults", reason, "restarts are not tested", widest, narrows=True), faults=faults, **varied
+    )
 
 
 def _crashes(other_faults: str) -> Choice:

@@ -49,15 +49,15 @@ def timeline_rows(failure: FailedRun) -> Iterator[Row]:
     if proof:
         turns = _turns_of(failure)
         some = f", {MOST_REQUESTS} of {len(proof)}" if len(proof) > MOST_REQUESTS else ""
-        heading = f"The requests and replies that contradict each other{some}:"
+        heading = f"Conflicting requests and replies{some}:"
         if settings_of(run.spec).workload.endswith("counter"):  # A sum cannot tell which add is missing.
-            heading = "The wrong read, and the last of the adds that it must count:"
+            heading = "The incorrect read, and the most recent adds that it should include:"
         lines = {line for operation in finding.operations(MOST_REQUESTS) for line in _of_request(operation, turns)}
     elif check.name in (NO_CRASH, PROTOCOL, ASSERTIONS) and finding.nodes and finding.at is not None:
-        heading = f"The last that {finding.nodes[0]} got and logged:"
+        heading = f"The last messages that {finding.nodes[0]} received and logged:"
         lines = {*_before_offence(finding.nodes[0], finding.at, _turns_of(failure))}
     elif check.name == LIVENESS and not failure.faults:
-        heading = "The first request without an answer, and what its server got and logged next:"
+        heading = "The first request without a reply, and what its server received and logged next:"
         lines = {*_first_unanswered(run.spec.clients, _turns_of(failure))}
     yield Row("")
     if not lines:
@@ -91,14 +91,14 @@ def _of_request(operation: Operation, turns: list[Turn]) -> Iterator[Line]:
     if (found := next(sent, None)) is None:
         return
     first, asking, server, request = found
-    asks = f"{asking.node} asks {server}: {_in_words(request)}"
+    asks = f"{asking.node} sends to {server}: {_in_words(request)}"
     for place, turn in enumerate(turns[first:], first):
         if (turn.at, turn.node) == (operation.ended_at, asking.node) and (got := _received(turn)):
             yield Line(first, 0, asking.at, asks)
             yield from [*_of_server(server, turns, range(first, place), shows_all=False)][-MOST_BETWEEN:]
-            yield Line(place, 0, turn.at, f"{got[0]} answers {turn.node}: {_in_words(got[1])}")
+            yield Line(place, 0, turn.at, f"{got[0]} replies to {turn.node}: {_in_words(got[1])}")
             return
-    yield Line(first, 0, asking.at, f"{asks}, and gets no answer")
+    yield Line(first, 0, asking.at, f"{asks} (no reply)")
 
 
 def _first_unanswered(clients: tuple[str, ...], turns: list[Turn]) -> Iterator[Line]:
@@ -110,7 +110,7 @@ def _first_unanswered(clients: tuple[str, ...], turns: list[Turn]) -> Iterator[L
             if type(effect) is not Send or not isinstance(request := effect.message, Message) or request.src:
                 continue  # It is no request, or the reply of a service.
             if (turn.node, request.body.get("msg_id")) not in answered:
-                yield Line(place, 0, turn.at, f"{turn.node} asks {effect.target}: {_in_words(request)}")
+                yield Line(place, 0, turn.at, f"{turn.node} sends to {effect.target}: {_in_words(request)}")
                 later = _of_server(effect.target, turns, range(place, len(turns)), shows_all=True)
                 yield from islice(later, MOST_BETWEEN)
                 return
@@ -130,7 +130,7 @@ def _of_server(server: str, turns: list[Turn], places: range, shows_all: bool) -
         if turn.node != server:
             continue
         if (got := _received(turn)) and (shows_all or got[0] in SHARED_SERVICES):
-            yield Line(place, 0, turn.at, f"  {server} gets {_in_words(got[1])} from {got[0]}", "faint")
+            yield Line(place, 0, turn.at, f"  {server} receives {_in_words(got[1])} from {got[0]}", "faint")
         for order, effect in enumerate(turn.effects, 1):
             if type(effect) is Note and not effect.rule and effect.words is None:
                 yield Line(place, order, turn.at, f"  {server} | {effect.text}", "faint")

@@ -42,7 +42,7 @@ class Choice(Struct, frozen=True):
 
     @property
     def sentence(self) -> str:
-        return f"{Remark(self.topic, f'{self.reason}, so {self.what}').sentence} To change that: {self.flag}"
+        return f"{Remark(self.topic, f'{self.reason}, so {self.what}').sentence} To override: {self.flag}"
 
     def facts(self) -> dict[str, str | bool]:
         """For JSON."""

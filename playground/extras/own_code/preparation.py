@@ -126,13 +126,13 @@ def _opening(experiment: Experiment, kind: Kind, declared: Mapping[str, str], op
     settings = {**declared, **plan.settings, **options.node_settings}
     settings |= {"faults": plan.search_faults} if plan.search_faults else {}
     changes = _written({key: value for key, value in settings.items() if key not in ("workload", "vary")})
-    purpose = "with its own requests" if workload == "own" else f"for {workload}"
-    what = f"Testing {name} as {IN_WORDS[kind]} {purpose}, on {sizes} in {clock} time."
+    purpose = "its own workload" if workload == "own" else f"the {workload} workload"
+    what = f"Testing {name} as {IN_WORDS[kind]} with {purpose} on {sizes} in {clock} time."
     again = f"playground test {as_argument(name)} --workload {workload}"
     again += f" --with {as_argument(changes)}" if changes else ""
     again += "".join(f" --allow {as_argument(check)}" for check in options.allow)
     again += " --real-time" if options.real_time else ""
-    return what, f"To change that, edit: {visible(again)}"
+    return what, f"To change these settings, edit this command: {visible(again)}"
 
 
 def _written(settings: Mapping[str, str]) -> str:
@@ -149,7 +149,7 @@ def _of_programs(options: Options) -> Experiment:
     protocols = " and ".join(system.load_adapter().protocol for system in systems if system.adapter)
     against = protocols and f" against {protocols} on {counted(len(scenario.spec.nodes), 'server')}"
     opening = (
-        f"Testing {setup.in_words()}{against}, in virtual time.",
+        f"Testing {setup.in_words()}{against} in virtual time.",
         *(Remark(choice.topic, choice.what).sentence for choice in plan.choices if choice.is_announced),
         *timings_in_words(scenario.spec),
         *seen.unreal_timeouts,

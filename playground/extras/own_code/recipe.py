@@ -24,7 +24,7 @@ from playground.io.input_file import RECORDING, read_text
 from playground.session.origin import PackedLines
 from playground.session.recording import Intervention
 
-HEADING = "# For `playground test CODE THIS-FILE`, which tries this failure again after an edit:"
+HEADING = "# Data for `playground test CODE THIS-FILE`, which replays this failure against edited code:"
 IN_A_FILE = re.compile(r'^#: (\S+)|"recipe": *"([^"]+)"', re.MULTILINE)
 """A scenario has it in comments, and a recording in its origin. Earlier releases pass over both."""
 
@@ -95,8 +95,8 @@ def recipe_in(path: str) -> Recipe:
     packed = "".join(map("".join, IN_A_FILE.findall(read_text(path, RECORDING))))
     if not packed:
         command = f"playground {'run' if path.lower().endswith('.toml') else 'replay'} {as_argument(path)}"
-        what = f"{path} is not a failure that playground test has saved since release 0.6.0"
-        raise BadInput(visible(f"{what}; to play it as it is, run: {command}"))
+        what = f"{path} is not a failure saved by playground test (release 0.6.0 or later)"
+        raise BadInput(visible(f"{what}; to run it unchanged, use: {command}"))
     what = f"the saved failure in {visible(path)}"
     try:
         recipe = msgspec.json.decode(PackedLines(packed).content(what), type=Recipe)

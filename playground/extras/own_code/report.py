@@ -35,7 +35,7 @@ WIDTH = 100
 """Of a trace."""
 LONGEST_PASS = 8
 """Lines, with the opening. A pass has little to teach, and a long one hides what was not tried."""
-A_FLOOD = f"That is a storm of messages; {LOOK_FOR}."
+A_FLOOD = f"This is a message storm; {LOOK_FOR}."
 SIGNS = {"still-fails": ("", "failure"), "gone": ("✓ ", "success"), "unknown": ("? ", "fault")}
 
 
@@ -71,7 +71,7 @@ def result_rows(
     experiment = examination.experiment
     failures = examination.failures
     if examination.is_only_a_retrial and not failures:
-        yield Row(f"  Nothing else was tried. To search for failures: {again}")
+        yield Row(f"  Only the saved failure was tested. To search for other failures: {again}")
         return
     if not failures:
         yield from verdict_rows(examination, options.verbose, len(experiment.opening))
@@ -81,12 +81,12 @@ def result_rows(
             yield Row("")
         yield from failure_rows(examination, failure, options.verbose)
         if isinstance(failure.trace, Counterexample) and failure.trace.other_faults:
-            yield Row(f"To test without such faults: {again} --with faults={failure.trace.other_faults}")
+            yield Row(f"To test without these faults: {again} --with faults={failure.trace.other_faults}")
         yield from file_rows(examination, failure, path)
         if experiment.is_of_programs and isinstance(failure.trace, Found):
             yield from _hint_rows(failure.trace, options.restart is not None, again)
     if options.pdb is None and (experiment.is_of_programs or can_search(experiment.scenario)):
-        yield Row(f"To stop there in the debugger: {retry or again} --pdb")
+        yield Row(f"To debug the failure: {retry or again} --pdb")
     yield from _closing_rows(examination, again)
     if all(failure.is_survived for failure in failures):
         yield from _survival_rows(examination, again)
@@ -120,8 +120,8 @@ def _step_rows(
     size = f"{counted(trace.steps, 'step')} on {counted(trace.servers, 'server')}"
     lines = trace.unfolded if unfolded else trace.story
     more = "" if lines == trace.unfolded else " (-v shows every step)"
-    check = f"{trace.check} only in a thread or task" if is_survived else trace.check
-    yield Row(f"✗ {visible(examination.experiment.name)} fails {check}, in {size}{more}", "failure")
+    check = f"{trace.check} check (only in a thread or task)" if is_survived else f"{trace.check} check"
+    yield Row(f"✗ {visible(examination.experiment.name)} failed the {check} in {size}{more}", "failure")
     yield from map(Row, lines)
     yield from (
         Row(f"  {line}", "fault") for line in wrap(visible(trace.told.needs), WIDTH - 2, break_on_hyphens=False)
@@ -129,7 +129,7 @@ def _step_rows(
     yield from questions
     if trace.is_hurried:
         advice = examination.limits.more_time
-        yield Row(f"The time limit has stopped the shrinking, so fewer steps may do; {advice}", "faint")
+        yield Row(f"Shrinking stopped at the time limit, so a shorter trace may exist; {advice}", "faint")
 
 
 def file_rows(examination: Examination, failure: Failure, path: str) -> Iterator[Row]:
@@ -142,15 +142,15 @@ def file_rows(examination: Examination, failure: Failure, path: str) -> Iterator
         yield Row(how_to_look(path, experiment.name))
     elif failure.suffix_for(path) == ".json":
         consent = f"{RUN_PROGRAMS}=1 " if experiment.is_of_programs else ""
-        yield Row(f"To repeat it: {consent}playground replay {file}")
+        yield Row(f"To reproduce it: {consent}playground replay {file}")
         yield Row(f"To watch it: {consent}playground open {file}")
     elif experiment.is_of_programs:
         yield Row("")
-        yield Row(f"Repeat it:  playground run {file}")
-        yield Row(f"Watch it:   playground play {file}")
-        yield Row(f"See why:    playground open {file} --check {failure.check}")
+        yield Row(f"To reproduce it: playground run {file}")
+        yield Row(f"To watch it: playground play {file}")
+        yield Row(f"To see the cause: playground open {file} --check {failure.check}")
     else:
-        yield Row(f"To repeat it: playground run {file} --node {as_argument(experiment.name)}")
+        yield Row(f"To reproduce it: playground run {file} --node {as_argument(experiment.name)}")
         yield Row(f"To watch it: playground play {file} --node {as_argument(experiment.name)}")
 
 
@@ -163,22 +163,24 @@ def _hint_rows(found: Found, knows_restart: bool, again: str) -> Iterator[Row]:
     if exception == TooManyMessages.__name__:
         yield Row(A_FLOOD, "faint")
     elif has_crashed and not knows_restart and not is_final:
-        yield Row(f"If a supervisor restarts this program, look for worse than a crash: {again} --restart", "faint")
+        yield Row(
+            f"If a supervisor restarts this program in production, test with restarts: {again} --restart", "faint"
+        )
     elif check.service not in ("", PROGRAM):
         if remedy := remedy_for(check, found.smallest.run.spec):
             yield Row(f"To prevent {check.name}, {remedy}.", "faint")
-        yield Row(f"If your programs can bear this: {again} --allow {check.name}", "faint")
+        yield Row(f"If your programs can tolerate this: {again} --allow {check.name}", "faint")
 
 
 def _survival_rows(examination: Examination, again: str) -> Iterator[Row]:
     """An exception in a thread may be harmless, so its reader needs to know what became of the data."""
     if held := examination.data_that_held:
-        data = f"The data held: {held}."
+        data = f"The data checks passed: {held}."
     elif examination.retrial is not None and examination.retrial.failure is not None:
-        data = "This time only that failure was tried, so the data was not checked."
+        data = "Only that failure was replayed, so the data was not checked."
     else:
-        data = "This test has not shown that the data holds."
-    yield Row(f"Only a thread or task ended, and its program went on. {data}")
+        data = "This test did not verify that the data is correct."
+    yield Row(f"Only a thread or task crashed; the program kept running. {data}")
     yield Row(f"To check everything else: {again} --allow no-crash", "faint")
 
 
@@ -205,13 +207,13 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     if decision.outcome == "pass":
         covered = coverage.in_words(examination.checked, evidence)
         if examination.is_short_of_seeds:
-            covered += f"; the time ended after {counted(examination.sweep.tried, 'seed')}"
+            covered += f"; the time limit expired after {counted(examination.sweep.tried, 'seed')}"
         narrowing = (choice.sentence for choice in examination.experiment.plan.choices if choice.narrows)
         risk = "".join(f" {remark.sentence}" for remark in evidence.remarks if remark.kind == THIN)
-        lines = (*narrowing, f"No check failed in {tried}.{risk}", *_real_time_lines(examination))
-        first = [Row(f"✓ {name} passes: {covered}.", "success"), *(Row(f"  {visible(line)}") for line in lines)]
+        lines = (*narrowing, f"No checks failed in {tried}.{risk}", *_real_time_lines(examination))
+        first = [Row(f"✓ {name} passed: {covered}.", "success"), *(Row(f"  {visible(line)}") for line in lines)]
     else:
-        first = [*_undecided_rows(name, decision), Row(f"  No check failed in {tried}.")]
+        first = [*_undecided_rows(name, decision), Row(f"  No checks failed in {tried}.")]
     # What qualifies the verdict is never left out. The counts take the room that is left.
     known = (Row(f"  {line}") for line in examination.sweep.outcomes.known_lines())
     rows = [*first, *_remark_rows(evidence), *known]
@@ -220,7 +222,7 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
 
 
 def _undecided_rows(name: str, decision: Decision) -> list[Row]:
-    reason = visible(decision.reason) or "a check could not decide"
+    reason = visible(decision.reason) or "a check was inconclusive"
     advice = (Row(f"  {visible(sentence)}") for sentence in decision.advice())
     return [Row(f"? {name} is undecided: {reason}.", "fault"), *advice]
 
@@ -236,7 +238,7 @@ def _tried(examination: Examination) -> str:
 
 def _real_time_lines(examination: Examination) -> Iterator[str]:
     if examination.experiment.is_in_real_time:
-        few = "real time allows few runs and no schedule search, so a rare bug would not have shown"
+        few = "real time allows few runs and no schedule search, so rare bugs are likely to be missed"
         yield examination.limits.lack_of_time(few).sentence
 
 
@@ -257,7 +259,7 @@ def _unrepeated_rows(examination: Examination) -> Iterator[Row]:
     sweep = examination.sweep
     yield from _untold_rows(examination)
     if sweep.flaky_seed is not None:
-        yield Row(f"✗ Seed {sweep.flaky_seed} has failed once, and then passed.", "failure")
+        yield Row(f"✗ Seed {sweep.flaky_seed} failed once, but passed when it was rerun.", "failure")
         firsts = (group.first for group in sweep.outcomes.groups.values())
         yield from (Row(f"  {first.complaint}") for first in firsts if first.seed == sweep.flaky_seed)
         yield Row("  The code depends on something besides its seed, such as the real clock or a file that changes.")
@@ -265,20 +267,20 @@ def _unrepeated_rows(examination: Examination) -> Iterator[Row]:
 
 def _untold_rows(examination: Examination) -> Iterator[Row]:
     if (result := examination.sweep.untold) is not None:
-        yield Row(f"✗ {visible(examination.experiment.name)} fails under seed {result.seed}.", "failure")
+        yield Row(f"✗ {visible(examination.experiment.name)} failed with seed {result.seed}.", "failure")
         yield Row(f"  {result.complaint}")
         if TooManyMessages.__name__ in result.details.exceptions:
             yield Row(f"  {A_FLOOD}")
         else:
-            yield Row(f"  There was no time to repeat and shrink it; {examination.limits.more_time}")
+            yield Row(f"  There was no time to reproduce and shrink the failure; {examination.limits.more_time}")
 
 
 def _closing_rows(examination: Examination, again: str) -> Iterator[Row]:
     """What follows the failures of a sweep. `again` is the command that has made it."""
     yield from _untold_rows(examination)
     for lesser in examination.lesser_failures:
-        seed = "" if lesser.seed is None else f" under seed {lesser.seed}"
-        yield Row(f"It also fails {lesser.check}{seed}: {summary(lesser.sentence)}", "fault")
+        seed = "" if lesser.seed is None else f" with seed {lesser.seed}"
+        yield Row(f"The {lesser.check} check also failed{seed}: {summary(lesser.sentence)}", "fault")
     if examination.limits.keeps_going:
         yield from (Row(""), *cause_rows(examination.sweep))
     elif examination.experiment.is_of_programs and isinstance(found := examination.failures[0].trace, Found):
@@ -343,7 +345,7 @@ class Unprepared:
     def __init__(self, name: str, limits: Limits, remarks: tuple[Remark, ...] = ()) -> None:
         self._name = name
         self._seconds = limits.sweep_time
-        fact = f"its runs without faults have not ended in {span(self._seconds)}"
+        fact = f"the runs without faults did not finish within {span(self._seconds)}"
         self._evidence = blaming_a_flood(Evidence(doubts=(limits.lack_of_time(fact),), remarks=remarks))
         self.decision = decide((), self._evidence)
         self.rows = [*_undecided_rows(visible(name), self.decision), *_remark_rows(self._evidence)]

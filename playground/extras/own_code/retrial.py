@@ -91,14 +91,14 @@ class Retrial:
 
     def _follow(self, experiment: Experiment, schedule: Schedule) -> None:
         if not can_search(experiment.scenario):
-            self._obstacle = "only a node in virtual time can take them"
+            self._obstacle = "replaying them requires a node that runs in virtual time"
             return
         # The dry run misses a late first save, after which the earlier search has added restarts.
         wider = experiment.widened(Evidence(saves=1)) if self.recipe.was_widened else None
         chosen = wider or experiment
         searched, self._obstacle = follow(chosen.scenario, chosen.plan.search_faults, schedule)
         if wider is not None and not searched.evidence.saves:
-            self._obstacle = "the code has saved no state, so it gets no restarts"
+            self._obstacle = "the code saved no state, so restarts are not tested"
         elif searched.failure is not None:
             self.failure = Failure.of_schedule(searched.failure)
         self._is_followed = not self._obstacle
@@ -115,7 +115,7 @@ class Retrial:
                 with suppress(BadInput):  # A fault may be impossible in another run.
                     self._replays += self.failure is None and self._passes(variant, variant.seed, scenario)
         if not self._replays:
-            self._obstacle = f"its runs crash, or give {self.recipe.check} nothing to check"
+            self._obstacle = f"the runs crash or do not exercise the {self.recipe.check} check"
 
     def _recordings(self, scenario: Scenario) -> Iterator[Recording]:
         """The saved run on today's cluster, and then variants: with other seeds, and some faster or slower."""
@@ -179,15 +179,17 @@ class Retrial:
 
     @property
     def fact(self) -> str:
-        subject = f"the {'saved' if self.is_alone else 'earlier'} failure of {self.recipe.check}"
+        subject = f"the {'saved' if self.is_alone else 'earlier'} {self.recipe.check} failure"
         runs = counted(self._replays + self._seeds, "run")
         if self.outcome == "still-fails":
-            return f"the code still fails: {subject} {'is back' if self.was_gone else 'has recurred'}"
+            return f"the code still fails: {subject} {'has returned' if self.was_gone else 'was reproduced'}"
         if self.outcome == "gone":
             how = (
-                "the code passes its steps, also with other timings" if self._is_followed else f"{runs} were without it"
+                "the recorded steps pass, even with varied timings"
+                if self._is_followed
+                else f"it did not recur in {runs}"
             )
             return f"{subject} no longer occurs: {how}"
         if self._obstacle:
-            return f"the code cannot follow the steps of {subject}, so it may not be fixed: {self._obstacle}"
-        return f"{subject} has not recurred in {runs}, which are too few to call it fixed"
+            return f"the steps of {subject} could not be replayed, so it may not be fixed: {self._obstacle}"
+        return f"{subject} did not recur in {runs}, which is too few to confirm a fix"

@@ -66,9 +66,10 @@ def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = (
     check = smallest.check
     faults = smallest.faults_before_it
     finding = check.violations[0] if check.violations else None
-    verb = "breaks" if check.verdict == "fail" else "leaves undecided"
+    verb = "failed" if check.verdict == "fail" else "was inconclusive for"
     yield Row(
-        f"✗ Seed {first.run.seed} {verb} {check.name}: {finding.sentence if finding else check.detail}", "failure"
+        f"✗ Seed {first.run.seed} {verb} the {check.name} check: {finding.sentence if finding else check.detail}",
+        "failure",
     )
     if smallest.lines or check.service == PROGRAM:
         yield from _proof_rows(smallest)
@@ -77,18 +78,20 @@ def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = (
     if faults:
         count = len(groups := _groups(faults))
         at_first = len(_groups(first.faults))
-        shrunk = f", of the {at_first} in that seed" if at_first > count else ""
-        yield Row(f"It takes {counted(count, 'fault')}{shrunk}:", "heading")
+        shrunk = f" (reduced from {at_first})" if at_first > count else ""
+        yield Row(f"The failure reproduces with {counted(count, 'fault')}{shrunk}:", "heading")
         for group in groups:
             yield Row(f"  {_seconds(group[0].begin.at)}  {_fault_words(group, smallest)}", "fault")
         if smallest.stopped_by:
-            yield Row(f"{smallest.stopped_by} has stopped the shrinking, so fewer faults may do.", "faint")
+            yield Row(f"{smallest.stopped_by} stopped the shrinking early, so fewer faults may be sufficient.", "faint")
         yield from _forgetting_rows(smallest)
     else:
-        yield Row(f"It fails without any fault.{' So have we guessed wrong?' if questions else ''}", "heading")
+        yield Row(
+            f"The failure occurs without any faults.{' Check these assumptions:' if questions else ''}", "heading"
+        )
     yield from questions
     if smallest.settings:
-        yield Row(f"The seed has varied these settings: {' '.join(smallest.settings)}")
+        yield Row(f"Settings varied by this seed: {' '.join(smallest.settings)}")
     yield from _loss_rows(smallest)
     yield from _crash_rows(smallest)
     if smallest.lines or smallest.happenings:
@@ -105,13 +108,13 @@ def _loss_rows(failure: FailedRun) -> Iterator[Row]:
         service = check.service.replace("_", "-")
         yield Row("")
         if check.holds is False:
-            yield Row(f"{service} has lost acknowledged writes, as its settings allow:", "heading")
+            yield Row(f"{service} lost acknowledged writes, which its settings allow:", "heading")
             yield from (
                 Row(f"  {_seconds(finding.at or 0)}  {visible(finding.sentence)}") for finding in check.findings[:3]
             )
-            yield Row("  To see only what the programs get wrong, leave out --lossy.", "faint")
+            yield Row("  To report only bugs in the programs, omit --lossy.", "faint")
         else:
-            yield Row(f"{service} has lost nothing that it acknowledged, so the cause is in the programs or a library.")
+            yield Row(f"{service} lost no acknowledged writes, so the cause is in the programs or a library.")
 
 
 def _proof_rows(failure: FailedRun) -> Iterator[Row]:
@@ -125,11 +128,13 @@ def _proof_rows(failure: FailedRun) -> Iterator[Row]:
     if check.name == LINEARIZABLE and check.findings:
         yield from (Row(f"  {line}") for line in check.printable.splitlines())
     if has_deadline(check) and not any(finding.is_deadlock for finding in check.findings[:1]):
-        confirmed = f"It still fails after {failure.waited // SECOND} s without faults. " if failure.waited else ""
+        confirmed = (
+            f"The check still failed after {failure.waited // SECOND} s without faults. " if failure.waited else ""
+        )
         patience = max(getattr(service.settings, "patience", 0) for service in failure.run.spec.services)
         if patience < MORE_PATIENCE:
             flag = f"--patience {MORE_PATIENCE // (60 * SECOND)}min"
-            yield Row(f"  {confirmed}If your programs may take longer, add {flag}.", "faint")
+            yield Row(f"  {confirmed}If your programs need more time, add {flag}.", "faint")
 
 
 def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:
@@ -137,7 +142,7 @@ def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:
         return
     if forgetful := [node for node in failure.background.forgetful if node in failure.restarted]:
         options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)
-        yield Row(f"The program writes no file, so {listed(forgetful)} came back without any memory.")
+        yield Row(f"The program writes no files, so {listed(forgetful)} lost all state on restart.")
         yield Row(f"If it is not meant to survive a restart, add {options}.", "faint")
 
 
@@ -163,10 +168,10 @@ def cause_rows(search: SeedSweep) -> Iterator[Row]:
     groups = search.outcomes.groups
     failed = sum(group.runs for group in groups.values())
     yield Row(
-        f"✗ {failed:,} of {counted(search.tried, 'seed')} failed, for {counted(len(groups), 'cause')}:", "failure"
+        f"✗ {failed:,} of {counted(search.tried, 'seed')} failed, with {counted(len(groups), 'cause')}:", "failure"
     )
     for cause, group in groups.items():
-        yield Row(f"  {visible(cause)}: {counted(group.runs, 'seed')}, the first is {group.first.seed}")
+        yield Row(f"  {visible(cause)}: {counted(group.runs, 'seed')} (first: seed {group.first.seed})")
     yield from (Row(f"  {line}") for line in (*search.outcomes.known_lines(), *search.outcomes.evidence.lines()))
 
 
@@ -201,7 +206,7 @@ def _fault_words(group: Sequence[Fault], failure: FailedRun) -> str:
     begin = visible(_short(whole, failure))
     if first.end is None:
         return begin
-    return f"{begin}, and {first.end.text.split()[0]} after {duration(first.end.at - first.begin.at)}"
+    return f"{begin}, then {first.end.text.split()[0]} after {duration(first.end.at - first.begin.at)}"
 
 
 def _timeline(failure: FailedRun) -> Iterator[Row]:
@@ -211,11 +216,11 @@ def _timeline(failure: FailedRun) -> Iterator[Row]:
     shown |= {near for place in shown for near in range(place - BEFORE, place + AFTER + 1)}
     shown |= _tracebacks(moments) | _mentions(moments) | _claims(moments, failure)
     shown |= {place for place, moment in enumerate(moments) if moment.text in failure.background.switches}
-    shown |= {place + 1 for place in shown if place + 2 in shown}  # "1 line left out" would save nothing.
+    shown |= {place + 1 for place in shown if place + 2 in shown}  # "1 line omitted" would save nothing.
     rows = _inside(failure)
     for is_shown, group in groupby(enumerate(moments), lambda placed: placed[0] in shown):
         part = [moment for _, moment in group]
-        rows += part if is_shown else [Moment(part[0].at, "", f"({counted(len(part), 'line')} left out)", "faint")]
+        rows += part if is_shown else [Moment(part[0].at, "", f"({counted(len(part), 'line')} omitted)", "faint")]
     width = max((len(moment.node) for moment in (*moments, *rows)), default=0)
     for at, node, text, style in sorted(rows, key=lambda moment: moment.at):
         start = f"{_seconds(at)}  {node:<{width}}" if node else " " * len(_seconds(0))

@@ -20,7 +20,7 @@ def written(content: bytes, output: Output | None, node: str, suffix: str) -> st
         try:
             folder.mkdir(parents=True, exist_ok=True)
         except OSError as error:
-            raise BadInput(f"{visible(str(folder))} cannot be made: {error.strerror}") from None
+            raise BadInput(f"cannot create {visible(str(folder))}: {error.strerror}") from None
         stem = Path(node).stem if Path(node).is_file() else stem_of(node)
         output = Output("--save", str(folder / f"{stem}-{blake2b(content, digest_size=4).hexdigest()}{suffix}"), True)
     output.write(content)

@@ -54,15 +54,15 @@ FEW_SEEDS = 20
 RARE = 0.1
 """A rare bug shows in this share of the runs."""
 OF_OUTAGES = {"no-crash", "progress", "liveness", "ends", "eventually"}
-LOOKING = "Looking for lost or contradictory data too; Ctrl-C reports this failure now..."
-WITHOUT_FAULTS = "Trying it without faults too; Ctrl-C reports this failure now..."
+LOOKING = "Also checking for lost or inconsistent data (press Ctrl-C to report this failure now)..."
+WITHOUT_FAULTS = "Also running without faults (press Ctrl-C to report this failure now)..."
 LONGEST_SUMMARY = 200
-INTERRUPTED = Remark("interrupted", "Ctrl-C has ended the test early")
-NO_RUN = Remark("no-run", "no run has come to its end")
+INTERRUPTED = Remark("interrupted", "the test was interrupted by Ctrl-C")
+NO_RUN = Remark("no-run", "no run finished")
 FORGETFUL = Remark(
     "saves-nothing",
-    "the servers save nothing, so a restart erases all that they know",
-    "few seeds restart one amid the faults, and a pass says little about restarts",
+    "the servers persist nothing, so a restart erases all their state",
+    "few seeds restart a server during the faults, so a pass says little about restarts",
 )
 
 
@@ -101,7 +101,7 @@ class Examination:
     def try_first(self, retrial: Retrial) -> None:
         """Try an earlier failure. If it recurs, `run` has nothing left to do."""
         self.retrial = retrial
-        self._doing = "Trying the earlier failure"
+        self._doing = "Replaying the earlier failure"
         with self._at_work():
             retrial.run(self.experiment, self._end(RETRIAL * self.limits.sweep_time))
         self.seconds += self._progress.elapsed
@@ -141,7 +141,7 @@ class Examination:
             return self
         added = (choice for choice in self._wider.plan.choices if choice not in self.experiment.plan.choices)
         news = (f"{choice.reason}, so {choice.what}" for choice in added if not choice.narrows)
-        tell(f"A later run shows that {listed([*news])}. The search begins again.")
+        tell(f"A later run showed that {listed([*news])}. Restarting the search.")
         self._begin(self._wider._replace(opening=self.experiment.opening), self.limits.after(self._progress.elapsed))
         return self.run()
 
@@ -174,7 +174,7 @@ class Examination:
             progress.hide()
             work = counted(limits.least_seeds, "seed")
             most = span(limits.sweep_time - progress.elapsed)
-            tell(f"The runs are slow, so the test goes on until {work} have ended, for {most} more at most.")
+            tell(f"Runs are slow, so the test is extended by up to {most} to complete {work}.")
         if not self._doing and progress.elapsed > limits.sweep_time and limits.overtime:
             self._doing = "Finishing a seed with outstanding work"
         if self._doing:
@@ -203,7 +203,7 @@ class Examination:
         if found is None or found.result is None or not is_outage(found.result) or steps <= 0:
             return
         self._progress.hide()
-        tell(f"A run fails {found.check}: {summary(found.sentence)}\n{LOOKING}")
+        tell(f"A run failed the {found.check} check: {summary(found.sentence)}\n{LOOKING}")
         scenario = experiment.scenario
         plan = experiment.plan
         if experiment.alone is not None and plan.alone is not None:  # Servers that never talk would only disagree.
@@ -260,7 +260,7 @@ class Examination:
         sweep = self.sweep
         is_real_time = self.experiment.is_in_real_time
         end = self._end(limits.sweep_time)
-        self._doing = "Waiting for the first runs, which take real time" if is_real_time else ""
+        self._doing = "Waiting for the first real-time runs to finish" if is_real_time else ""
 
         def goes_on() -> bool:
             progress.done = sweep.tried
@@ -275,8 +275,8 @@ class Examination:
             progress.hide()
             check = failure.check
             what = summary(check.findings[0].sentence if check.findings else check.detail)
-            tell(f"Seed {failure.run.seed} fails {check.name}: {what}")
-            tell(LOOKING if looks_on else "Shrinking it...")
+            tell(f"Seed {failure.run.seed} failed the {check.name} check: {what}")
+            tell(LOOKING if looks_on else "Shrinking the failure...")
             self._doing = "" if looks_on else "Shrinking"
 
         jobs = limits.real_time_jobs if is_real_time else limits.jobs
@@ -289,14 +289,14 @@ class Examination:
         runs = [*self.retrial.other_failures.values()] if self.retrial else []
         if any(doubt.kind == NO_CRASH for doubt in plan.evidence.doubts):
             runs.append((dry := scenario_of(plan.setup, with_faults=False), dry.seed))
-        self._doing = "Repeating an earlier run"
+        self._doing = "Replaying an earlier run"
         try:
             for source, seed in runs:
                 if failed := new_failure_in(source, seed, self.experiment.scenario.expect, limits.known):
                     self._passed_over = Failure.of_simulation(Found(cause_of(failed.check), failed, failed))
                     return
         except TimeIsUp:
-            self._doubts = (limits.lack_of_time("a run has failed, and there was no time to repeat it"),)
+            self._doubts = (limits.lack_of_time("a run failed, but there was no time to reproduce the failure"),)
 
     def _look_without_faults(self) -> None:
         """Look for a failure that needs no fault, unless one is known. With no time left, the others stand alone."""
@@ -307,8 +307,8 @@ class Examination:
         if self._faultless is None and self._has_time_to_repeat(found[0]):
             if self.experiment.is_in_real_time:  # The report is a long way off.
                 self._progress.hide()
-                tell(f"A run fails {found[0].check}: {summary(found[0].sentence)}\n{WITHOUT_FAULTS}")
-            self._doing = "Trying it without faults"
+                tell(f"A run failed the {found[0].check} check: {summary(found[0].sentence)}\n{WITHOUT_FAULTS}")
+            self._doing = "Running without faults"
             with suppress(TimeIsUp):
                 self._faultless, self._remarks = without_faults(found[0], self.experiment, self.limits)
 
@@ -326,7 +326,7 @@ class Examination:
             with suppress(TimeIsUp):
                 self._remarks = stale_final_reads(scenario)
         if self.sweep.tried < limits.least_seeds and not self.experiment.plan.is_futile:
-            self._doing = "Looking where the time goes"
+            self._doing = "Profiling a slow run"
             self._remarks += where_the_time_goes(scenario, limits.seeds[self.sweep.tried], limits.sweep_time)
 
     # ------------------------------------------------------------ verdict
@@ -388,7 +388,7 @@ class Examination:
         given_up = self.sweep.given_up
         if given_up is None or given_up.overdue_seed is not None or not self.sweep.tried or self._has_failed:
             return
-        fact = f"seed {given_up.seed} was given up after {span(given_up.seconds)}, when the time ended"
+        fact = f"seed {given_up.seed} was aborted after {span(given_up.seconds)}, when the time limit expired"
         yield Remark(GIVEN_UP, fact, _how_to_finish(given_up.seed))
 
     def _overdue_seed(self) -> Evidence:
@@ -406,8 +406,10 @@ class Examination:
         if not seeds or evidence.doubts or self._has_failed or self.experiment.is_in_real_time:
             return
         if seeds < FEW_SEEDS and evidence.steps < LEAST_STEPS:
-            risk = f"a bug that shows in one run of {1 / RARE:.0f} is missed with a chance of {(1 - RARE) ** seeds:.0%}"
-            yield Remark(THIN, f"that is thin: {risk}", "try --seeds 50")
+            risk = (
+                f"a bug that affects 1 run in {1 / RARE:.0f} would be missed with {(1 - RARE) ** seeds:.0%} probability"
+            )
+            yield Remark(THIN, f"coverage is low: {risk}", "try --seeds 50")
         has_elections = setup.promises.get("consensus") or setup.promises.get("leader")
         if setup.is_cluster and has_elections and not evidence.saves:
             yield FORGETFUL
@@ -426,9 +428,9 @@ class Examination:
         if self.limits.total_time == math.inf or is_complete or self._is_over or self.experiment.plan.is_futile:
             return Evidence()
         if not has_steps and not self.sweep.tried:
-            return Evidence(doubts=(Remark(OUT_OF_TIME, "no run has come to its end in time"),))
+            return Evidence(doubts=(Remark(OUT_OF_TIME, "no run finished within the time limit"),))
         part = "full simulation" if has_steps else "batch of the schedule search"
-        return Evidence(remarks=(self.limits.lack_of_time(f"no {part} has come to its end in time"),))
+        return Evidence(remarks=(self.limits.lack_of_time(f"no {part} finished within the time limit"),))
 
     @property
     def checked(self) -> list[str]:

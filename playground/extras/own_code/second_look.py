@@ -24,7 +24,7 @@ def is_only_slow(failures: Sequence[Failure], experiment: Experiment) -> bool:
     endless = next((failure for failure in failures if failure.recipe.exception == EndlessTurn.__name__), None)
     if endless is None or LONG_COMPUTATIONS.wasted:  # The dry run may have waited for it already.
         return False
-    tell(f"A loop may be endless, so it is tried again with up to {long_limit()} s; {how_to_get_more_time()}.")
+    tell(f"Possible infinite loop: retrying with a limit of {long_limit()} s; {how_to_get_more_time()}.")
     forget()  # What the servers have written includes their end.
     with suppress(KeyboardInterrupt), deadline(inf, _stop_after_a_long_computation):
         retrial = Retrial(endless.recipe, was_gone=True)

@@ -86,20 +86,23 @@ class Profile:
     def cause(self) -> tuple[str, str]:
         """What has taken most of the time, and what to do about it."""
         if spins := sum((life.spins for _, life in self._lives.all), Counter[str]()):
-            return f"a loop that spins without waiting{spins.most_common(1)[0][0]}", "add time.sleep(0.01) to it"
+            return f"a busy loop{spins.most_common(1)[0][0]}", "add time.sleep(0.01) to it"
         kind = max(self._seconds, key=self._seconds.__getitem__, default=OTHER)
         events = self._events.get(kind, Counter())
         if kind == MESSAGE:
             name, times = events.most_common(1)[0]
             what = f'{counted(events.total(), "message")}, {times / events.total():.0%} of them like "{name}"'
-            return what, "see whether they are too many, or each takes too long"
+            return what, "check whether there are too many messages or each takes too long to handle"
         if kind == TIMER:
             waits = (wait for _, life in self._lives.all for wait in life.timeouts if wait.is_own)
             wait = min(waits, key=lambda wait: wait.duration, default=None)
             shortest = f", the shortest after {wait.duration / 1e3:g} ms{wait.place}" if wait else ""
             return f"{counted(events.total(), 'timer')} that fired{shortest}", "look for a loop that polls or computes"
         if kind == STARTING:
-            return f"{counted(events.total(), 'start')} of a program", "look at what they import and load"
+            return (
+                f"{counted(events.total(), 'start')} of a program",
+                "check what the programs import and load at startup",
+            )
         return "", ""
 
 
@@ -144,8 +147,8 @@ def where_the_time_goes(scenario: Scenario, seed: int | None, time_of_test: floa
     cause, advice = profile.cause() if profile else ("", "")
     if not cause:
         return ()
-    speed = f"a run takes {span(monotonic() - began)} for its first {span(world.now / SECOND)} of simulated time"
-    return (Remark("slowness", f"{speed}, mostly for {cause}", advice),)
+    speed = f"a run took {span(monotonic() - began)} to simulate its first {span(world.now / SECOND)}"
+    return (Remark("slowness", f"{speed}, mostly because of {cause}", advice),)
 
 
 def blaming_a_flood(evidence: Evidence) -> Evidence:

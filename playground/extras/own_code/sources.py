@@ -48,7 +48,7 @@ def kind_of(options: Options) -> Kind:
     stated = options.kind
     for line in filter(os.path.isdir, (*lines, *options.servers)):
         if not shutil.which(line):
-            raise BadInput(f"{visible(line)} is a folder; {_candidates(Path(line))}")
+            raise BadInput(f"{visible(line)} is a directory; {_candidates(Path(line))}")
     if stated == "programs" or not lines:
         return "programs"
     kinds = [_kind_of(line, is_node=stated == "node" or "workload" in options.node_settings) for line in lines]
@@ -57,7 +57,7 @@ def kind_of(options: Options) -> Kind:
     for line, kind in zip(lines, kinds, strict=True):
         if kind != "programs" or stated == "node":
             alone = f"playground test {as_argument(line)}"
-            raise BadInput(f"{visible(line)} is the code of every server, so it is tested alone: {alone}")
+            raise BadInput(f"{visible(line)} runs on every server, so it must be tested alone: {alone}")
     return "programs"
 
 
@@ -66,7 +66,9 @@ def _candidates(folder: Path) -> str:
     files = [file for file in sorted(folder.glob("*.[pP][yY]")) if not file.name.startswith(("test_", "__init__"))]
     imported = {source.path for file in files[:MOST_FILES] for source in own_sources([file])[1:]}
     names = [visible(as_argument(str(file))) for file in files if file not in imported][:MOST_CANDIDATES]
-    return f"name the file to test, such as {', '.join(names)}" if names else "name the file or the command to test"
+    return (
+        f"specify the file to test, such as {', '.join(names)}" if names else "specify the file or the command to test"
+    )
 
 
 def _kind_of(line: str, is_node: bool) -> Kind:

@@ -123,8 +123,8 @@ class SeedSweep:
         never = [name for name, runs in self.outcomes.sometimes.items() if not runs]
         if not never:
             return self.outcomes.evidence
-        fact = f"{listed(never)} {'were' if never[1:] else 'was'} true in no run"
-        doubt = Remark(NEVER_TRUE, fact, "see that the programs get that far, or try more seeds")
+        fact = f"{listed(never)} {'were' if never[1:] else 'was'} never true in any run"
+        doubt = Remark(NEVER_TRUE, fact, "check that the programs reach that point, or try more seeds")
         return self.outcomes.evidence.plus(Evidence(doubts=(doubt,)))
 
     @property
@@ -205,7 +205,7 @@ class SeedSweep:
             self._examine(result, seconds, on_failure)
         except TimeIsUp:
             if result.details.is_undecided or {*result.checks.split()} <= {*DEADLINES}:  # It may only have been late.
-                fact = f"seed {result.seed} has not passed, and there was no time to see whether it is only slow"
+                fact = f"seed {result.seed} did not pass, and there was no time to check whether it was only slow"
                 doubt = Remark(OUT_OF_TIME, f"{fact} ({result.complaint.splitlines()[0]})")
                 self.outcomes.evidence = self.outcomes.evidence.plus(Evidence(doubts=(doubt,)))
             else:
@@ -224,7 +224,7 @@ class SeedSweep:
     def _examine_cause(self, result: SeedResult, cause: str, seconds: float, on_failure: OnFailure) -> None:
         """Play the seed again for the details, and keep its failure unless the programs were only late."""
         if result.complaint == WORKERS_DIED:
-            raise BadInput("a process of the search was killed, perhaps because memory ran out; try --jobs 1")
+            raise BadInput("a search worker process was killed, possibly because it ran out of memory; try --jobs 1")
         if (failure := self._played.get(cause) or failure_of(self._scenario, result.seed, cause)) is None:
             self.flaky_seed = result.seed
             self.has_ended_later = EndlessTurn.__name__ in result.details.exceptions
@@ -233,8 +233,8 @@ class SeedSweep:
         _refuse_own_failure(failure)
         if is_only_late(failure):
             self._scenario = replace(self._scenario, spec=_patient(self._scenario.spec))
-            fact = f"under seed {result.seed} the programs were slow to recover"
-            slow = Remark("slow", f"{fact}, so later runs have waited up to {LONG_PATIENCE // SECOND} s")
+            fact = f"the programs were slow to recover with seed {result.seed}"
+            slow = Remark("slow", f"{fact}, so later runs waited up to {LONG_PATIENCE // SECOND} s")
             self.outcomes.evidence = self.outcomes.evidence.plus(Evidence(remarks=(slow,)))
             return
         found = Found(cause, failure, failure._replace(stopped_by="Ctrl-C"), self.tried + 1)
@@ -288,7 +288,7 @@ def _refuse_own_failure(failure: FailedRun) -> None:
     for check in failure.result.checks:
         if check.verdict == "fail" and check.name.rpartition(":")[2] == INVARIANTS:
             sentence = (
-                f"the simulated {check.service} has broken one of its own invariants, which is not your program's fault"
+                f"the simulated {check.service} violated one of its own invariants; this is not a bug in your program"
             )
             raise RunFailed(f"{sentence}: {check.violations[0]}", how_to_see(failure.run))
 

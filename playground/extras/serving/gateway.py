@@ -424,7 +424,7 @@ class Gateway(ABC, Generic[C]):
         for what, (first, *others) in clients.items():
             who = f"{first} and {counted(len(others), 'other client')} have" if others else f"{first} has"
             if what:
-                yield f"{who} {what}. With --real-timings that happens here, too."
+                yield f"{who} {what}. Use --real-timings to enforce this limit."
 
     def remarks(self) -> Iterator[Remark]:
         """What a pass does not cover."""

@@ -34,18 +34,18 @@ TARGETS = "targets"
 
 GUARANTEES = {
     NO_CRASH: "no program exits or hangs, and no class raises an exception",
-    PROTOCOL: "every line is a message to a node that exists, and every reply has the form that its request asks for",
+    PROTOCOL: "every line is a message to an existing node, and every reply has the format that its request requires",
     ONE_LEADER: "no two servers report the `role` leader in one `term`",
     SAME_STORE: "servers that report the same `last_applied` report the same `store`",
-    CONSISTENCY: "the answers are possible in the model of the workload",
-    AVAILABILITY: "as many requests succeed as the setting `availability` demands",
+    CONSISTENCY: "the responses are consistent with the workload's model",
+    AVAILABILITY: "the fraction of successful requests meets the `availability` setting",
     TARGETS: "messages, latency and disk stay within the performance goals",
 }
 """What each check guarantees, in the order of a report."""
 
 NOTHING_SEEN = {
-    ONE_LEADER: 'saw no leader with a term; to check this, set `role` to "leader", and `term`',
-    SAME_STORE: "saw no stores to compare; to check this, set `last_applied` and `store`",
+    ONE_LEADER: 'no leader with a term was observed; to enable this check, set `role` to "leader" and set `term`',
+    SAME_STORE: "no stores were available to compare; to enable this check, set `last_applied` and `store`",
 }
 """What these checks say in place of a pass."""
 
@@ -223,7 +223,7 @@ class Answers:
         sentence = f"{good} of {len(operations)} requests succeeded"
         if 100 * good >= least * len(operations):
             return CheckResult(AVAILABILITY, "pass", sentence, saw_nothing=not good)
-        sentence += f", and {least:g}% must; the first: {dict(missed[0].details).get('error', 'no reply')}"
+        sentence += f" ({least:g}% required); first error: {dict(missed[0].details).get('error', 'no reply')}"
         return CheckResult(AVAILABILITY, "fail", sentence, (Finding(sentence, missed[0].invoked_at, lasting=True),))
 
     def _targets(self) -> CheckResult:
@@ -235,11 +235,11 @@ class Answers:
             target = getattr(self._settings, name)
             write = rounded if name.endswith("latency") else "{:g}".format
             if target:
-                words = f"{name.replace('_', ' ')}: {write(found)} (target: {write(target)} at most)"
+                words = f"{name.replace('_', ' ')}: {write(found)} (target: at most {write(target)})"
                 (missed if found > target else met).append(words)
         if not (missed or met):
             return CheckResult(
-                TARGETS, "pass", "there are none; set one, as in --with max_latency=1s", saw_nothing=True
+                TARGETS, "pass", "no goals are set; set one, as in --with max_latency=1s", saw_nothing=True
             )
         return CheckResult(TARGETS, "fail" if missed else "pass", "; ".join(missed or met))
 

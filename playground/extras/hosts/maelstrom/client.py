@@ -76,8 +76,8 @@ class Call(Record, frozen=True):
         """Raises BadInput if the workload has no such request. `own` are the requests of the workload `own`."""
         known, schemas = (own or {}, {"key": str | int | float}) if workload == OWN else (WORKLOADS[workload], SCHEMAS)
         if self.request not in known:
-            hint = nearest(self.request, known) or f"; it has {', '.join(known) or 'none'}"
-            raise BadInput(f'the workload {workload} has no request "{brief(self.request)}"{hint}')
+            hint = nearest(self.request, known) or f"; valid requests: {', '.join(known) or 'none'}"
+            raise BadInput(f'unknown request "{brief(self.request)}" for workload "{workload}"{hint}')
         fields = known[self.request].fields
         values = [_parsed(each) for each in (self.first, self.second, self.third) if each is not None]
         try:

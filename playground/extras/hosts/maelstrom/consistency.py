@@ -53,7 +53,7 @@ def consistency(
     """The verdict. After the workload has ended, the latest read of each server counts as final."""
     workload = settings.workload
     if not any(each.outcome in ("ok", "refused") for each in operations):
-        return CheckResult(CONSISTENCY, "pass", "no request has succeeded", saw_nothing=True)
+        return CheckResult(CONSISTENCY, "pass", "no request succeeded", saw_nothing=True)
     if workload == OWN:
         return _by_own_model(settings, operations, expired)
     if workload == "lin-kv":
@@ -65,7 +65,7 @@ def consistency(
     if workload in CONVERGENT:
         finals = {each["node"]: each for each in events if each["type"] == "ok" and _is_late(each)}
         if not finals:
-            return CheckResult(CONSISTENCY, "unknown", "no server has answered a final read")
+            return CheckResult(CONSISTENCY, "unknown", "no server responded to a final read")
         for each in finals.values():
             each["final"] = True
     for each in events:
@@ -98,7 +98,7 @@ def _by_own_model(
     if result.holds is not False:
         return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
     findings = (
-        replace(_finding(proof), sentence=f"the model allows no order of {these(len(proof.operations))}")
+        replace(_finding(proof), sentence=f"the model allows no ordering of {these(len(proof.operations))}")
         for proof in result.proofs[:MOST]
     )
     return CheckResult(CONSISTENCY, "fail", result.text(), tuple(findings))
@@ -118,7 +118,7 @@ def _values_read(operations: Sequence[Operation]) -> Seen:
         for key in (key for f, key, _ in steps if f != "r"):
             first_write[key] = min(each.ended or 0, first_write.get(key, inf))
     tried = sum(f == "r" and first_write.get(key, inf) < each.began for each, steps in done for f, key, _ in steps)
-    never = Remark("no-value", "no read ever returned a written value", "see that the servers store what is written")
+    never = Remark("no-value", "no read ever returned a written value", "check that the servers store written values")
     return Seen("value", "values read", found, if_never=never if tried >= FAIR_TRIAL else None)
 
 
@@ -126,7 +126,9 @@ def _writes(operations: Sequence[Operation]) -> Seen:
     """The transactions that have written. A server that aborts them all meets every isolation level."""
     tried = [each for each in operations if any(f != "r" for f, _, _ in json_of(each.argument))]
     committed = sum(each.outcome == "ok" for each in tried)
-    never = Remark("no-write", "no transaction with a write ever succeeded", "see that the servers commit them")
+    never = Remark(
+        "no-write", "no transaction with a write ever succeeded", "check that the servers commit transactions"
+    )
     return Seen(
         "write", "transactions with a write", committed, len(tried), never if len(tried) >= FAIR_TRIAL else None
     )
@@ -159,11 +161,11 @@ def _lock(operations: Sequence[Operation]) -> CheckResult:
     grants = sorted((each for each in acquires if each.outcome == "ok"), key=lambda each: each.ended or 0)
     for one, other in pairwise(grants):
         release = release_of(one, ("ok", "info"))
-        got = f"{other.client} got the lock"
+        got = f"{other.client} acquired the lock"
         if one.client != other.client and (release is None or release.began > (other.ended or 0)):
             found.append(Finding(f"{got} while {one.client} held it", other.ended_at, evidence=(one, other)))
         elif json_of(other.result) <= json_of(one.result):
-            sentence = f"{got} with token {other.result}, after token {one.result}"
+            sentence = f"{got} with token {other.result}, but token {one.result} had already been issued"
             found.append(Finding(sentence, other.ended_at, evidence=(one, other)))
     # An acquire whose outcome is unknown may take effect at any later time.
     held = [(each.began, inf) for each in acquires if each.outcome == "info"]
@@ -171,10 +173,10 @@ def _lock(operations: Sequence[Operation]) -> CheckResult:
     for each in acquires:
         if each.outcome == "refused" and not any(since < (each.ended or 0) and each.began < end for since, end in held):
             freed = [one for one in releases if one.outcome == "ok" and (one.ended or 0) < each.began][-1:]
-            sentence = f"{each.client} was refused while the lock was free"
+            sentence = f"{each.client} was rejected while the lock was free"
             found.append(Finding(sentence, each.ended_at, evidence=(*freed, each)))
     findings = Findings()
     for finding in found:
         findings.add(CONSISTENCY, finding.sentence, at=finding.at)
-    result = findings.result(CONSISTENCY, f"{counted(len(grants), 'holder')}, one at a time, with rising tokens")
+    result = findings.result(CONSISTENCY, f"{counted(len(grants), 'holder')}, one at a time, with increasing tokens")
     return replace(result, findings=tuple(found[:MOST]))

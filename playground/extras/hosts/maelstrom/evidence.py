@@ -17,7 +17,7 @@ ELECTED = "elected"
 NO_TERM = Remark(
     "no-term",
     "a leader has no term, so leaders are counted only at the end of a full simulation",
-    "to check that there is one at most in each term, set `term`",
+    "to check for at most one leader per term, set `term`",
 )
 
 
@@ -61,7 +61,7 @@ def of_type(request: str, succeeded: int, made: int, first_error: str = "") -> S
     """The requests of one type, with the advice that fits it."""
     seen = answered(request, succeeded, made)
     assert seen.if_never is not None, "A pass needs an answer."
-    fact = f"{seen.if_never.fact}{first_error and f' (the first: {first_error})'}"
+    fact = f"{seen.if_never.fact}{first_error and f' (first error: {first_error})'}"
     advice = "for a register without cas, add --with cas=0" if request == "cas" else seen.if_never.advice
     return replace(seen, if_never=replace(seen.if_never, fact=fact, advice=advice))
 

@@ -136,7 +136,7 @@ def _found_by_trying(node: str, sources: tuple[str, ...], real_time: bool, is_cl
     if is_class:
         return str(Node.workload)
     example = f"playground test {as_argument(node)} --workload echo"
-    raise BadInput(f"{visible(node)} names the requests of no workload of Maelstrom; to choose one, run: {example}")
+    raise BadInput(f"{visible(node)} does not match any Maelstrom workload; to choose one, run: {example}")
 
 
 def code_of(node: str) -> tuple[str, ...]:
@@ -159,7 +159,7 @@ def validate_request(spec: Spec, request: object, servers: tuple[str, ...]) -> N
     node, kind, *values = request.arguments
     if node not in ("leader", *servers):
         cure = 'to choose their names, write nodes = ["n0", "n1", "n2"]'
-        raise BadInput(f'there is no server "{visible(str(node))}", only {", ".join(spec.nodes)}; {cure}')
+        raise BadInput(f'unknown server "{visible(str(node))}"; valid servers: {", ".join(spec.nodes)}; {cure}')
     Call(str(node), str(kind), *values).body(workload_of(spec), requests_of(settings_of(spec)))
 
 
@@ -177,8 +177,8 @@ def _workload_of(kind: type, path: str) -> str:
 
 def _refuse_unknown(workload: object, where: str) -> None:
     if workload not in (*WORKLOADS, OWN):
-        hint = nearest(str(workload), WORKLOADS) or f"; there are {', '.join(WORKLOADS)}"
-        raise BadInput(f"{where}there is no workload {written(workload)}{hint}")
+        hint = nearest(str(workload), WORKLOADS) or f"; valid workloads: {', '.join(WORKLOADS)}"
+        raise BadInput(f"{where}unknown workload {written(workload)}{hint}")
 
 
 def cluster_for(node: str, stated: Mapping[str, Any]) -> dict[str, Any]:

@@ -17,7 +17,7 @@ def must_be_possible(world: World, service: str, verb: str, node: str) -> None:
     if not shared.referee.declared.handles_members:
         raise BadInput(f'"{verb}" needs a class with the method on_members_changed(self, members, epoch)')
     if (node in shared.members) == (verb == ADD):
-        state = "a member already" if verb == ADD else "no member"
+        state = "already a member" if verb == ADD else "not a member"
         raise BadInput(f"{node} is {state}; the members are {', '.join(shared.members)}")
     if shared.members == (node,):
         raise BadInput(f"{node} is the last member, and cannot leave")

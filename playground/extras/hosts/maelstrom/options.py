@@ -83,8 +83,8 @@ def read_changes(changes: str) -> dict[str, str]:
     asked = {key.strip(): value.strip() for key, _, value in pairs}
     for key, value in asked.items():
         if key not in KEYS or not value:
-            hint = (nearest(key, KEYS) if value else "") or f"; it takes KEY=VALUE for {', '.join(KEYS)}"
-            raise BadInput(f'--with cannot take "{brief(key)}"{hint}')
+            hint = (nearest(key, KEYS) if value else "") or f"; use KEY=VALUE with one of these keys: {', '.join(KEYS)}"
+            raise BadInput(f'unknown --with key "{brief(key)}"{hint}')
     return asked
 
 
@@ -210,8 +210,8 @@ def kinds_named(spec: Spec, faults: list[str]) -> tuple[str, ...]:
     kinds = tuple(kind for each in faults for kind in words.get(each, (each,)))
     for kind in kinds:
         if kind not in possible:
-            hint = nearest(kind, (*words, *possible)) or f"; there are {', '.join((*words, *possible))}"
-            raise BadInput(f'there is no fault "{brief(kind)}"{hint}')
+            hint = nearest(kind, (*words, *possible)) or f"; valid faults: {', '.join((*words, *possible))}"
+            raise BadInput(f'unknown fault "{brief(kind)}"{hint}')
     return kinds
 
 
@@ -231,8 +231,8 @@ def _under(scenario: Scenario, faults: list[str], is_program: bool) -> Scenario:
 def _varying(scenario: Scenario, choices: list[str]) -> Scenario:
     for each in choices:
         if each not in (*VARIABLE, "none", "all"):
-            hint = nearest(each, VARIABLE) or f"; it takes none, all, or some of {'+'.join(VARIABLE)}"
-            raise BadInput(f'--with vary cannot take "{brief(each)}"{hint}')
+            hint = nearest(each, VARIABLE) or f"; valid values: none, all, or any combination of {'+'.join(VARIABLE)}"
+            raise BadInput(f'unknown value "{brief(each)}" for --with vary{hint}')
     varied = tuple(each for each in VARIABLE if each in choices or "all" in choices)
     return replace(scenario, chaos=scenario.chaos and replace(scenario.chaos, varied=varied))
 

@@ -98,7 +98,8 @@ DIES, LEADS, RESIGNS = (Rule(f"maelstrom.{word}", "") for word in ("dies", "lead
 REPORTS = Rule("", "", '@ report[s] the role "{role}" in term {term}.')
 UNELECTED = Remark(
     "unelected",
-    "a server calls itself leader, but nothing shows that there must be only one, so that was not checked",
+    "a server reports that it is the leader, but nothing indicates that "
+    "leaders must be unique, so that was not checked",
     "to check it, name the attributes `role` and `term`",
 )
 
@@ -128,7 +129,7 @@ class Offence(NamedTuple):
     def text(self) -> str:
         """The sentence, with the last words below it."""
         quoted = "".join(f"\n    {line}" for line in self.last_words)
-        return f"{self.sentence}\n  its last words:{quoted}" if quoted else self.sentence
+        return f"{self.sentence}\n  last output:{quoted}" if quoted else self.sentence
 
 
 class ServerView(Record, frozen=True):

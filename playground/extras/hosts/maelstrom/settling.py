@@ -113,7 +113,7 @@ class Settling:
         self._first = self._nodes[0]
         """The server that has last answered a demand."""
         self._steps = self._settle()
-        self._missing = "no server had been asked"
+        self._missing = "no server had received a request"
 
     def look(self) -> str | None:
         dead = [name for name, each in servers(self._session.world, self._service).items() if each.end]
@@ -122,8 +122,8 @@ class Settling:
             return None
         workload = self._ledger.settings.workload
         if workload in CONVERGENT:
-            return "every server answered" if self._ledger.settings.recovery else "every server had everything"
-        return "there was one leader" if workload == "election" else "the servers answered"
+            return "every server responded" if self._ledger.settings.recovery else "every server had all the data"
+        return "there was one leader" if workload == "election" else "the servers responded"
 
     def why_not(self) -> str:
         return self._missing
@@ -142,13 +142,13 @@ class Settling:
                 break
             yield missing
         if workload in (*CONVERGENT, "kafka"):
-            yield from self._wait(began + settings.recovery - world.now, "the time for recovery was not over")
+            yield from self._wait(began + settings.recovery - world.now, "the recovery period had not ended")
         yield from self._last_requests()
         if self._lasting:  # Not earlier, because a new write may repair or hide what the faults have done.
             yield from self._agree()
             yield from self._keep_serving()
         if workload in CONVERGENT and not settings.recovery:
-            yield from self._ask("final-read", self._nodes, (), "some server had not answered a read")
+            yield from self._ask("final-read", self._nodes, (), "a server had not responded to a read")
         yield from self._agree()
 
     def _agree(self) -> Iterator[str]:
@@ -205,7 +205,7 @@ class Settling:
             if is_last:
                 return
             since = world.now if since is None else since
-            yield from self._wait(self._lasting // ROUNDS, "the servers had not served for long enough")
+            yield from self._wait(self._lasting // ROUNDS, "the servers had not been available for long enough")
 
     def _demand(self, demand: Demand, missing: str) -> Iterator[str]:
         """Ask one server after another, until any of these requests succeeds."""
@@ -254,7 +254,7 @@ class Settling:
 
     def _probe(self, words: Words) -> Iterator[str]:
         """Ask all servers until one succeeds. A deposed leader may never reply, so no single server is waited for."""
-        missing = f'no server had answered the request "{words[0]}"'
+        missing = f'no server had responded to the "{words[0]}" request'
         asked: dict[str, int] = {}
         while True:
             asked = {node: asked[node] if node in asked else self._send("rpc", node, words) for node in self._nodes}
@@ -280,10 +280,10 @@ class Settling:
                 end = world.now + PATIENCE
             if not awaited or (end is not None and world.now >= end):
                 return ended
-            yield f"{listed(awaited)} had not answered" if has_succeeded else missing
+            yield f"{listed(awaited)} had not responded" if has_succeeded else missing
 
     def _converge(self) -> Iterator[str]:
-        missing = "some server had not answered a read"
+        missing = "a server had not responded to a read"
         pause = ROUND
         while True:
             if len((yield from self._ask("rpc", self._nodes, ("read",), missing))) == len(self._nodes):
@@ -296,7 +296,7 @@ class Settling:
 
     def _read_once(self) -> Iterator[str]:
         for node in self._nodes:
-            missing = f"{node} had not answered a read"
+            missing = f"{node} had not responded to a read"
             while not (yield from self._ask("final-read", (node,), (), missing)):
                 yield from self._wait(ROUND, missing)
 

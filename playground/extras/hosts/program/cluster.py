@@ -57,14 +57,18 @@ def complete(table: Table, service: ServiceSpec, spec: Spec) -> Spec:
     assert isinstance(service.settings, ServerSettings), "These are the system's settings."
     for each in service.settings.hosts:
         if not all(alias := _alias(each)) or alias[1] not in (*spec.nodes, *spec.clients):
-            sentence = f'each of "hosts" is a name and its node, like "db: {spec.nodes[0]}", not "{brief(each)}"'
+            sentence = (
+                f'each "hosts" entry must be a name and its node, like "db: {spec.nodes[0]}", not "{brief(each)}"'
+            )
             raise table.table(service.name).wrong("hosts", sentence)
     for key in ("ends", "in_turn"):
         table.table(service.name).all_of(key, (*spec.nodes, *spec.clients), ())
     table.table(service.name).all_of("writers", spec.clients, ())
     for each in service.settings.typed:
         if _alias(each)[0] not in (*spec.nodes, *spec.clients):
-            sentence = f'each of "typed" is a node and a line, like "{spec.nodes[0]}: set x 1", not "{brief(each)}"'
+            sentence = (
+                f'each "typed" entry must be a node and a line, like "{spec.nodes[0]}: set x 1", not "{brief(each)}"'
+            )
             raise table.table(service.name).wrong("typed", sentence)
     running = [each for each in spec.clients if getattr(service.client_settings(each), "program", "")]
     if set(running) <= set(spec.gateways) or not any(system_of(each.kind).adapter for each in spec.services):

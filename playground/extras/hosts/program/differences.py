@@ -26,12 +26,12 @@ DIFFERENCES = (
     Difference(
         "Threads do not switch in the middle of a computation. A loop of a plain program that only spins on a "
         "variable is made to sleep.",
-        "CPython does that by a real timer, which no seed could repeat.",
+        "CPython switches threads on a real timer, which a seed cannot reproduce.",
         cpython="test_can_interrupt_tight_loops",
     ),
     Difference("`os.listdir` is sorted.", REPEATABLE, ("listdir_is_sorted",)),
     Difference("There is no limit on open descriptors.", REPEATABLE, ("descriptor_limit",)),
-    Difference("`os.stat` gives real files and folders the time at which the run began.", REPEATABLE),
+    Difference("`os.stat` reports the run's start time for real files and directories.", REPEATABLE),
     Difference(
         "Permissions are kept but not enforced, as for root. The umask is 022, `chown` does nothing, and a file has "
         "one time and one link.",

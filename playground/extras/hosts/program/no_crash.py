@@ -73,7 +73,7 @@ class NoCrash:
         for raised in activity.raised[taken:]:
             if raised.is_own and not (raised.is_network and self._is_supervised):
                 program = getattr(self._world.view(node, self._service), "program", "")
-                sentence = f"a {raised.what} of {program} has died: {raised.failure}"
+                sentence = f"a {raised.what} in {program} died: {raised.failure}"
                 book = self._minor if raised.is_network else self._findings
                 _add_crash(book, node, sentence, raised.failure, is_minor=raised.is_network, is_survived=True)
 

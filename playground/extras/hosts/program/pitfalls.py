@@ -18,12 +18,16 @@ def time_wait(node: str, port: int) -> Remark:
 
 def partial_read(node: str, sender: str) -> Remark:
     fact = f"the program on {node} stopped reading just before more bytes from {sender} arrived"
-    return Remark("partial-read", fact, "one recv may return part of a message, so read on to a delimiter or a length")
+    return Remark(
+        "partial-read",
+        fact,
+        "one recv may return part of a message, so keep reading up to a delimiter or a known length",
+    )
 
 
 def loading(node: str) -> Remark:
-    fact = f"Redis answered the program on {node} with LOADING while it read its data after a restart"
-    return Remark("loading", fact, "retry, as after a lost connection")
+    fact = f"Redis returned LOADING to the program on {node} while loading its data after a restart"
+    return Remark("loading", fact, "retry the command, as you would after a lost connection")
 
 
 def torn_files(lives: Sequence[tuple[str, Activity]]) -> Iterator[Remark]:

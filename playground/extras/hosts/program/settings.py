@@ -131,7 +131,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
     for each in settings.env:
         if not re.fullmatch(r"[^=\0]+=[^\0]*", each):
             raise table.wrong(
-                "env", f'each of "env" is a name and its value, like "GROUP=billing", not "{brief(each)}"'
+                "env", f'each "env" entry must be a name and its value, like "GROUP=billing", not "{brief(each)}"'
             )
     if isinstance(settings, ServerSettings):
         check_promises(table, settings)
@@ -148,7 +148,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
 def _exception(table: Table, text: str, nodes: tuple[str, ...]) -> str:
     node, colon, line = text.partition(":")
     if node not in nodes or not colon:
-        sentence = f'each of "on" is a node and its program, like "{nodes[0]}: server.py", not "{brief(text)}"'
+        sentence = f'each "on" entry must be a node and its program, like "{nodes[0]}: server.py", not "{brief(text)}"'
         raise table.wrong("on", sentence)
     return f"{node}: {_located(table, 'on', line.strip())}"
 
@@ -164,7 +164,7 @@ def _located(table: Table, key: str, line: str) -> str:
     if not table.source and line not in approved and os.environ.get(CONSENT) != "1":
         script = line.split()[0].partition("::")[0]
         if script.endswith(".py") and not os.path.isfile(script):
-            raise table.wrong(key, f'its program "{brief(script, 1_000)}" is missing from the working folder')
+            raise table.wrong(key, f'its program "{brief(script, 1000)}" is missing from the working directory')
         raise table.wrong(key, f'it runs the program "{brief(line, 1_000)}"; if you trust that, set {CONSENT}=1')
     try:
         given = start_line(line)
@@ -174,7 +174,7 @@ def _located(table: Table, key: str, line: str) -> str:
     except (ValueError, BadInput) as error:
         raise table.wrong(key, f'"{key}": {error}') from None
     if table.source and given.remark:
-        (warn if given.ignored else inform)(visible(f"in the start line {brief(line, 200)}, {given.remark}"))
+        (warn if given.ignored else inform)(visible(f"in the command line {brief(line, 200)}, {given.remark}"))
     line = str(checked)
     forms = dict.fromkeys((portable_line(line), line))
     os.environ[APPROVED] = json.dumps([*(each for each in approved if each not in forms), *forms][-MOST_APPROVED:])
@@ -246,7 +246,7 @@ def _script(name: str, folder: Path) -> str:
         if os.path.isfile(path):
             return path.as_posix()
     hint = nearest(name, sorted(each.name for each in folder.glob("*.py"))) or '; write it like "server.py --port 80"'
-    raise BadInput(f'there is no script {"" if "." in name else "or installed command "}"{brief(name)}"{hint}')
+    raise BadInput(f'cannot find the script {"" if "." in name else "or installed command "}"{brief(name)}"{hint}')
 
 
 def _lines(service: ServiceSpec) -> Iterator[tuple[str, str]]:

@@ -36,9 +36,9 @@ class StartLine(NamedTuple):
     def remark(self) -> str:
         """What was taken for the shell's, and so does not reach the program; empty if nothing."""
         ignored = ", ".join(f'"{text}"' for text in self.ignored)
-        facts = [f'"< {self.input}" is taken for a redirection of the input'] if self.input else []
+        facts = [f'"< {self.input}" is treated as input redirection'] if self.input else []
         if self.ignored:
-            facts.append(f"{ignored} {'is' if len(self.ignored) == 1 else 'are'} taken for shell syntax, and ignored")
+            facts.append(f"{ignored} {'is' if len(self.ignored) == 1 else 'are'} treated as shell syntax and ignored")
         return f"{'; '.join(facts)}; {QUOTE_IT}" if facts else ""
 
 

@@ -236,7 +236,9 @@ class Logs:
                 step.lead(f"became leader with {_instead(log, place)}"),
                 self._committed[place][1].lead(f"committed {self._entry(entries, place)}"),
             )
-            sentence = f"{step.node} leads term {term} without the committed entry at index {self._index(place)}"
+            sentence = (
+                f"{step.node} became leader of term {term} without the committed entry at index {self._index(place)}"
+            )
             yield COMPLETE_LEADER, Finding(sentence, step.at, (step.node,), leads=leads)
 
     def _index(self, place: int) -> int:

@@ -39,7 +39,9 @@ def observe_programs(setup: Setup) -> tuple[Plan, ProgramObservations]:
     """The beginning of a plan, which makes the programs work, and what they do under it. Raises BadInput."""
     plan, run = _with_services(Plan(setup=setup))
     if setup.client and not run.seen.has_failed and not {"get", "put"} <= {*run.seen.functions}:
-        raise BadInput(f"{brief(setup.client)} must define get(key) and put(key, value), and then come to its end")
+        raise BadInput(
+            f"{brief(setup.client)} must define get(key) and put(key, value), and its top-level code must finish"
+        )
     plan = with_leader(as_cluster(_if_started(plan, run), run.seen), run.seen)
     setup = plan.setup
     nodes = {*plan.setup.program_nodes()}
@@ -135,8 +137,10 @@ def _moved(plan: Plan, run: DryRun) -> Plan | None:
         if needed := _needed(run, system):
             request = next(iter(needed))
             larger = _larger(system)
-            what = f"the programs get {_word(larger)}, because they need {request}"
-            choice = Choice("service", f"{system} lacks a request", what, "--service NAME", is_announced=True)
+            what = f"the test uses {_word(larger)} because the programs need {request}"
+            choice = Choice(
+                "service", f"{system} does not support a required request", what, "--service NAME", is_announced=True
+            )
             services = tuple(larger if other == system else other for other in plan.setup.systems())
             return plan.choosing(choice).with_setup(services=services)
     return None
@@ -156,19 +160,19 @@ def _if_started(plan: Plan, run: DryRun) -> Plan:
     """Raise BadInput if the programs do not work even without faults, for a reason that no check would report."""
     for service in run.services:
         for request, count in _needed(run, service.name).most_common(1):
-            what = f"{request}, which {_word(service.kind)} does not serve"
+            what = f"{request}, which {_word(service.kind)} does not support"
             if run.crashes or count >= REPEATED:
                 how = f"{run.crashes[0].node} fails after sending" if run.crashes else "the programs keep sending"
                 remedy = run.instead(service.name, request) or _remedy(service.kind)
                 raise BadInput(f"without faults, {how} {what}; {remedy}")
-            plan = plan.remarking(Remark("unserved", f"a program sends {what}, and goes on without it"))
+            plan = plan.remarking(Remark("unserved", f"a program sends {what}, and continues without it"))
     _refuse_missing_libraries(run)
     if crash_on_input(run.setup, run.seen):  # The plan asks for real records.
         return plan
     for node, count in Counter(crash.node for crash in run.crashes).items():
         last = [crash for crash in run.crashes if crash.node == node][-1]
         if count >= REPEATED and node not in run.seen.ended and run.is_recent(last.at):
-            sentence = f"without faults, {node} crashes again and again ({counted(count, 'time')})"
+            sentence = f"without faults, {node} crashes repeatedly ({counted(count, 'time')})"
             raise BadInput(f"{sentence}, so there is nothing to test: {brief(last.text, 300)}")
     return plan
 
@@ -186,13 +190,13 @@ def _remedy_for_import(failure: str, setup: Setup) -> str:
         return ""
     module = re.search(r"No module named '(\w+)", failure)
     if module and (os.path.isdir(module[1]) or os.path.isfile(f"{module[1]}.py")):
-        return "; it is in the working folder, so add --env PYTHONPATH=."
-    return f"; if that is a library, install it beside the playground, for {sys.executable}"
+        return "; it is in the working directory, so add --env PYTHONPATH=."
+    return f"; if that is a library, install it in the playground's environment ({sys.executable})"
 
 
 def _remedy(system: str) -> str:
     if not (larger := _larger(system)):
-        return "the page on protocols lists what is served"
+        return "the protocols reference lists the supported requests"
     try:
         system_of(larger).load_adapter()
     except BadInput as missing:

@@ -44,12 +44,15 @@ def as_cluster(plan: Plan, seen: ProgramObservations) -> Plan:
     listeners = tuple(node for node in setup.program_nodes() if node in seen.listeners)
     if not setup.servers and (len(listeners) > 1 or setup.client or setup.one_host):
         if setup.client and not listeners and not seen.has_failed:
-            raise BadInput("no program listens at a port, so there is no server for --client to use")
+            raise BadInput("no program listens on a port, so there is no server for --client to use")
         if listeners and setup.nodes not in (None, len(listeners)):
-            raise BadInput(f"the servers are the {len(listeners)} programs that listen at a port; leave out --nodes")
+            raise BadInput(f"the servers are the {len(listeners)} programs that listen on a port; omit --nodes")
         plan = plan.with_setup(peers=listeners)
     if setup.one_host and (seen.talk or (setup.writes and seen.programs[1:])):
-        what = f"they meet at localhost, but each has a machine of its own: {listed(seen.programs)}"
+        what = (
+            "the programs connect through localhost, but each runs on its "
+            f"own simulated machine: {listed(seen.programs)}"
+        )
         reason = "the programs connect to each other's ports"
         plan = plan.choosing(Choice("hosts", reason, what, "--scenario FILE", is_announced=True))
     if not plan.setup.is_cluster:
@@ -77,15 +80,15 @@ def with_leader(plan: Plan, seen: ProgramObservations) -> Plan:
         return plan.remarking(flood, forbids_a_pass=True)
     if seen.leader is None:
         if seen.has_elections and not seen.has_roles and seen.first_talk is not None:
-            fact = "the programs seem to elect a leader, but no line says who leads which term"
+            fact = "the programs appear to elect a leader, but no output line identifies the leader and its term"
             advice = r"""print "became leader in term 3", or add --leader 'PATTERN (\d+)'"""
             plan = plan.remarking(
                 Remark("no-leader", fact, advice), forbids_a_pass=not setup.client and not setup.states_more
             )
         return plan
-    what = f'a line like "{brief(seen.leader.example.text, 70)}" names a leader'
+    what = f'output such as "{brief(seen.leader.example.text, 70)}" identifies the leader'
     what += f" (--leader {as_argument(seen.leader.pattern)})"
-    reason = "a program has printed that it leads"
+    reason = "a program reported that it is the leader"
     flag = "--leader PATTERN"
     choice = Choice("leader", reason, what, flag, is_announced=True, suspect_in="no-fault", checks=("one-leader",))
     plan = plan.choosing(choice).demanding(leader=seen.leader.pattern)
@@ -119,13 +122,15 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
     if seen.has_crashed or (not setup.is_cluster and (has_properties or seen.ended)):
         return plan
     if talkers and not (setup.scenario or setup.client or seen.ended):
-        reason = "the programs talk throughout the dry run"
-        what = "they must never stop"
+        reason = "the programs sent messages throughout the dry run"
+        what = "they must keep sending messages in every run"
         choice = Choice("talking", reason, what, "--allow progress", suspect_in="no-fault", checks=("progress",))
         plan = plan.choosing(choice).demanding(talking="all" if talkers == endless else "some")
     elif not has_properties and not seen.ended and seen.first_talk is not None and not talkers:
         last = max(times[-1] for times in seen.talk.values())
-        fact = f"without faults the programs fall silent at {last / SECOND:.1f} s, and nothing else is checked"
+        fact = (
+            f"without faults, the programs stop sending messages at {last / SECOND:.1f} s, and nothing else is checked"
+        )
         plan = plan.remarking(Remark("silent", fact, f"add {more_to_check(setup)}"), forbids_a_pass=True)
     return _doubting_outsiders(plan, seen)
 
@@ -133,7 +138,7 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
 def more_to_check(setup: Setup) -> str:
     """The flags that state a property."""
     others = "--variables, --client, --leader" if setup.is_cluster else "--processed"
-    return f"--progress PATTERN for a line that must keep coming, {others} or --never"
+    return f"--progress PATTERN (output that must keep appearing), {others} or --never"
 
 
 def _doubting_outsiders(plan: Plan, seen: ProgramObservations) -> Plan:
@@ -143,11 +148,18 @@ def _doubting_outsiders(plan: Plan, seen: ProgramObservations) -> Plan:
     senders = {node for node, life in seen.lives if life.has_tried}
     for node in servers if links else ():
         if node not in {source for source, _ in links} and (node in senders or node not in {to for _, to in links}):
-            fact = f"without faults, no other program ever hears {node}"
-            plan = plan.remarking(Remark("outsider", fact, "compare their addresses and ports"), forbids_a_pass=True)
+            fact = f"without faults, no other program receives a message from {node}"
+            plan = plan.remarking(
+                Remark("outsider", fact, "check that the programs' addresses and ports match"), forbids_a_pass=True
+            )
     if not links and len(servers) > 1 and seen.talk and (missed := _unanswered(seen, servers)):
-        fact = f"without faults, the servers try to reach {listed(missed[:MOST_ADDRESSES])}, and never hear each other"
-        plan = plan.remarking(Remark("outsider", fact, "compare their addresses and ports"), forbids_a_pass=True)
+        fact = (
+            f"without faults, the servers try to reach {listed(missed[:MOST_ADDRESSES])} "
+            "and never receive each other's messages"
+        )
+        plan = plan.remarking(
+            Remark("outsider", fact, "check that the programs' addresses and ports match"), forbids_a_pass=True
+        )
     return plan
 
 

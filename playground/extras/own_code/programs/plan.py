@@ -59,16 +59,16 @@ SWITCHED_ON_BY = {
 """By check: the settings, and the calls of `promises`, that give it something to look at."""
 CLIENT = Choice(
     "client",
-    "there is a client",
-    "get must return exactly what put has stored, or None, and both must raise an error if they fail",
+    "the test has a client",
+    "get must return exactly what put stored, or None, and both must raise an error if they fail",
     "--allow linearizable",
     suspect_in="no-fault",
     checks=("linearizable",),
 )
 SUPERVISOR = Choice(
     "restart",
-    "a crash would hide what happens to the data",
-    "a program that crashes is restarted",
+    "a crash could mask data errors",
+    "crashed programs are restarted",
     "--no-restart",
     narrows=True,
 )
@@ -81,7 +81,7 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     plan = doubting_idleness(_doubting_one_server(_with_redirections(plan, seen), seen), seen)
     for library in dict.fromkeys(name for _, life in seen.lives for name in life.stand_ins):
         reason = "the real library does its own I/O"
-        what = f"the library {library} is simulated"
+        what = f"the {library} library is simulated"
         plan = plan.choosing(Choice("stand-in", reason, what, "", is_announced=True))
     if not seen.talk and (apart := pitfalls.separate_disks(seen.lives)):
         plan = plan.remarking(apart)
@@ -111,14 +111,14 @@ def plan_programs(plan: Plan, seen: ProgramObservations) -> Plan:
     plan = with_lasting_progress(_with_duration(plan, seen), seen, has_properties)
     plan = without_writes(plan, seen)
     if not has_properties and not given.names and not any(choice.narrows for choice in plan.choices):
-        reason = "no property was stated"
-        what = "no result is checked"
+        reason = "no properties were specified"
+        what = "results are not checked"
         plan = plan.choosing(Choice("properties", reason, what, more_to_check(given), narrows=True))
     plan = pausing_lock_holders(plan, seen)
     if exception_of(seen.failure) == TooManyMessages.__name__:
-        plan = plan.remarking(Remark(MESSAGE_FLOOD, "a storm of messages has ended the dry run", LOOK_FOR))
+        plan = plan.remarking(Remark(MESSAGE_FLOOD, "a message storm ended the dry run", LOOK_FOR))
     if seen.failure and not plan.setup.restart:
-        fact = f"the code has failed in its dry run, which could not be repeated: {brief(seen.failure, 200)}"
+        fact = f"the code failed in the dry run, but the failure could not be reproduced: {brief(seen.failure, 200)}"
         plan = plan.remarking(Remark(NO_CRASH, fact), forbids_a_pass=True)
     unclaimed = _unclaimed(seen, has_properties)
     return demanding_work(replace(plan, checks=_checks(plan.setup, seen), unclaimed=unclaimed))
@@ -156,7 +156,7 @@ def _advising_pytest(plan: Plan, seen: ProgramObservations) -> Plan:
     tests = [script for script in scripts if TEST_FILE.fullmatch(os.path.basename(script))]
     if not tests:
         return plan
-    fact = "running a file of tests does not call them"
+    fact = "running a test file as a script does not run its tests"
     return plan.remarking(Remark("pytest", fact, f"try: pytest {as_command(tests)}", ends_with_command=True))
 
 
@@ -164,8 +164,8 @@ def _with_redirections(plan: Plan, seen: ProgramObservations) -> Plan:
     redirected = {address: port for _, life in seen.lives for address, port in life.redirected.items()}
     for adapter in (system_of(system).load_adapter() for system in plan.setup.systems()):
         if asked := [address for address, port in redirected.items() if port == adapter.port]:
-            what = f"the simulated {adapter.protocol} answers at {brief(listed(asked), 200)}"
-            flag = "add the program that should"
+            what = f"the simulated {adapter.protocol} accepts connections at {brief(listed(asked), 200)}"
+            flag = "add the program that should listen there"
             plan = plan.choosing(Choice("addresses", "no program listens there", what, flag, is_announced=True))
     return plan
 
@@ -181,8 +181,8 @@ def _doubting_one_server(plan: Plan, seen: ProgramObservations) -> Plan:
             near = [f"{address.host}:{address.port}" for address in tried if address.port in ports]
             near += [address for address, port in life.redirected.items() if port == adapter.port]
             if len(near) > 1:
-                fact = f"{listed(near)} all lead to one {adapter.protocol}, not to {len(near)} independent ones"
-                advice = "a lock over several cannot be tested here"
+                fact = f"{listed(near)} all resolve to one {adapter.protocol}, not to {len(near)} independent instances"
+                advice = "a lock across several instances cannot be tested"
                 plan = plan.remarking(Remark("one-server", fact, advice), forbids_a_pass=True)
     return plan
 
@@ -192,13 +192,13 @@ def _with_duration(plan: Plan, seen: ProgramObservations) -> Plan:
     setup = plan.setup
     is_timed = setup.duration or setup.input or setup.scenario or setup.is_cluster
     if not seen.ended:
-        what = f"each run has {len(setup.window) / SECOND:g} s of faults"
-        choice = Choice("duration", "no program ends by itself", what, "--duration TIME", is_announced=True)
+        what = f"faults are injected for {len(setup.window) / SECOND:g} s in each run"
+        choice = Choice("duration", "no program exits on its own", what, "--duration TIME", is_announced=True)
         return plan if is_timed else plan.choosing(choice)
     took = max(seen.ended.values()) - setup.start
     if not seen.has_crashed:
-        reason = f"the dry run has ended within {took / SECOND:.1f} s"
-        what = f"in every run, {listed(sorted(seen.ended))} must come to an end"
+        reason = f"the dry run finished within {took / SECOND:.1f} s"
+        what = f"every run requires {listed(sorted(seen.ended))} to exit"
         plan = plan.choosing(Choice("ends", reason, what, "--allow eventually", is_announced=True))
     ends = [*dict.fromkeys((*setup.promises.get("ends", ()), *seen.ended))]
     plan = plan.demanding(ends=ends, run_time=write_duration(took))
@@ -222,13 +222,13 @@ def _with_incomplete_properties(plan: Plan, seen: ProgramObservations) -> Plan:
     sees_input = seen.states(plan.setup, "acknowledged", "input")
     for key, option in (("exactly_once", "--exactly-once"), ("in_order", "--in-order")):
         if promises.get(key) and not sees_work:
-            raise BadInput(f"nothing says when a record is processed, which {option} needs; add --processed")
+            raise BadInput(f"{option} needs to know when a record is processed; add --processed")
     if promises.get("in_order") and not sees_input:
-        raise BadInput("nothing says in which order records are sent, which --in-order needs; add --acknowledged")
+        raise BadInput("--in-order needs to know the order in which records are sent; add --acknowledged")
     if sees_work and not sees_input and not promises.get("exactly_once"):
-        plan = plan.choosing(unnoticed_loss("no record is acknowledged", "--acknowledged PATTERN"))
+        plan = plan.choosing(unnoticed_loss("no records are acknowledged", "--acknowledged PATTERN"))
     if (released := promises.get("released")) and not any(re.search(released, line.text) for line in seen.lines):
-        plan = plan.remarking(Remark("unmatched", "without faults, no line matches the pattern of released"))
+        plan = plan.remarking(Remark("unmatched", "without faults, no output matched the --released pattern"))
     return plan
 
 
@@ -236,13 +236,13 @@ def _refuse_silent_patterns(setup: Setup, seen: ProgramObservations) -> None:
     """Raise BadInput for a pattern that no line matches. With a typing error, its check would pass for ever."""
     for key in seen.silent_patterns(setup):
         last = next((line.text for line in reversed(seen.lines) if line.by_program), "")
-        example = f'the last one is "{brief(last, 100)}"' if last else "the programs print nothing"
+        example = f'the last line was "{brief(last, 100)}"' if last else "the programs printed nothing"
         waited = f"in {(seen.now - setup.start) / SECOND:.0f} s without faults"
         # A run uses its patience only while something is owed.
         is_awaited = setup.is_cluster or (key == "processed" and (setup.input or seen.states(setup, "acknowledged")))
         may_come = is_awaited and not {*seen.programs} <= {*seen.ended}
-        longer = "; if it comes later, add --patience 10min" if may_come else ""
+        longer = "; if the line appears later, add --patience 10min" if may_come else ""
         if not setup.is_cluster and (apart := pitfalls.separate_disks(seen.lives)):
             longer = f"; {apart.fact}; {apart.advice}"
-        sentence = f'{waited}, no line matches the pattern of {key}, "{brief(setup.promises[key])}"'
+        sentence = f'{waited}, no output matched the --{key} pattern "{brief(setup.promises[key])}"'
         raise BadInput(f"{sentence}; {example}{longer}")

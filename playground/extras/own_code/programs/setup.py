@@ -246,10 +246,12 @@ def setup_of(options: Options) -> Setup:
     record = options.record or RECORD
     duration = read_duration(options.duration) if options.duration else None
     if "{id}" not in record:
-        raise BadInput(f'a record needs {{id}} where its name goes, as in "order {{id}}", unlike "{brief(record)}"')
+        raise BadInput(f'invalid record "{brief(record)}": it must contain {{id}}, as in "order {{id}}"')
     for template in options.writes:
         if VALUE not in template:
-            raise BadInput(f'--write needs {VALUE}, as in "set {KEY} {VALUE}", unlike "{brief(template, 200)}"')
+            raise BadInput(
+                f'invalid --write template "{brief(template, 200)}": it must contain {VALUE}, as in "set {KEY} {VALUE}"'
+            )
     if duration is not None and duration < MS:
         raise BadInput(f"--duration takes a time such as 10s, not {brief(options.duration)}")
     same = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
@@ -395,7 +397,7 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
     cluster: dict[str, Any] = {"nodes": servers, "services": []}
     adapters = {system: system_of(system).load_adapter() for system in setup.systems()}
     if setup.lossy and not any(adapter.lossy for adapter in adapters.values()):
-        raise BadInput("--lossy is for redis-server, which this test does not use; add --service redis-server")
+        raise BadInput("--lossy applies only to redis-server, which this test does not use; add --service redis-server")
     if systems := tuple(adapters):
         usual = NODES if setup.servers or setup.lossy else max(adapter.servers for adapter in adapters.values())
         spec = served_scenario(systems, setup.nodes or usual, (), warn).spec
@@ -406,7 +408,7 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
             if setup.lossy:
                 cluster[system] |= adapter.lossy
     elif setup.topics or setup.input:
-        raise BadInput("no program imports a client of Kafka, so there are no topics; add --service kafka")
+        raise BadInput("no program imports a Kafka client, so there are no topics; add --service kafka")
     window = setup.window
     steps = list(_topic_steps(setup))
     last_step = setup.start - CREATING if setup.topics else 0
@@ -425,12 +427,12 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
 def _given_tables(setup: Setup) -> dict[str, Any]:
     for option in ("services", "nodes", "topics", "input", "duration", "lossy", "client", "writes"):
         if getattr(setup, option):
-            raise BadInput(f"a scenario has its own cluster and steps, so it cannot be given {option} as well")
+            raise BadInput(f"a scenario defines its own cluster and steps, so it cannot be combined with {option}")
     path = setup.scenario
     scenario = load(path)
     spec = scenario.spec
     if any(PROGRAM in (service.name, service.kind) for service in spec.services):
-        raise BadInput(f'{visible(path)} has programs of its own; "playground sweep {visible(path)}" tries it')
+        raise BadInput(f'{visible(path)} defines its own programs; test it with "playground sweep {visible(path)}"')
     tables: dict[str, Any]
     if scenario.is_script:
         steps = "\n".join(write_step(line.step) for line in scenario.lines)
@@ -473,8 +475,8 @@ def _system(word: str) -> str:
         for system in dict.fromkeys(known.values()):
             known[system_of(system).load_adapter().protocol.lower()] = system
     if word.lower() not in known:
-        hint = nearest(word, (*speaking, *known)) or f"; there are {', '.join(speaking)}"
-        raise BadInput(f'there is no service "{brief(word)}" that a program could connect to{hint}')
+        hint = nearest(word, (*speaking, *known)) or f"; valid services: {', '.join(speaking)}"
+        raise BadInput(f'unknown service "{brief(word)}" for programs{hint}')
     return known[word.lower()]
 
 
@@ -483,9 +485,9 @@ def words_of(line: str) -> list[str]:
     try:
         words = [*start_line(line).words]
     except ValueError as error:
-        raise BadInput(f'"{brief(line)}" is no command line: {str(error).lower()}') from None
+        raise BadInput(f'invalid command line "{brief(line)}": {str(error).lower()}') from None
     if not words or words == ["-m"]:
-        raise BadInput('name a Python script, perhaps with its arguments, as in "consumer.py --group g"')
+        raise BadInput('specify a Python script and any arguments, as in "consumer.py --group g"')
     return words
 
 

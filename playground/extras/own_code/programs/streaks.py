@@ -23,7 +23,7 @@ from playground.session.language.sockets import SocketData
 
 MESSAGE_FLOOD = "flood"
 """The kind of remark."""
-LOOK_FOR = "look for messages that answer each other for ever, and for retries without a delay"
+LOOK_FOR = "look for messages that trigger each other in an endless loop, and for retries without backoff"
 
 # Messages in one streak. A shorter one may be a burst of work, unless it still goes on.
 LIKELY = 150
@@ -109,9 +109,9 @@ class Streaks:
         (sender, receiver), streak = max(floods, key=lambda flood: flood[1].length)
         ((payload, _),) = streak.payloads.most_common(1)
         words = re.sub(r"\d+", "N", brief(in_words(LENGTHS.sub(b"", payload), {}), 60))
-        what = f'messages like "{words}"' if payload else "attempts to connect"
-        how = f"{sender} keeps sending {what} to {receiver}, without a pause"
-        return Remark(MESSAGE_FLOOD, f"a storm of messages begins at {streak.first_at / 1e6:.1f} s: {how}", LOOK_FOR)
+        what = f'messages like "{words}"' if payload else "connection attempts"
+        how = f"{sender} continuously sends {what} to {receiver}"
+        return Remark(MESSAGE_FLOOD, f"a message storm started at {streak.first_at / 1000000.0:.1f} s: {how}", LOOK_FOR)
 
 
 def _sent_in(turn: Turn) -> Iterator[tuple[str, bytes]]:

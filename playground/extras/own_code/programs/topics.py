@@ -36,8 +36,10 @@ def with_input(plan: Plan, idle: DryRun) -> tuple[Plan, DryRun]:
     named = {topic_of_record(topics, number) for number in numbers}
     if named and named < {*topics} and not run.seen.has_failed:
         if unfed := sorted(run.seen.read_topics() & {*topics} - named):
-            reason = f"no line names the records of {listed(unfed)}"
-            plan = plan.choosing(Choice("unfed", reason, "we produce none there", "--input TOPIC", narrows=True))
+            reason = f"the output never mentions records from {listed(unfed)}"
+            plan = plan.choosing(
+                Choice("unfed", reason, "the test produces no records there", "--input TOPIC", narrows=True)
+            )
         run = _without(run, {*topics} - named)
     return plan.with_setup(input=run.setup.input), run
 
@@ -79,6 +81,6 @@ def _doubting_dead_ends(plan: Plan, run: DryRun) -> Plan:
             nearest = get_close_matches(topic, [*own, *of_others], 1, MISSPELT)
             meant = [name for name in nearest if name not in own]
             fact = f"{node} writes to {topic}, which no program reads, and none writes to {listed(meant or of_others)}"
-            advice = "if that is intended, name each topic that we should feed with --input TOPIC"
+            advice = "if that is intended, specify each input topic with --input TOPIC"
             plan = plan.remarking(Remark("dead-end", fact, advice, ends_with_command=True), forbids_a_pass=bool(meant))
     return plan

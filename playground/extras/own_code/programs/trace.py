@@ -82,7 +82,7 @@ class Trace:
                 text += f" (term {reading.term})"
             self.happenings.append(Happening(at, node, text, is_change=True, is_election=is_election))
         if step.is_elected and settled.leads:
-            text = f"goes on leading, now in term {reading.term} instead of {settled.term}"
+            text = f"remains leader, now in term {reading.term} instead of {settled.term}"
             self.happenings.append(Happening(at, node, text, is_change=True, is_election=True))
 
 

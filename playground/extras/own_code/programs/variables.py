@@ -21,7 +21,7 @@ from playground.io.wording import listed
 EXAMPLE = "--variables Server,term=NAME,role=NAME,leader=VALUE"
 FLAG = "--variables NAME"
 UNELECTED = Remark(
-    "no-leader", "without faults, no server ever became leader", "see that an election starts, and that votes count"
+    "no-leader", "without faults, no server ever became leader", "check that elections start and votes are counted"
 )
 
 
@@ -35,7 +35,8 @@ def with_variables(plan: Plan, seen: ProgramObservations) -> Plan:
             where = "" if holder == AUTO else f' called "{brief(holder)}"'
             what = "the variables that the rules read" if promises.get("rules") else "Raft's term, role and vote"
             raise BadInput(
-                f"no single object, module or global dict{where} has {what}; name it and them, as in {EXAMPLE}"
+                f"no single object, module or global dict{where} has {what}; specify "
+                f"the object and its variables, as in {EXAMPLE}"
             )
         return _without_variables(plan, seen)
     plan = plan.demanding(variables=name)
@@ -46,8 +47,8 @@ def with_variables(plan: Plan, seen: ProgramObservations) -> Plan:
     reading = (steps or seen.steps)[-1].reading
     meanings = [APPLIED if meaning == COMMIT and COMMIT not in reading.meanings else meaning for meaning in ESSENTIAL]
     names = [reading.meanings[meaning] for meaning in meanings if meaning in reading.meanings] or [*reading.variables()]
-    what = f"we read {brief(listed(names), 200)} in {reading.holder}"
-    reason = "the servers have Raft's variables" if has_consensus else "the rules name variables"
+    what = f"the test reads {brief(listed(names), 200)} from {reading.holder}"
+    reason = "the servers have Raft's variables" if has_consensus else "the rules refer to variables"
     checks = ("one-leader", "always", *GUARANTEES)
     flag = f"{FLAG}, or --variables {NOWHERE}"
     plan = plan.choosing(
@@ -61,7 +62,7 @@ def _without_variables(plan: Plan, seen: ProgramObservations) -> Plan:
     if not plan.setup.is_cluster or not (seen.has_elections or seen.leader):
         return plan
     is_wanted = plan.setup.promises.get("variables") != NOWHERE
-    reason = "no variables of Raft were found" if is_wanted else "no variables are read"
+    reason = "no Raft variables were found" if is_wanted else "no variables are read"
     return plan.choosing(Choice("variables", reason, "votes and logs are not checked", EXAMPLE, narrows=True))
 
 
@@ -70,7 +71,10 @@ def _checking_consensus(plan: Plan, seen: ProgramObservations) -> Plan:
     if reason := _doubt_about_terms(seen):
         if _has_one_term(steps) and any(step.reading.role == CANDIDATE for step in steps):
             fact = f"without faults, a server wins an election while its term stays {steps[-1].reading.term}"
-            advice = "see that a candidate raises its term; if we read the wrong variable, add --variables term=NAME"
+            advice = (
+                "check that a candidate increments its term; if the test reads "
+                "the wrong variable, add --variables term=NAME"
+            )
             plan = plan.remarking(Remark("one-term", fact, advice), forbids_a_pass=True)
         return plan.choosing(
             Choice("consensus", reason, "Raft's guarantees are not checked on them", FLAG, narrows=True)
@@ -79,7 +83,7 @@ def _checking_consensus(plan: Plan, seen: ProgramObservations) -> Plan:
     if seen.has_roles and seen.first_election is None and seen.first_talk is not None:
         return plan.remarking(UNELECTED, forbids_a_pass=seen.first_success is None)
     if not seen.has_roles and seen.leader is None:
-        reason = "no variable says who leads"
+        reason = "no variable identifies the leader"
         flag = "--variables role=NAME,leader=VALUE"
         plan = plan.choosing(Choice("role", reason, "leaders are not checked", flag, narrows=True))
     with_logs = [step for step in steps if step.reading.log is not None and step.reading.commit is not None]
@@ -90,7 +94,7 @@ def _checking_consensus(plan: Plan, seen: ProgramObservations) -> Plan:
         reason = "nothing was committed without faults"
         flag = "--write TEMPLATE"
     elif not (counting := _counting(with_logs)):
-        reason = "the commit index does not fit the length of the log"
+        reason = "the commit index is inconsistent with the log length"
         flag = "--applied PATTERN"
     elif finding := _early_violation(with_logs, counting):
         if not plan.setup.promises.get("applied") and SAME_COMMITS not in plan.setup.allow:
@@ -105,7 +109,7 @@ def _checking_consensus(plan: Plan, seen: ProgramObservations) -> Plan:
 def _doubt_about_terms(seen: ProgramObservations) -> str:
     elected = [step for step in seen.consensus_steps if step.is_elected]
     if elected and _has_one_term(seen.consensus_steps):
-        return "a server leads although the term in the variables never changes"
+        return "a server becomes leader although the term variable never changes"
     links = {frozenset((node, source)) for node, life in seen.lives for source in life.heard}
     servers = {step.node for step in seen.consensus_steps}
     for one, other in combinations({step.node for step in elected}, 2):
@@ -156,5 +160,5 @@ def _early_violation(steps: Sequence[Step], counting: Counting) -> Finding | Non
 def _doubt_about_logs(finding: Finding) -> Remark:
     entries = " and ".join(f"{lead.node} {lead.text}" for lead in reversed(finding.leads))
     fact = f"without faults, {finding.sentence}{f': {entries}' if entries else ''}"
-    advice = f"if only the form of the entry differs, compare by --applied PATTERN, or add --allow {SAME_COMMITS}"
+    advice = f"if only the entry format differs, compare entries with --applied PATTERN, or add --allow {SAME_COMMITS}"
     return Remark("logs-differ", fact, advice)

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from playground.checks.evidence import Evidence, Remark, Seen
 from playground.extras.hosts.program.calls import ERROR, INFO
-from playground.extras.hosts.program.checks import PROMISE, RECORDS_PROCESSED
+from playground.extras.hosts.program.checks import DURABLE_OUTPUT, PROMISE, RECORDS_PROCESSED
 from playground.extras.hosts.program.complaints import complaint_in
 from playground.extras.own_code.plan import Choice, Plan
 from playground.extras.own_code.programs.observations import PATTERNS, ProgramObservations
@@ -36,7 +36,7 @@ REJECTED = "rejected"
 OTHERWISE = "otherwise"
 """The kind of the remark with the less likely way on."""
 REAL_RECORD = """--record '{"id": "{id}", "FIELD": "VALUE"}'"""
-GIVE_A_RECORD = f"give a real record, with {{id}} in a field that the program prints: {REAL_RECORD}"
+GIVE_A_RECORD = f"provide a realistic record, with {{id}} in a field that the program prints: {REAL_RECORD}"
 PROCESSED = "--processed PATTERN"
 BOTH_PATTERNS = "--acknowledged PATTERN --processed PATTERN"
 
@@ -47,7 +47,7 @@ def is_unproven(plan: Plan) -> bool:
 
 
 def unnoticed_loss(reason: str, flag: str) -> Choice:
-    return Choice("records", reason, "a loss goes unnoticed", flag, narrows=True)
+    return Choice("records", reason, "lost records cannot be detected", flag, narrows=True)
 
 
 def _read_from_output(reason: str, what: str, flag: str) -> Choice:
@@ -71,13 +71,14 @@ def checking_input(plan: Plan, seen: ProgramObservations) -> Plan:
     """The input must be processed, if it can be seen when it is."""
     setup = plan.setup
     example = setup.record.replace("{id}", "record-1")
-    what = f"we produce {RECORDS} records to {listed(setup.input)}, like {example}"
+    noun = "topic" if len(setup.input) == 1 else "topics"
+    what = f"the test produces {RECORDS} records such as {example} to the {listed(setup.input)} {noun}"
     flag = f"--input TOPIC, or {REAL_RECORD}"
     plan = plan.choosing(
         Choice("input", "the programs need input", what, flag, is_announced=True, suspect_in="no-fault")
     )
     if crash := crash_on_input(setup, seen):
-        fact = f"our records seem to be of the wrong form: {crash}"
+        fact = f"the generated records appear to have the wrong format: {crash}"
         return replace(_unproven(plan, seen, fact, GIVE_A_RECORD), is_futile=True)
     if seen.states(setup, "processed") and "processed" not in seen.silent_patterns(setup):
         return plan.demanding(input=setup.input)
@@ -90,10 +91,10 @@ def checking_input(plan: Plan, seen: ProgramObservations) -> Plan:
     rejected = complaints.rejected
     accepted = [line for line in clean if rejected.isdisjoint(re.findall(NAME, line.text))]
     if (found := processed_pattern(accepted, setup.record) or processed_pattern(clean, setup.record)) is None:
-        return plan.choosing(unnoticed_loss("no line of output names a record", PROCESSED))
+        return plan.choosing(unnoticed_loss("the output never mentions a record id", PROCESSED))
     pattern, example = found
-    what = f'a record counts as processed at a line like "{brief(example, 100)}"'
-    plan = plan.choosing(_read_from_output("the output names the records", what, PROCESSED))
+    what = f'a record counts as processed when a program prints a line such as "{brief(example, 100)}"'
+    plan = plan.choosing(_read_from_output("the output contains the record ids", what, PROCESSED))
     return _guessing(plan, seen, processed=pattern).demanding(input=setup.input)
 
 
@@ -102,7 +103,7 @@ def _doubting_input(plan: Plan, seen: ProgramObservations, complaints: Complaint
     setup = plan.setup
     quote = complaints.quote(first)
     if setup.promises.get("processed"):
-        fact = f"no line matches --processed, and the records seem to be rejected: {quote}"
+        fact = f"no output matches --processed, and the records appear to be rejected: {quote}"
         return _unproven(plan, seen, fact, GIVE_A_RECORD)
     naming = [line for line in seen.lines if line.by_program and re.search(NAME, line.text)]
     sounds_bad = any(complaint_in(line.text, INFO, complaints.harmless) == ERROR for line in complaints.all)
@@ -110,13 +111,13 @@ def _doubting_input(plan: Plan, seen: ProgramObservations, complaints: Complaint
     if found:
         way_on = f"if that line reports success, add --processed {as_argument(found[0])}"
     elif naming:
-        way_on = f"if they are processed all the same, name the line that says so with {PROCESSED}"
+        way_on = f"if the records are in fact processed, match the line that reports success with {PROCESSED}"
     else:
-        way_on = f"if they are processed all the same, print the name of each, and give that line as {PROCESSED}"
+        way_on = f"if the records are in fact processed, print each record's id and match that line with {PROCESSED}"
     if found and first.level != ERROR:
-        plan = _unproven(plan, seen, f"a warning is no proof that a record was processed: {quote}", way_on)
+        plan = _unproven(plan, seen, f"a warning does not prove that a record was processed: {quote}", way_on)
         return plan.remarking(Remark(OTHERWISE, f"otherwise {GIVE_A_RECORD}", ends_with_command=True))
-    plan = _unproven(plan, seen, f"the records seem to be rejected: {quote}", GIVE_A_RECORD)
+    plan = _unproven(plan, seen, f"the records appear to be rejected: {quote}", GIVE_A_RECORD)
     return plan.remarking(Remark(OTHERWISE, way_on, ends_with_command=True))
 
 
@@ -146,8 +147,11 @@ def checking_jobs(plan: Plan, seen: ProgramObservations) -> Plan:
     if proven is None:
         example = next((verb.example for verb in verbs if all(line.text != verb.example for line in clean)), "")
         return _unproven_jobs(plan, seen, verbs, f'a program printed "{brief(example or done.example, 160)}"')
-    what = f'a job is accepted at a line like "{brief(sent.example, 100)}", and done at "{brief(done.example, 100)}"'
-    plan = plan.choosing(_read_from_output("both sides name the same jobs", what, BOTH_PATTERNS))
+    what = (
+        f'a job counts as accepted after output such as "{brief(sent.example, 100)}", '
+        f'and as completed after "{brief(done.example, 100)}"'
+    )
+    plan = plan.choosing(_read_from_output("the sender and the worker print the same job ids", what, BOTH_PATTERNS))
     return _guessing(plan, seen, acknowledged=sent.pattern, processed=done.pattern)
 
 
@@ -165,8 +169,8 @@ def _unproven_jobs(plan: Plan, seen: ProgramObservations, verbs: tuple[Verb, Ver
     sent, done = verbs
     sounds_bad = any(complaint_in(text, INFO) == ERROR for text in (quote, sent.example, done.example))
     flags = f"--acknowledged {as_argument(sent.pattern)} --processed {as_argument(done.pattern)}"
-    fact = f"an error or a warning is no proof that a job was done: {quote}"
-    advice = f"see that the jobs work without faults; if they do, add {BOTH_PATTERNS if sounds_bad else flags}"
+    fact = f"an error or a warning does not prove that a job was completed: {quote}"
+    advice = f"check that the jobs succeed without faults; if they do, add {BOTH_PATTERNS if sounds_bad else flags}"
     return _unproven(plan, seen, fact, advice)
 
 
@@ -180,10 +184,10 @@ def doubting_empty_reads(plan: Plan, seen: ProgramObservations) -> Plan:
     is_asked = setup.input or setup.client or setup.writes or any(life.heard for _, life in seen.lives)
     if states_work or is_asked or EXERCISED in setup.allow or not (request := _fruitless_request(seen)):
         return plan
-    fact = f"no work ever came, since every {request} found nothing"
+    fact = f"no work arrived: every {request} returned nothing"
     advice = (
-        "feed it by a second program, as in playground test WORKER.py SENDER.py; "
-        f"or, if it needs no input, add --allow {EXERCISED}"
+        "add a program that sends work, as in playground test WORKER.py SENDER.py. "
+        f"If no input is needed, add --allow {EXERCISED}"
     )
     return plan.remarking(Remark("unfed", fact, advice, ends_with_command=True), forbids_a_pass=True)
 
@@ -195,25 +199,32 @@ def doubting_starved_consumers(plan: Plan, seen: ProgramObservations) -> Plan:
         return plan
     if seen.starved:
         node = seen.starved[0]
-        fact = f"without faults, {node} got no record from {listed(sorted(seen.read_topics(node)))}"
+        fact = f"without faults, {node} received no records from {listed(sorted(seen.read_topics(node)))}"
     elif setup.input and seen.lacks_records:
-        fact = f"without faults, no program got a record from {listed(setup.input)}"
+        fact = f"without faults, no program received a record from {listed(setup.input)}"
     else:
         return plan
     if unread := sorted(seen.written_topics() - seen.read_topics()):
         fact += f", and no program reads {listed(unread)}"
     advice = (
-        "see that records get there, and name the topic at which they enter with --input TOPIC; "
-        f"or, if none should, add --allow {EXERCISED}"
+        "check that records reach the topic, and specify the input topic with --input "
+        f"TOPIC. If no records are expected, add --allow {EXERCISED}"
     )
     return plan.remarking(Remark("unfed", fact, advice, ends_with_command=True), forbids_a_pass=True)
 
 
 def demanding_work(plan: Plan) -> Plan:
     """Forbid a pass unless some run processes a record, if records are checked. A crash may have ended the dry run."""
-    if {*plan.checks}.isdisjoint({*OF_RECORDS} - {*plan.setup.allow}) or plan.setup.promises.get("processed"):
+    record_checks: set[str] = set(OF_RECORDS)
+    if not plan.setup.promises.get("silent_output"):  # A silent consumer never reports a record as processed.
+        record_checks.add(DURABLE_OUTPUT)
+    if {*plan.checks}.isdisjoint(record_checks - {*plan.setup.allow}) or plan.setup.promises.get("processed"):
         return plan  # A pattern makes that demand itself.
-    never = Remark("unprocessed", "no record was ever processed", f"name the line that says so with {PROCESSED}")
+    never = Remark(
+        "unprocessed",
+        "no record was ever processed",
+        f"match the line that reports a processed record with {PROCESSED}",
+    )
     needed = Seen(PROMISE, RECORDS_PROCESSED, 0, if_never=never)
     return replace(plan, evidence=plan.evidence.plus(Evidence(seen=(needed,))))
 

@@ -20,7 +20,7 @@ from playground.io.wording import listed
 
 PORT = re.compile(r"(?<![\w.])[0-9]{4,5}(?![\w.])")
 AT_A_PROMPT = "--write 'set {key} {value}'"
-BY_A_COMMAND = "--write 'client.py set {key} {value}', or --write with your curl line"
+BY_A_COMMAND = "--write 'client.py set {key} {value}', or --write with your curl command"
 
 
 def with_writes(plan: Plan, seen: ProgramObservations) -> Plan:
@@ -33,13 +33,16 @@ def with_writes(plan: Plan, seen: ProgramObservations) -> Plan:
     # A server's own prompt may only wait for Enter to quit, so a client's is preferred.
     prompts = [node for node in seen.prompts if node not in servers] or seen.prompts
     if lines and not prompts and not seen.has_failed:
-        sentence = f'--write "{brief(lines[0])}" is no curl line and no Python command, and no program reads its input'
-        raise BadInput(f"{sentence}; if it is for your client's prompt, name that client as a further program")
-    ways = [f'run "{brief(text, 70)}"' for text in commands[:1]]
-    ways += [f'type "{brief(text)}" at {listed(prompts)}' for text in lines[:1]]
-    ports = ", with the port of each server" if len(templates) > len(setup.writes) else ""
-    what = f"we {' and '.join(ways)} again and again{ports}"
-    plan = plan.choosing(Choice("writes", "there is a template", what, "--write TEMPLATE", is_announced=True))
+        sentence = (
+            f'--write "{brief(lines[0])}" is neither a curl command nor a Python '
+            "command, and no program reads standard input"
+        )
+        raise BadInput(f"{sentence}; if it is input for your client's prompt, add that client as another program")
+    ways = [f'runs "{brief(text, 70)}"' for text in commands[:1]]
+    ways += [f'types "{brief(text)}" at {listed(prompts)}' for text in lines[:1]]
+    ports = ", using each server's port" if len(templates) > len(setup.writes) else ""
+    what = f"the test repeatedly {' and '.join(ways)}{ports}"
+    plan = plan.choosing(Choice("writes", "a write template was given", what, "--write TEMPLATE", is_announced=True))
     typed = tuple((node, text.replace(r"\n", "\n")) for node in prompts for text in lines)
     return plan.with_setup(commands=commands, typed=typed)
 
@@ -76,15 +79,15 @@ def doubting_idleness(plan: Plan, seen: ProgramObservations) -> Plan:
     if seen.has_crashed or any(death.is_own for life in lives for death in life.raised):  # The runs report it.
         return plan
     if setup.writes and not any(life.writes for life in lives):
-        why = next((life.write_failure for life in lives if life.write_failure), "no program has taken it")
-        fact = f"without faults, no write works ({brief(why, 200)})"
+        why = next((life.write_failure for life in lives if life.write_failure), "no program accepted it")
+        fact = f"without faults, no write succeeds ({brief(why, 200)})"
         advice = "compare --write with what you would type"
     elif has_work or not setup.is_cluster or len(seen.listeners) < 2 or any(life.has_tried for life in lives):
         return plan
     elif seen.prompts:
         fact = f"{listed(seen.prompts)} {'wait' if seen.prompts[1:] else 'waits'} for input"
-        advice = f'end the start line with "< FILE" to type that file, or add {AT_A_PROMPT}'
+        advice = f'end the program\'s command line with "< FILE" to supply input from a file, or add {AT_A_PROMPT}'
     else:
-        fact = "the programs wait for requests, and send nothing by themselves"
+        fact = "the programs wait for requests and send nothing on their own"
         advice = f"add {BY_A_COMMAND}"
     return replace(plan, is_futile=True).remarking(Remark("waiting", fact, advice), forbids_a_pass=True)

@@ -324,7 +324,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
         if 0 < call.session_timeout < SHORTEST_SESSION:
             own = write_duration(call.session_timeout)
             least = write_duration(SHORTEST_SESSION)
-            what = f"a session timeout of {own}, and Kafka would refuse less than {least} (INVALID_SESSION_TIMEOUT)"
+            what = f"a session timeout of {own}, but Kafka rejects values below {least} (INVALID_SESSION_TIMEOUT)"
             self.experiences[connection.client].unreal_timeout = what
         self.reply(connection, exchange.slot, _reply(call.key, call.version, exchange.correlation_id, fields))
         self.without_effect |= dict.fromkeys(call.ignored)

@@ -51,7 +51,7 @@ def test_a_test_of_paxos_catches_the_mistake_that_it_names(mistake: str, test: s
     assert len(files) >= 2
     for file in files:
         spec = with_node(scenario.spec, "mine.py", file.read_text("utf-8"))
-        assert "broke the rule" in first_failure(replace(scenario, spec=spec), [1])[1]
+        assert "violated the rule" in first_failure(replace(scenario, spec=spec), [1])[1]
 
 
 @pytest.mark.slow

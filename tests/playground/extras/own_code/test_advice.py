@@ -92,26 +92,24 @@ FRAGILE, ACKS_1 = ("fragile.py", "--seeds", 6), ("acks1.py", "--seed", 7)
 @pytest.mark.parametrize(
     ("arguments", "code", "words", "then", "promise"),
     cases(
-        slow=[advice(("jobs/worker.py", "--seeds", 1), 2, "so add ", 0, "passes", "--env")],
+        slow=[advice(("jobs/worker.py", "--seeds", 1), 2, "so add ", 0, "passed", "--env")],
         long=[
-            advice(FRAGILE, 1, "worse than a crash: ", 0, "RuntimeError", "--restart"),
+            advice(FRAGILE, 1, "test with restarts: ", 0, "RuntimeError", "--restart"),
             advice(FRAGILE, 1, "or run: ", 0, "known", "--known"),
             advice(FRAGILE, 1, "other failures, add ", 1, "of 6 seeds failed", "--keep-going"),
-            advice(FRAGILE, 1, "Repeat it: ", 1, "RuntimeError", "run"),
-            advice(ACKS_1, 1, "can bear this: ", 0, "passes", "--allow lost-write"),
-            advice(ACKS_1, 1, "or run: ", 0, "passes", "--known lost-write"),
-            advice(("producer.py", "--seeds", 20), 1, "can bear this: ", 0, "passes", "--allow duplicate"),
-            advice(("sleepy.py", "--seeds", 6), 1, "take longer, add ", 0, "termination", "--patience"),
-            advice(LATE, 2, "later, add ", 0, "passes", "late"),
-            advice((*RAFT, *WRITES, "--seeds", 2), 1, "survive a restart, add ", 0, "passes", "--spare"),
+            advice(FRAGILE, 1, "To reproduce it: ", 1, "RuntimeError", "run"),
+            advice(ACKS_1, 1, "can tolerate this: ", 0, "passed", "--allow lost-write"),
+            advice(ACKS_1, 1, "or run: ", 0, "passed", "--known lost-write"),
+            advice(("producer.py", "--seeds", 20), 1, "can tolerate this: ", 0, "passed", "--allow duplicate"),
+            advice(("sleepy.py", "--seeds", 6), 1, "need more time, add ", 0, "termination", "--patience"),
+            advice(LATE, 2, "later, add ", 0, "passed", "late"),
+            advice((*RAFT, *WRITES, "--seeds", 2), 1, "survive a restart, add ", 0, "passed", "--spare"),
             advice(("ticks.py", "--seeds", 1), 0, "; try ", 0, "in 50 seeds", "--seeds"),
-            advice(("ticks.py", "--time", "1ms"), 3, "more time: ", 0, "passes", "--time"),
+            advice(("ticks.py", "--time", "1ms"), 3, "more time: ", 0, "passed", "--time"),
             advice(("producer_fixed.py", "--seeds", 1), 0, "not 9s; use ", 0, "Kafka's own", "--real-timings"),
-            advice(
-                ("consumer_fixed.py", "--seeds", 1), 0, "restarted. To change that: ", 0, "no crash", "--no-restart"
-            ),
+            advice(("consumer_fixed.py", "--seeds", 1), 0, "restarted. To override: ", 0, "no crash", "--no-restart"),
             advice(("app.py", "--seeds", 1), 3, "reports success, add ", 0, "no lost record", "--processed"),
-            advice((*RAFT, "--seeds", 1), 0, "were tested. To change that: ", 1, "same-commits", "--write"),
+            advice((*RAFT, "--seeds", 1), 0, "were tested. To override: ", 1, "same-commits", "--write"),
         ],
     ),
 )
@@ -139,9 +137,9 @@ def test_the_advice_after_a_saved_failure_keeps_its_flags(shell, monkeypatch, st
     told = shell.test(app, "app-failure.toml")
     if step == "pdb":
         monkeypatch.setattr("sys.stdin", io.StringIO("q\n"))
-        assert "(Pdb)" in shell.run(told.after("in the debugger: ")).text
+        assert "(Pdb)" in shell.run(told.after("To debug the failure: ")).text
     else:
-        told = shell.run([*told.after("or run: " if step == "search" else "for failures: "), "--seeds", 1])
+        told = shell.run([*told.after("or run: " if step == "search" else "for other failures: "), "--seeds", 1])
         assert (told.code, "known" in told.text or "your rules" in told.text) == (0, True), told.text
 
 
@@ -165,7 +163,7 @@ assert again(lambda: store.scard("orders")) == 30
 def test_without_lossy_only_the_programs_own_mistakes_are_left(shell):
     pytest.importorskip("fakeredis")
     arguments = written(LOSSY), "--spare", "app", "--seeds", 20
-    assert "leave out --lossy" in shell.test(*arguments, "--lossy").text
+    assert "omit --lossy" in shell.test(*arguments, "--lossy").text
     assert shell.test(*arguments).code == 0
 
 
@@ -333,4 +331,4 @@ def test_only_a_flood_takes_the_place_of_more_time():
 @pytest.mark.parametrize("time", cases(slow=["1ms"], long=["3s", "10s", "20s"]))
 def test_a_flood_is_named_however_far_the_test_gets(shell, time):
     told = shell.test("--server", written(UDP + MULTIPLYING), "--time", time)
-    assert (told.code in (1, 3), "storm of messages" in told.text, "more time" in told.text) == (True, True, False)
+    assert (told.code in (1, 3), "message storm" in told.text, "more time" in told.text) == (True, True, False)

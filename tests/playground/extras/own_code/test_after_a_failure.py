@@ -98,7 +98,7 @@ def test_a_failure_recurs_until_it_is_fixed_and_when_the_fix_is_undone(command, 
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
-        (('self.send("n0", "serve", request=dict(request))', "pass"), "there is no"),
+        (('self.send("n0", "serve", request=dict(request))', "pass"), "is missing from the run"),
         (("self.values[key] =", "self.missing[key] ="), "they now fail no-crash"),
         (('"kill"', '"pause"'), "no longer includes the fault kill"),
     ],
@@ -113,15 +113,15 @@ def test_code_that_cannot_follow_the_steps_is_not_called_fixed(command, change, 
     edit(STORE, *change)
     code, said = command(*STORE, "bug.json")
     assert code == 3
-    assert "cannot follow the steps" in said
+    assert "could not be replayed" in said
     assert reason in said
 
 
 @pytest.mark.slow
 def test_an_exact_amount_of_work_and_other_flags_ignore_what_is_stored(command):
     assert command(*STORE, "--steps", "2000") == command(*STORE, "--steps", "2000")
-    assert "earlier failure" not in command(*STORE, "--nodes", "2")[1]
-    assert "earlier failure" in command("./store.py")[1]
+    assert "earlier consistency failure" not in command(*STORE, "--nodes", "2")[1]
+    assert "earlier consistency failure" in command("./store.py")[1]
 
 
 @pytest.mark.slow
@@ -160,7 +160,7 @@ def test_a_crash_in_the_background_does_not_hide_a_worse_failure(command, monkey
     assert exit_code == 1
     headlines = [line for line in said.splitlines() if line.startswith("✗")]
     assert check in headlines[-1]
-    assert any("no-crash" in line for line in said.splitlines() if line.startswith(("✗", "It also fails")))
+    assert any("no-crash" in line for line in said.splitlines() if line.startswith("✗") or "check also failed" in line)
     assert "ZeroDivisionError" in said
 
 
@@ -169,7 +169,7 @@ def test_a_crash_is_reported_if_nothing_is_worse_and_is_the_same_on_another_line
     monkeypatch.setattr(options, "STEPS", 200)
     edit(COUNTER, *LOCKING)
     edit(COUNTER, "import sys\n", DYING_THREAD)
-    assert "✗ counter.py fails no-crash" in command(*COUNTER)[1]
+    assert "✗ counter.py failed the no-crash check" in command(*COUNTER)[1]
     edit(COUNTER, "import json\n", "import json\n\n\n")
     assert "still fails" in command(*COUNTER)[1]
 
@@ -182,7 +182,7 @@ def test_a_pass_says_if_maelstrom_would_fail_a_stale_final_read(command, is_fres
         edit(COUNTER, 'reply["value"]', 'await store(type="write", key="sync", value=next(numbers)); reply["value"]')
     code, said = command(*COUNTER, "--steps", "100")
     assert code == 0
-    assert ("Maelstrom would fail it" in said) != is_fresh
+    assert ("Maelstrom would fail this code" in said) != is_fresh
 
 
 @pytest.mark.slow
@@ -191,11 +191,11 @@ def test_runs_in_real_time_have_overlapping_requests_and_outlast_the_time_limit(
     monkeypatch.setattr(options, "SHORT_SHRINK_TIME", 1)
     code, said = command(*COUNTER, "--real-time", "--jobs", "2", "--time", "8s")
     assert code == 1
-    assert "Trying it without faults too" not in said  # That run would not end in time.
-    assert "breaks consistency" in said
+    assert "Also running without faults" not in said  # That run would not end in time.
+    assert "failed the consistency check:" in said
 
 
 @pytest.mark.slow
 def test_a_failure_that_recurs_suggests_the_same_milder_faults(command):
-    first, again = (command(*STORE)[1].partition("To test without such faults")[2].splitlines()[0] for _ in range(2))
+    first, again = (command(*STORE)[1].partition("To test without these faults")[2].splitlines()[0] for _ in range(2))
     assert first == again

@@ -74,7 +74,7 @@ RULE = "from playground import always\n@always\ndef money_stays(self):\n    retu
 def test_a_rule_is_not_applied_to_an_update_that_is_half_done(guard, pause, is_broken):
     Path("money.py").write_text(RULE)
     found = failures(scenario(ACCOUNT.format(guard=guard, pause=pause), steps="wait 1s", settings="rules = 'money.py'"))
-    assert ['broke the rule "money stays": n1 has cash=9, savings=0' in text for text in found] == [True] * is_broken
+    assert ['violated the rule "money stays": n1 has cash=9, savings=0' in text for text in found] == [True] * is_broken
 
 
 @pytest.mark.parametrize(("value", "count"), [("'x'", 0), ("os.environ['PLAYGROUND_NODE']", 1)])
@@ -157,7 +157,7 @@ WORK = {"raft.py": WRITE, "threads.py": ("--client", "client.py"), "grpc_raft.py
 def test_a_correct_raft_is_not_accused(command, script, seeds):
     generate_stubs()
     code, report = command(script, *WORK[script], seeds=seeds)
-    assert (code, "no committed entry lost or changed" in report) == (0, True), report
+    assert (code, "no committed entries lost or changed" in report) == (0, True), report
 
 
 @pytest.mark.parametrize("seeds", cases(slow=[1], long=[4]))
@@ -197,5 +197,5 @@ def test_a_log_that_is_cut_under_an_unknown_name_is_skipped_and_the_pass_says_so
     plant("raft.py", "= Role.FOLLOWER, -1", "= Role.FOLLOWER, -1; self.log = Log(self.log)")
     plant("raft.py", "sleep(HEARTBEAT)", "sleep(HEARTBEAT); self.log.compact(self.commit_index + 1)")
     code, report = command("raft.py", *WRITE, seeds=seeds)
-    assert (code, "cut by snapshots" in report) == (0, True), report
-    assert "no committed entry lost" not in report
+    assert (code, "Snapshots truncate the logs" in report) == (0, True), report
+    assert "no committed entries lost" not in report

@@ -47,7 +47,7 @@ def test_progress_must_last_and_a_failure_says_where_the_program_waits():
     source = "for _ in range(8):\n    print('tick')\n    time.sleep(1)\nthreading.Event().wait()\n"
     assert not failures(source, settings="progress = ['tick']")
     finding = failures(source, settings="progress = ['tick']\nlasting = '15s'")["progress"]
-    assert (finding.cause, finding.leads[0].text) == ("app waits at app.py, line 5", 'printed "tick"')
+    assert (finding.cause, finding.leads[0].text) == ("app is waiting at app.py, line 5", 'printed "tick"')
     assert not failures(TICKS, settings="progress = ['tick']\nlasting = '15s'")
 
 
@@ -94,14 +94,14 @@ def test_random_faults_include_sigterm_only_in_the_new_profile(capsys):
     Path("app.py").write_text(f"import signal, time\nsignal.signal(signal.SIGTERM, lambda *_: print('bye'))\n{TICKS}")
     command = ["test", "app.py", "--never", "bye", "--jobs", "1", "--seeds", "20"]
     assert _main(command) == 1
-    assert "shut down app, and restart after" in capsys.readouterr().out
+    assert "shut down app, then restart after" in capsys.readouterr().out
     assert _main([*command, "--profile", "blackouts"]) == 0
 
 
 def test_a_program_that_does_nothing_gets_no_tick(capsys):
     Path("app.py").write_text("import time\ntime.sleep(1e6)\n")
     assert _main(["test", "app.py", "--jobs", "1", "--seeds", "1"]) == 3
-    assert "printed nothing" in capsys.readouterr().out
+    assert "printed no normal output" in capsys.readouterr().out
 
 
 @pytest.mark.slow
@@ -109,4 +109,4 @@ def test_a_broken_invariant_of_a_simulated_server_is_not_the_programs_failure(ca
     monkeypatch.setattr(ProtocolInvariants, "look", lambda self, world: self.broken("n1", "is wrong", "a test"))
     Path("app.py").write_text(f"import time\n{TICKS}")
     assert _main(["test", "app.py", "--service", "redis", "--jobs", "1", "--seeds", "1"]) == 70
-    assert "not your program's fault" in capsys.readouterr().err
+    assert "not a bug in your program" in capsys.readouterr().err

@@ -63,7 +63,7 @@ def test_a_leader_that_only_adopts_a_term_is_its_leader(command, monkeypatch, fl
     skip_shrinking(monkeypatch)
     code, report, facts = command(*raft(flaw), "--seeds", "3")
     assert (code, facts["failures"][0]["check"]) == (1, "one-leader")
-    assert "goes on leading" in report
+    assert "remains leader" in report
     assert _main(["run", "tiny_raft-failure.toml"]) == 1
 
 
@@ -98,7 +98,7 @@ def test_a_thread_that_dies_in_the_dry_run_is_a_finding(command, monkeypatch, ha
 def test_a_pass_says_that_it_is_thin_and_that_nothing_is_saved(command):
     code, report, facts = command(*raft("forgetful"), "--seeds", "1")
     assert (code, [remark["kind"] for remark in facts["tried"]["remarks"]]) == (0, ["thin", "saves-nothing"])
-    assert "one run of 10 is missed with a chance of 90%" in report
+    assert "1 run in 10 would be missed with 90% probability" in report
 
 
 def test_a_pass_says_that_no_variables_were_found():
@@ -145,7 +145,7 @@ for number in range(10**6):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "words"),
-    [(SPIN, "spins without waiting (server.py, line 3)"), (POLL, "1 ms (server.py, line 3)"), (ECHO, 'like "beat N"')],
+    [(SPIN, "a busy loop (server.py, line 3)"), (POLL, "1 ms (server.py, line 3)"), (ECHO, 'like "beat N"')],
     ids=["spin", "poll", "echo"],
 )
 def test_a_slow_run_shows_where_its_time_goes(source, words, monkeypatch):
@@ -223,7 +223,7 @@ def test_a_thread_that_waits_for_its_own_lock_is_named(command, monkeypatch):
     skip_shrinking(monkeypatch)
     monkeypatch.setattr(sweep, "LONG_PATIENCE", 30_000_000)
     code, report, _ = command(*raft("relock"), "--seeds", "1")
-    assert (code, "a lock that its own thread holds" in report, "--patience" in report) == (1, True, False)
+    assert (code, "a lock that the same thread holds" in report, "--patience" in report) == (1, True, False)
 
 
 # ---------------------------------------------------------------- a verdict needs evidence
@@ -235,7 +235,7 @@ BRIEFLY = ("--workload", "echo", "--nodes", "1", "--steps", "60", "--seeds", "1"
 def test_the_end_of_a_thread_is_told_with_what_became_of_the_data(command, suffix, holds):
     code, report, _ = command(f"noisy_echo.py{suffix}", *BRIEFLY)
     assert code == 1
-    assert ("The data held: correct echoes" in report) == holds
+    assert ("The data checks passed: correct echoes" in report) == holds
 
 
 @pytest.mark.parametrize(

@@ -75,7 +75,7 @@ def test_a_store_that_is_slow_to_start_is_not_taken_for_the_exercise_that_a_help
 @pytest.mark.slow
 def test_a_failure_on_several_servers_gives_the_flag_for_one(command):
     code, report = command(CLASS + COUNTER, name="single_leader.py")
-    assert (code, "To change that: --nodes 1" in report) == (1, True)
+    assert (code, "To override: --nodes 1" in report) == (1, True)
     assert command(CLASS + COUNTER, "--nodes", "1")[0] == 0
 
 
@@ -83,7 +83,7 @@ def test_a_failure_on_several_servers_gives_the_flag_for_one(command):
 @pytest.mark.parametrize("name", ["single.py", "counter_3a.py"])
 def test_a_solution_of_an_exercise_for_one_server_passes_and_says_so(command, name):
     code, report = command(CLASS + COUNTER, name=name)
-    assert (code, "so it gets one. To change that: --nodes 3" in report) == (0, True)
+    assert (code, "so it is tested on one server. To override: --nodes 3" in report) == (0, True)
 
 
 @pytest.mark.slow
@@ -92,7 +92,7 @@ def test_a_save_after_the_dry_run_widens_the_plan(command):
         "    def on_start(self): self.set_timer('t', 40)\n    def on_timer(self, _): self.save('value', self.value)\n"
     )
     code, report = command(CLASS + IDS + late)
-    assert (code, "A later run shows that the code saves state" in report, "RESTARTS" in report) == (1, True, True)
+    assert (code, "A later run showed that the code saves state" in report, "RESTARTS" in report) == (1, True, True)
     assert command(CLASS + IDS + late, "--with", "faults=partition")[0] == 0
 
 
@@ -100,7 +100,7 @@ def test_a_save_after_the_dry_run_widens_the_plan(command):
 def test_a_pass_names_what_was_checked_and_what_narrowed_the_test(command):
     code, report = command(CLASS + IDS, "--json", "facts.json", "--seeds", "100")
     assert code == 0
-    assert "passes: no crash, progress and unique ids.\n  The code must stay available, so it" in report
+    assert "passed: progress, unique ids and no crashes.\n  The code must stay available, so only partitions" in report
     assert "never injected" not in report
     facts = json.loads(Path("facts.json").read_text())
     assert (facts["seeds"], facts["checked"]) == (2, ["no-crash", "liveness", "unique-ids"])
@@ -112,7 +112,7 @@ def test_a_program_may_talk_to_itself(command):
         "import socket\nport = socket.create_server(('', 8123))\nprint(socket.create_connection(('localhost', {})))"
     )
     code, report = command(source.format(8123))
-    assert (code, "passes: no crash and termination; no data was checked." in report) == (0, True)
+    assert (code, "passed: termination and no crashes; no data was checked." in report) == (0, True)
     assert command(source.format(8124).replace("create_connection", "socket().connect_ex"))[0] == 3
 
 
@@ -131,13 +131,13 @@ def test_ctrl_c_earns_no_tick(command, monkeypatch):
 
     monkeypatch.setattr(Examination, "_sweep", interrupt)
     code, report = command(CLASS + ECHO)
-    assert (code, "✓" in report, "undecided: Ctrl-C" in report) == (130, False, True)
+    assert (code, "✓" in report, "undecided: the test was interrupted by Ctrl-C" in report) == (130, False, True)
 
 
 def test_a_folder_is_refused_with_the_files_that_no_other_imports():
     Path("main.py").write_text("import helper")
     Path("helper.py").touch()
-    with pytest.raises(BadInput, match=r"is a folder; name the file to test, such as main\.py$"):
+    with pytest.raises(BadInput, match=r"is a directory; specify the file to test, such as main\.py$"):
         kind_of(Options(programs=(".",)))
 
 

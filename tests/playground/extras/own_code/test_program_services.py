@@ -34,13 +34,13 @@ def test_a_request_that_raft_lacks_is_named_unless_the_test_may_move(command, mo
     assert (code, "fails after sending HSET" in report) == (2, True)
     code, report = command("worker.py", "--service", "raft", worker=REDIS + WORKER)
     assert (code, "keep sending BRPOP" in report) == (2, True)
-    assert "get redis-server, because they need BRPOP" in command("worker.py", "--seeds", "1")[1]
+    assert "uses redis-server because the programs need BRPOP" in command("worker.py", "--seeds", "1")[1]
 
 
 @pytest.mark.slow
 def test_a_crash_loop_is_no_pass(command):
     code, report = command("app.py", "--restart", app="raise OSError('no route')")
-    assert (code, "crashes again and again" in report, "no route" in report) == (2, True, True)
+    assert (code, "crashes repeatedly" in report, "no route" in report) == (2, True, True)
 
 
 @pytest.mark.slow
@@ -51,8 +51,8 @@ def test_a_lost_job_is_found_without_patterns_and_blamed_on_the_programs(command
     worker = f"{REDIS}while True:\n    if job := store.brpop('jobs', 1):\n"
     worker += "        time.sleep(0.09)\n        print('shipped', job[1].decode())\n"
     code, report = command("sender.py", "worker.py", sender=sender, worker=worker)
-    assert (code, "breaks at-least-once" in report) == (1, True)
-    assert "redis-server has lost nothing that it acknowledged" in report
+    assert (code, "failed the at-least-once check" in report) == (1, True)
+    assert "redis-server lost no acknowledged writes" in report
 
 
 @pytest.mark.slow
@@ -118,7 +118,7 @@ for order in range(30):
 assert again(lambda: store.scard("orders")) == 30
 """
     code, report = command("app.py", "--lossy", "--spare", "app", app=app)
-    assert (code, "has lost acknowledged writes, as its settings allow" in report) == (1, True)
+    assert (code, "lost acknowledged writes, which its settings allow" in report) == (1, True)
     assert '"SADD orders' in report
 
 
@@ -146,7 +146,7 @@ def test_celery_loses_a_job_by_default_and_is_told_not_to_fork(command, tmp_path
     shutil.copytree(Path(__file__).parents[4] / "examples" / "task_queue", tmp_path, dirs_exist_ok=True)
     assert "--pool solo" in command("celery -A shop worker", "enqueue.py")[1]
     code, report = command("celery -A shop worker --pool solo", "enqueue.py")
-    assert (code, "breaks at-least-once" in report) == (1, True)
+    assert (code, "failed the at-least-once check" in report) == (1, True)
 
 
 @pytest.mark.long
@@ -159,7 +159,7 @@ def test_a_job_dies_with_its_celery_worker_only_if_it_was_acknowledged_early(tmp
     if setting:
         scenario.write_text(scenario.read_text().replace('# env = ["LATE_ACK=1"]', f'env = ["{setting}"]'))
     assert _main(["run", str(scenario)]) == code
-    assert ("never processed" in capsys.readouterr().out) == bool(code)
+    assert ("but not processed" in capsys.readouterr().out) == bool(code)
 
 
 @pytest.mark.long
@@ -172,4 +172,4 @@ def test_a_celery_package_in_src_is_found_and_its_prints_name_the_jobs(command):
     Path("src/shop/celery.py").write_text(f"{app}@app.task\ndef ship(job):\n    print('shipped', job)\n")
     sender = "from shop.celery import ship\nfor job in 'abc':\n    ship.delay(job)\n    print('sent', job)\n"
     report = command("celery -A shop worker --pool solo", "enqueue.py", "--seeds", "1", enqueue=sender)[1]
-    assert "WARNING/MainProcess] shipped a" in report.partition("and done at")[2]
+    assert "WARNING/MainProcess] shipped a" in report.partition("as completed after")[2]

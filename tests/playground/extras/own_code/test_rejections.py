@@ -313,7 +313,7 @@ except Exception:
     logging.error("%s", order["id"])
 """
 """Its line of success has no word of its own, so the guessed pattern matches the error too."""
-PASSES = "passes: no lost record"
+PASSES = "passed: no lost records"
 
 
 @pytest.mark.parametrize(
@@ -321,16 +321,16 @@ PASSES = "passes: no lost record"
     cases(
         slow=[(LOGS_AN_ERROR, ("--input", "orders", "--exactly-once"), "is undecided")],
         long=[
-            (SHIP, ("--record", '{"id": "{id}"}'), "breaks no-crash"),
+            (SHIP, ("--record", '{"id": "{id}"}'), "failed the no-crash check"),
             (SHIP, ("--restart",), "is undecided"),
-            ("ship(order)", (), "breaks no-crash"),
+            ("ship(order)", (), "failed the no-crash check"),
             (LOGS_AN_ERROR, ("--processed", r"shipped (\S+)"), "is undecided"),
-            (LOGS_AN_ERROR, ("--never", "invalid"), "breaks always"),
+            (LOGS_AN_ERROR, ("--never", "invalid"), "failed the always check"),
             (LOGS_AN_ERROR, ("--processed", r"record-\d+"), PASSES),
             ('print("shipped", order["id"], file=sys.stderr)', (), PASSES),
             ('print({"id": order["id"], "errors": [], "error": None})', (), PASSES),
             ('print("stored", order)', ("--record", '{"id": "{id}", "status": "failed"}'), PASSES),
-            (DROPS_UNDER_FAULTS, ("--seeds", 30), "counts as work only if you name it"),
+            (DROPS_UNDER_FAULTS, ("--seeds", 30), "counts as work only if you match it"),
         ],
     ),
 )

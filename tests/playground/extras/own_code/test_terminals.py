@@ -89,8 +89,8 @@ def test_a_start_line_is_read_as_a_shell_would_and_survives_saving(line, expecte
         (["store.py <"], "the name of a file must follow <"),
         (["store.py < missing.txt"], "missing.txt"),
         (["ID=1"], "it names no script"),
-        ([*STORES, "--write", "set x 1"], "--write needs {value}"),
-        ([*STORES, "--write", "set x {value}"], "no program reads its input"),
+        ([*STORES, "--write", "set x 1"], "it must contain {value}"),
+        ([*STORES, "--write", "set x {value}"], "no program reads standard input"),
         ([*STORES, "--write", "curl https://localhost:7001/{value}"], "speaks only http://"),
         ([*STORES, "--write", "curl localhost:7001 -F a={value}"], "unrecognized arguments: -F"),
     ],
@@ -149,7 +149,9 @@ def test_a_curl_line_for_one_server_reaches_each():
         (PROMPTS, "prompt_node0 and prompt_node1 wait for input"),
         (STORES, "the programs wait for requests"),
         pytest.param(
-            (*STORES, "--write", "curl localhost:7001 -d {value}"), "no write works (HTTP 501", marks=pytest.mark.long
+            (*STORES, "--write", "curl localhost:7001 -d {value}"),
+            "no write succeeds (HTTP 501",
+            marks=pytest.mark.long,
         ),
     ],
 )
@@ -161,9 +163,7 @@ def test_programs_that_get_no_work_get_no_faults_and_no_tick(command, arguments,
 @pytest.mark.slow
 def test_a_pass_without_writes_says_how_to_send_some(command):
     code, report = command("elect.py 0", "elect.py 1", "elect.py 2")
-    assert (code, "only elections were tested" in report, report.count("To change that: --write")) == (0, True, 1), (
-        report
-    )
+    assert (code, "only elections were tested" in report, report.count("To override: --write")) == (0, True, 1), report
 
 
 @pytest.mark.slow
@@ -278,7 +278,7 @@ def electors(arguments, steps):
 def test_elections_that_run_away_after_a_fault_break_progress():
     steps = "hold * -> *\nwait 7500ms\nrelease * -> *"
     failure = failure_of(electors("storm", steps), 1)
-    assert "the elections do not end" in failure.check.findings[0].sentence
+    assert "elections do not converge" in failure.check.findings[0].sentence
     assert failure.whole.until < 9_000_000  # It is not watched for `lasting`.
     assert failure_of(electors("", steps), 1) is None
 
@@ -304,4 +304,4 @@ def test_typed_lines_are_compared_and_a_failure_opens_with_what_is_simulated(com
     Path("prompt_node.py").write_text("import grpc\n" + Path("prompt_node.py").read_text())
     code, report = command(*(f"{line} < lines" for line in PROMPTS), "--applied", r"applied (\d+): (.*)")
     opening, _, failure = report.partition("✗")
-    assert (code, "gRPC is simulated" in opening, "apple from 1" in failure) == (1, True, True), report
+    assert (code, "gRPC library is simulated" in opening, "apple from 1" in failure) == (1, True, True), report

@@ -83,7 +83,7 @@ def test_a_pass_without_any_seed_says_so(tested, clock):
     clock.jumps_in(Examination, "_sweep", 1_000)
     code, report, facts = tested("node_class.py", "none", "--steps", "1000")
     assert (code, facts["seeds"]) == (0, 0)
-    assert "No full simulation has come to its end in time" in report
+    assert "No full simulation finished within the time limit" in report
 
 
 @pytest.mark.slow
@@ -91,7 +91,7 @@ def test_a_failure_is_told_although_its_shrinking_was_broken_off(tested, clock):
     clock.jumps_in(Shrinker, "shrink", 260)
     code, report, facts = tested("node_class.py", "stalls-early")
     assert (code, facts["failures"][0]["check"]) == (1, "liveness")
-    assert "The time limit has stopped the shrinking" in report
+    assert "Shrinking stopped at the time limit" in report
 
 
 @pytest.mark.slow
@@ -99,11 +99,11 @@ def test_a_failure_that_was_not_confirmed_forbids_a_pass(tested, clock):
     clock.jumps_in(searching, "realized", 1_000)
     code, report, _ = tested("node_class.py", "stalls-early")
     assert code == 3
-    assert "a run has failed, and there was no time to repeat it (for " in report
+    assert "a run failed, but there was no time to reproduce the failure (for " in report
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("step", "words"), [("failure_of", "no time to repeat"), ("shrunk", "KeyError")])
+@pytest.mark.parametrize(("step", "words"), [("failure_of", "no time to reproduce"), ("shrunk", "KeyError")])
 def test_a_failing_seed_is_told_however_far_it_got(tested, clock, step, words):
     clock.jumps_in(seed_sweep, step, 1_000)
     code, report, facts = tested("redis_worker.py", "crashes-in-the-background")
@@ -116,7 +116,7 @@ def test_a_pass_names_the_seed_that_was_given_up(tested, clock):
     clock.jumps_in(seed_sweep.SeedSweep, "_examine", 200)
     code, report, facts = tested("redis_worker.py")
     assert (code, facts["seeds"] > 0) == (0, True)
-    assert f"Seed {facts['seeds'] + 1} was given up" in report
+    assert f"Seed {facts['seeds'] + 1} was aborted" in report
     assert "given-up" in [remark["kind"] for remark in facts["tried"]["remarks"]]
 
 

@@ -147,7 +147,7 @@ def test_talk_alone_is_not_called_progress(capsys):
     Path("app.py").write_text(POLLER)
     code, report, facts = report_of(capsys, "app.py")
     assert (code, facts["checked"]) == (0, ["no-crash"])
-    assert "passes: no crash. Nothing else was checked." in report
+    assert "passed: no crashes. Nothing else was checked." in report
     assert "--progress PATTERN" in report
     assert "progress" in report_of(capsys, "app.py", "--progress", "tick")[2]["checked"]
 

@@ -63,7 +63,7 @@ def story(failure):
 def test_shrinking_keeps_no_fault_that_only_makes_the_run_long_enough(report, monkeypatch):
     monkeypatch.setattr(Examination, "_look_without_faults", lambda self: None)
     (failure,) = report(*DEAD_TASKS)["failures"]
-    assert "It fails without any fault." in story(failure)
+    assert "The failure occurs without any faults." in story(failure)
 
 
 @pytest.mark.slow
@@ -71,7 +71,7 @@ def test_a_failure_that_nothing_has_shrunk_is_not_blamed_on_its_faults(report, m
     monkeypatch.setattr("playground.extras.own_code.sweep.shrunk", lambda failure, *limits: failure)
     found = report(*DEAD_TASKS)
     (failure,) = found["failures"]
-    assert "It fails without any fault." in story(failure)
+    assert "The failure occurs without any faults." in story(failure)
     assert not found["lesser_failures"]
 
 
@@ -80,8 +80,8 @@ def test_reads_that_are_never_answered_come_before_a_crash_that_needs_a_fault(re
     found = report(*counter(CRASH, read="pass"))
     (failure,) = found["failures"]
     assert failure["check"] == "liveness"
-    assert "It fails without any fault." in story(failure)
-    assert "n0 gets read" in story(failure)
+    assert "The failure occurs without any faults." in story(failure)
+    assert "n0 receives read" in story(failure)
     assert [lesser["check"] for lesser in found["lesser_failures"]] == ["no-crash"]
 
 
@@ -103,7 +103,7 @@ def test_a_request_that_never_succeeds_is_mentioned_even_if_no_check_demands_it(
 def test_a_failure_that_needs_a_fault_stands_alone_if_all_else_works(report):
     found = report(*counter(LOSS))
     assert ([failure["check"] for failure in found["failures"]], found["lesser_failures"]) == (["consistency"], [])
-    assert "This needs a restart." in found["said"]
+    assert "the failure requires a restart." in found["said"]
 
 
 BLOCKING = """
@@ -124,7 +124,7 @@ def test_its_trace_does_not_suggest_that_a_service_was_slow(report, seed):
     Path("ids.py").write_text(BLOCKING)
     flags = "--workload", "unique-ids", "--with", "faults=delay+pause", "--steps", "20", "--seed", str(seed)
     (failure,) = report("ids.py", *flags)["failures"]
-    assert "gets ts_ok" in story(failure)
+    assert "receives ts_ok" in story(failure)
 
 
 RECOVERING = """

@@ -84,6 +84,7 @@ IDLE = {
     "same-applied": ("print('applied 1 a')", "--applied 'applied (.) (.)'"),
     "same-store": node("echo", "last_applied, store = 0, {}", echo=ECHO),
     "at-least-once": ("print('sent 1')", "--acknowledged 'sent (.)'"),
+    "durable-output": (CRASH, "--output-file out.txt --allow no-crash"),
     "at-most-once": (CRASH, "--exactly-once --allow no-crash"),
     "in-order": ("print('sent 1')\nprint('done 1')", f"{RECORDS} --in-order"),
     "rule": node("echo", "@always\n    def says_nothing(servers): pass", echo=ECHO),
@@ -192,7 +193,9 @@ HOLDERS = {
 @pytest.mark.parametrize(("source", "clash"), HOLDERS.values(), ids=HOLDERS)
 def test_threads_and_tasks_are_holders_and_heartbeats_are_not(source, clash):
     settings = "acquired = 'entered(?P<token>.)?'\nreleased = 'left|lost'"
-    assert ["took the lock" in failure for failure in failures(scenario(source, settings=settings))] == [True] * clash
+    assert ["acquired the lock" in failure for failure in failures(scenario(source, settings=settings))] == [
+        True
+    ] * clash
 
 
 @pytest.mark.slow
@@ -208,17 +211,17 @@ def test_threads_that_may_be_rivals_narrow_the_claim(command):
 def test_leaders_without_terms_are_counted_in_the_end(command, servers, code):
     source, _ = node("election", "def on_start(self): self.role = 'leader'")
     found, tick, _ = command(source, f"--nodes {servers} --steps 60")
-    assert (found, "one leader in the end" in tick, "per term" in tick) == (code, code == 0, False)
+    assert (found, "one leader at the end" in tick, "per term" in tick) == (code, code == 0, False)
 
 
 @pytest.mark.slow
 def test_a_headline_counts_the_seeds_if_the_time_has_left_few(command, monkeypatch):
     monkeypatch.setattr(options, "SWEEP_TIME", 0)
     monkeypatch.setattr(options, "LEAST_SEEDS", 2)
-    assert command(HELLO, effort="")[1].endswith("the time ended after 2 seeds.")
+    assert command(HELLO, effort="")[1].endswith("the time limit expired after 2 seeds.")
 
 
 @pytest.mark.slow
 def test_a_failure_is_named_before_it_is_shrunk(command):
     errors = command(HELLO, "--never hello")[2]
-    assert errors.index('fails always: it printed "hello"') < errors.index("Shrinking")
+    assert errors.index('failed the always check: it printed the forbidden line "hello"') < errors.index("Shrinking")

@@ -69,7 +69,7 @@ def _arguments(command: str) -> list[str]:
     try:
         words = [command] if os.path.isfile(command) else [os.path.expanduser(each) for each in shlex.split(command)]
     except ValueError as error:
-        raise BadInput(f'"{brief(command)}" is not a command: {str(error).lower()}') from None
+        raise BadInput(f'invalid command "{brief(command)}": {str(error).lower()}') from None
     if not words:
         raise BadInput('--node needs a command, like "python3 my_node.py", or the file of a Python class')
     first = words[0]

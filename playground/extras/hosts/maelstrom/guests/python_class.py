@@ -307,12 +307,14 @@ def _advice(kind: type, method: str) -> str:
     methods = [name for name in dir(kind) if name not in taken and inspect.isfunction(getattr(kind, name))]
     names = {name.removeprefix("on_"): name for name in methods}
     close = get_close_matches(method.removeprefix("on_"), names, n=1)
-    return f"the nearest is {names[close[0]]}" if close else ""
+    return f"the closest match is {names[close[0]]}" if close else ""
 
 
 def _no_handler(kind: type, method: str, body: Body) -> Remark:
     what = f'the timer "{body.get("name")}"' if method == "on_timer" else f'the message "{body["type"]}"'
-    return Remark(f"no-handler {method}", f"nothing handles {what}: there is no method {method}", _advice(kind, method))
+    return Remark(
+        f"no-handler {method}", f"no handler for {what}: method {method} is not defined", _advice(kind, method)
+    )
 
 
 def _node_of(kind: type, modules: Iterable[ModuleType] = ()) -> Node | MachineNode:

@@ -188,7 +188,9 @@ class PythonProgram:
     def fall_back(self, reason: str) -> None:
         """Run in real time from now on. `reason` follows the program's name."""
         self.refusal = f"{calls.script_of(self._invocation.arguments)} {reason}"
-        inform(f"{self.refusal}. So it runs in real time, where runs do not repeat and cannot be searched.")
+        inform(
+            f"{self.refusal}. It therefore runs in real time, where runs are not reproducible and cannot be searched."
+        )
 
 
 def _script_of(arguments: tuple[str, ...]) -> str:
@@ -348,7 +350,7 @@ class _Turn(msgspec.Struct):
         """Standard output is taken, so people log to a file, and then look for it."""
         names = change.names if type(change) is calls.Renamed else ()
         if created := next((name for name, file in names if file > 0), ""):
-            fact = f"{created} was written to the simulated disk, so it is not in your folder"
+            fact = f"{created} was written to the simulated disk, so it is not in your directory"
             advice = "add --real-time to get real files, or log to standard error"
             self.remarks += (Remark("simulated-file", fact, advice),)
 

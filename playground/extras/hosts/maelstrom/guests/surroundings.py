@@ -66,7 +66,7 @@ class Turn:
             places = [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)]
             place = next((f" ({file}, line {line})" for file, line in reversed(places) if self.is_own(file)), "")
             fact = f"a server caught and logged {type(error).__name__}: {brief(str(error), 120)}{place}"
-            self.remarks.append(Remark("traceback", fact, "to see how it came about, let the handler raise it"))
+            self.remarks.append(Remark("traceback", fact, "to see the steps that led to it, let the handler raise it"))
 
 
 _current = threading.local()
@@ -100,7 +100,7 @@ def _clock(turn: Turn, real: Any) -> Any:
 
 def _sleep(turn: Turn, real: Any, seconds: float) -> None:
     if place := turn.caller():
-        turn.remarks.append(Remark("sleep", f"time.sleep() ({place}) lets no time pass in a class", NO_WAITING))
+        turn.remarks.append(Remark("sleep", f"time.sleep() ({place}) does not advance time in a class", NO_WAITING))
     else:
         real(seconds)
 
@@ -130,7 +130,7 @@ def _open(turn: Turn, real: Any, file: Any, mode: str = "r", *arguments: Any, **
             raise
     turn.note_file(file, is_written)
     if is_written:
-        fact = f"a test changes no real file, so what the class wrote to {os.path.basename(file)} was discarded"
+        fact = f"a test never changes real files, so the class's writes to {os.path.basename(file)} were discarded"
         turn.remarks.append(Remark("discarded-file", fact, "use print for a log, and self.save for data"))
     return real(os.devnull if is_written else file, mode, *arguments, **keywords)
 
@@ -216,7 +216,7 @@ class Surroundings:
         self.remarks: list[Remark] = []
         """What the text alone shows."""
         if found := re.search(r"\b(datetime\.(now|utcnow|today))\(", text):
-            fact = f"{found[1]}() reads the real clock, so a run may not repeat"
+            fact = f"{found[1]}() reads the real clock, so runs may not be reproducible"
             self.remarks.append(Remark("real-clock", fact, "use self.now"))
 
     @contextmanager

@@ -83,7 +83,7 @@ def _decoded(text: str) -> Declared:
     try:
         return msgspec.json.decode(text or "{}", type=Declared)
     except MALFORMED:
-        raise BadInput('the setting "declared" is damaged; leave it out, since --node sets it') from None
+        raise BadInput('the setting "declared" is damaged; omit it, because --node sets it') from None
 
 
 def requests_of(settings: MaelstromSettings) -> Mapping[str, Rpc]:

@@ -252,7 +252,7 @@ class Referee:
             opening = f"reached a state in which {statement.title}" if node else statement.title
             sentence = f"{opening} {outcome.why}"
             return Violation(statement.check, node, sentence, self._step, outcome.exception, outcome.attribute)
-        opening = f"broke {statement.title}" if node else f"{statement.title} does not hold in the end"
+        opening = f"violated {statement.title}" if node else f"{statement.title} does not hold at the end"
         values = self._values(outcome)
         if len(values) > LONGEST_VALUES:
             values = "" if outcome.why else f"{values[:LONGEST_VALUES]}…"

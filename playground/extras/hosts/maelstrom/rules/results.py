@@ -17,8 +17,10 @@ from playground.io.escaping import visible
 
 RULE = "rule"
 """The kind of `Seen` for a rule that was true."""
-HOLDS = {"always": "holds after every step", "in_the_end": "holds in the end", "sometimes": "holds sometimes"}
-UNCHECKED = Remark("unchecked", "nothing says what is right", "give the workload a model, or state a rule with @always")
+HOLDS = {"always": "holds after every step", "in_the_end": "holds at the end", "sometimes": "holds sometimes"}
+UNCHECKED = Remark(
+    "unchecked", "no correctness properties are defined", "give the workload a model, or state a rule with @always"
+)
 
 
 def results_of(referee: Referee, findings: Findings, end: int | None) -> Iterator[CheckResult]:
@@ -36,7 +38,7 @@ def results_of(referee: Referee, findings: Findings, end: int | None) -> Iterato
             finding = Finding(violation.sentence, end, which=violation.attribute, exception=violation.exception)
             result = CheckResult(rule.check, "fail", finding.sentence, (finding,), promise=promise)
         elif result.verdict == "pass" and (not referee.held[rule.check] or (rule.when == "in_the_end" and end is None)):
-            result = replace(result, detail=f"{rule.title} was not seen to hold", saw_nothing=True)
+            result = replace(result, detail=f"{rule.title} was never observed to hold", saw_nothing=True)
         yield result
 
 
@@ -52,7 +54,7 @@ def seen_by(referee: Referee) -> tuple[Seen, ...]:
 
 
 def _seen(rule: Statement, times: int) -> Seen:
-    advice = "see that it returns True or False, and that the servers get as far as it asks"
+    advice = "check that it returns True or False, and that the servers reach the state that it describes"
     return Seen(RULE, rule.check, times, if_never=Remark("never-true", f"{rule.title} was never true", advice))
 
 

@@ -133,9 +133,9 @@ def _requests(workload: dict[Any, Any], path: str) -> dict[str, dict[str, Choice
         if not _fits([kind, *fields] if isinstance(fields, dict) else None, list[Name]):
             raise BadInput(f"{where} needs a word as its name, and a dict of fields, as in {EXAMPLE}")
         if len(fields) > MOST_FIELDS:
-            raise BadInput(f"{where} has {len(fields)} fields, and can have {MOST_FIELDS}")
+            raise BadInput(f"{where} has {len(fields)} fields; the maximum is {MOST_FIELDS}")
         if taken := next((name for name in fields if name in ADDRESSING), None):
-            raise BadInput(f'{where} cannot have a field "{taken}", because every message has that')
+            raise BadInput(f'{where} cannot have a field "{taken}", because that name is reserved')
         found[kind] = {name: _choices(values, f'{where}: "{name}"') for name, values in fields.items()}
     return found
 
@@ -184,7 +184,9 @@ def with_declarations(spec: Spec, code: Code | None, is_trusted: bool) -> Spec:
     book = rulebook(settings)
     assert book is not None, "The code has just been admitted."
     if code is None and book.rules:
-        raise BadInput(f"the rules of this lab read the attributes of a Python class, and {settings.node} is none")
+        raise BadInput(
+            f"the rules of this lab read the attributes of a Python class, but {settings.node} is not a class"
+        )
     declared = Declared(
         rules=tuple(rule.statement for rule in book.rules.values()),
         requests=book.requests,

@@ -355,7 +355,7 @@ class Batch:
         except Abandoned as reason:
             cluster.broken_off = str(reason)
         except EndlessTurn:
-            cluster.broken_off = f"a few steps or their check took more than {TURN:g} s of processor time"
+            cluster.broken_off = f"a few steps or their check took more than {TURN:g} s of CPU time"
         except OverLimit as error:
             cluster.broken_off = f"a run exceeded a limit: {error}"
         if guests.was_tainted():  # Servers may have shared a global variable. From now on they do not.

@@ -279,8 +279,8 @@ class Cluster:
 
     def _restlessness(self) -> str:
         sent = Counter(packet.message.type_name for packet in self.links.packets())
-        mostly = "".join(f', and sent {count:,} messages "{kind}"' for kind, count in sent.most_common(1))
-        return f"the servers did not come to rest in {self.most_steps:,} steps{mostly}"
+        mostly = "".join(f', and sent {count:,} "{kind}" messages' for kind, count in sent.most_common(1))
+        return f"the servers did not become idle within {self.most_steps:,} steps{mostly}"
 
     # ------------------------------------------------------------ time
 

@@ -62,7 +62,9 @@ class Conclusion:
         facts = [*map(self._lead, reversed(self._finding.leads))]
         if more := sum(isinstance(part, Operation) for part in self._finding.evidence) - len(proof):
             last = len(self._trace.scenes)
-            facts.append(Fact(f"The proof has {counted(more, 'request')} besides the following.", last, last, ""))
+            facts.append(
+                Fact(f"The counterexample has {counted(more, 'request')} in addition to the following.", last, last, "")
+            )
         return [*facts, *map(self._fact, (*self._refused_and_seen(proof), *proof)), *self._overdue()]
 
     def _lead(self, lead: Lead) -> Fact:
@@ -89,20 +91,20 @@ class Conclusion:
         step = self._asks[operation.invoked_at or 0]
         whole = next(candidate for candidate in self._operations if candidate.invoked_at == step.at)
         began = self._trace.number(step.at)
-        asked = f"{step.client}'s {self._trace.request(step)} at {step.node}"
+        asked = f"{step.client}'s {self._trace.request(step)} request to {step.node}"
         if whole.ended_at is None:
             when = "After the faults" if self._trace.is_left_out(step.at) else f"Step {began}"
-            return Fact(f"{when}: {asked} begins, and is never answered.", began, began, step.node)
+            return Fact(f"{when}: {asked} was sent but never received a response.", began, began, step.node)
         ended = self._trace.last_number(whole.ended_at)
         steps = f"Step {began}" if began == ended else f"Steps {began} to {ended}"
         if self._trace.is_left_out(whole.ended_at):
-            steps = "In the end" if self._trace.is_left_out(step.at) else f"From step {began} on"
-        text = f"{steps}: {asked} is answered: {self._trace.result(whole)}."
+            steps = "At the end" if self._trace.is_left_out(step.at) else f"From step {began} on"
+        text = f"{steps}: {asked} returned {self._trace.result(whole)}."
         if whole.outcome == "fail":
-            text += " That error promises that the request has no effect, now or later."
+            text += " This error guarantees that the request never takes effect."
         if self._trace.calm is not None and step.at > self._trace.calm.at:
             attributes = changes({}, self._narrator.latest[step.node].after)
-            text += f" {step.node} then has {', '.join(attributes)}." if attributes else ""
+            text += f" Final state of {step.node}: {', '.join(attributes)}." if attributes else ""
         return Fact(text, began, ended, step.node)
 
     def _overdue(self) -> Iterator[Fact]:
@@ -113,5 +115,5 @@ class Conclusion:
                 noun = "timers" if len(scene.overdue) > 1 else "timer"
                 timers = f"{noun} {listed(scene.overdue)}"
                 text = f"Step {number}: {scene.node}'s {timers} had not fired yet."
-                text += " Timers may be late, as after a pause."
+                text += " Timers can fire late, for example after a pause."
                 yield Fact(text, number, number, scene.node)

@@ -51,7 +51,7 @@ class Tally(Struct):
         effort = cluster.turns + BOOT * len(cluster.names)
         evidence = of_servers([host.lives for host in cluster.hosts.values()])
         if cluster.broken_off:
-            remark = Remark("broken-off", f"a run was broken off, because {cluster.broken_off}")
+            remark = Remark("broken-off", f"a run was aborted because {cluster.broken_off}")
             evidence = evidence.plus(Evidence(remarks=(remark,)))
         self.add(Tally(effort, counts, clients.made, clients.succeeded, evidence))
 

@@ -19,7 +19,7 @@ MOST_PRINTED = 4
 """Lines under one entry of a folded story."""
 CONTINUATION = re.compile(r"""(\w+: )?[\s{}\[\]()'"]""")
 """The beginning of a line that is a piece of a value, perhaps after the name of its server."""
-ANSWERS = "ANSWERS"
+ANSWERS = "REPLIES to"
 """Begins each effect that is an answer to a client."""
 
 
@@ -58,7 +58,7 @@ class Entry:
     def clauses(self) -> list[str]:
         head = f"{listed(self.nodes)} {self.what}".strip()
         if self.sources:
-            verb = "gets" if len(self.nodes) == 1 else "get"
+            verb = "receives" if len(self.nodes) == 1 else "receive"
             head = f"{listed(self.nodes)} {verb} {self.what} from {listed(self.sources)}"
         parts = list(self.effects)
         if self.lost:

@@ -144,7 +144,7 @@ class Folding:
             if is_cause or len(stretch) < 2:
                 yield from stretch
             else:
-                yield self._gap(stretch, "which do not lead to the failure")
+                yield self._gap(stretch, "unrelated to the failure")
 
     def _is_idle(self, entry: Entry) -> bool:
         """Whether the entry is a timer that does nothing, or only repeats messages that are lost again.
@@ -192,8 +192,8 @@ class Folding:
         actor = first.nodes[0]
         others = [name for name in dict.fromkeys(name for entry in exchange for name in entry.nodes) if name != actor]
         kinds = dict.fromkeys(entry.what.partition("(")[0] for entry in exchange[1:])
-        how = f"and is elected after talking to {listed(others)}" if "role=leader" in net[actor] and others else ""
-        how = how or f"and talks to {listed(others or ['itself'])} ({', '.join(kinds)})"
+        how = f"and is elected after contacting {listed(others)}" if "role=leader" in net[actor] and others else ""
+        how = how or f"and contacts {listed(others or ['itself'])} ({', '.join(kinds)})"
         effects = net.pop(actor)
         are_voters = "role=leader" in effects and all({*changed} <= {*effects} for changed in net.values())
         for same, nodes in groupby((name for name in net if net[name] and not are_voters), key=net.__getitem__):
@@ -214,12 +214,12 @@ class Folding:
                 found += stretch
             else:
                 answers = sum(len(entry.answers) for entry in stretch)
-                found.append(self._gap(stretch, f"with {counted(answers, 'answer')}"))
+                found.append(self._gap(stretch, f"with {counted(answers, 'response')}"))
         return [*found, *entries[-END:]]
 
     def _gap(self, entries: list[Entry], remark: str) -> Entry:
         whole = self._summed_up(entries)
-        what = f"(steps left out, {remark})"
+        what = f"(steps omitted, {remark})"
         return Entry(whole.first, whole.last, what=what, lost=whole.lost, fate=whole.fate, paused=whole.paused)
 
     def _summed_up(self, entries: list[Entry]) -> Entry:

@@ -145,7 +145,7 @@ class Follower:
             elif not step.is_idle:
                 put_off.append(step)
         cluster.next_id = next(self._new_ids)
-        return f"there is no {put_off[0].in_words} any more" if put_off else ""
+        return f"the {put_off[0].in_words} is missing from the run" if put_off else ""
 
     def _steps_after_setup(self) -> Iterator[SavedStep]:
         """The saved steps, without those of an old schedule that the prelude has already taken."""

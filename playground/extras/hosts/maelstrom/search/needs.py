@@ -23,10 +23,10 @@ from playground.io.wording import listed
 WORDS = {
     "loses_power": "a power loss",
     "restarts": "a restart",
-    "copies": "a duplicate",
-    "reorders": "a message that overtakes another",
-    "pauses": "a server that pauses",
-    "delays": "a slow message",
+    "copies": "a duplicate message",
+    "reorders": "a reordered message",
+    "pauses": "a server pause",
+    "delays": "a delayed message",
     "loses": "a lost message",
 }
 """By field of `Tolerance`. They are left out in this order, so that the most common faults remain as the reason."""
@@ -39,7 +39,7 @@ class Needs(Record, frozen=True):
     """Without the `faults`, which are fields of `Tolerance`, the steps do not fail in this way."""
 
     faults: tuple[str, ...] = ()
-    sentence: str = "This needs no fault."
+    sentence: str = "The failure requires no faults."
 
 
 def needs_of(failed: Cluster, steps: list[Step], attempt: Attempt) -> Needs:
@@ -62,9 +62,7 @@ def needs_of(failed: Cluster, steps: list[Step], attempt: Attempt) -> Needs:
         reasons.append(_in_words(least, run, partial(failure_under, Tolerance.only(least))))
         left = Tolerance.only(left.faults - least)
         run = failure_under(left) if left.faults else None
-    return Needs(
-        tuple(needed), f"This needs {', or else '.join(reasons)}. Without that, the same steps do not fail in this way."
-    )
+    return Needs(tuple(needed), f"With these steps, the failure requires {', or else '.join(reasons)}.")
 
 
 def without_slow_services(failed: Cluster, steps: list[Step], attempt: Attempt) -> Cluster | None:
@@ -108,7 +106,7 @@ def _in_words(faults: set[str], run: Cluster, fails_with_delays_of: Callable[[fl
     if least < len(lengths):
         packet = delays[lengths[least]]
         service = packet.message.src if packet.source == SERVICES_NODE else packet.message.dest
-        words["delays"] = f"a {service or 'message'} that takes over {roughly(lengths[least])}"
+        words["delays"] = f"a {f'{service} call' if service else 'message'} that takes over {roughly(lengths[least])}"
     named = faults - {"restarts"} if "loses_power" in faults else faults
     return listed([words[fault] for fault in words if fault in named])
 

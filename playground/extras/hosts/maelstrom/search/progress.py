@@ -108,7 +108,7 @@ class Progress:
                 return False
             if not is_served:
                 cluster.mark_calm(place, calm_since)
-                sentence = f"for {write_duration(round(waited, -5))} without any fault, {self._missing(kind, key)}"
+                sentence = f"for {write_duration(round(waited, -5))} without faults, {self._missing(kind, key)}"
                 raise Stuck(LIVENESS, Finding(sentence, began), cause=kind)
             slowest = max(slowest, waited)
         cluster.recoveries.append(slowest)
@@ -138,7 +138,7 @@ class Progress:
         call = self._clients.last_call
         assert call is not None, "A client has asked."
         others = any(other != key for _, other in self._clients.worked) and self._workload not in ("lock", OWN)
-        of_key = f" of the key {key}" if others else ""
+        of_key = f" of key {key}" if others else ""
         return f"no {call.request}{of_key} succeeded at any server"
 
     def _serve(self, kind: str, key: int) -> bool:

@@ -134,7 +134,7 @@ def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[S
     searched = findings.so_far()
     doubts = [doubt.fact for doubt in searched.evidence.doubts]
     if result.is_cut_short:
-        doubts.append("the time ran out")
+        doubts.append("the time limit expired")
     if result.lead:
         doubts.append("the cluster is slow to recover")
     return searched, visible(next(iter(doubts), result.obstacle))
@@ -170,7 +170,7 @@ class Findings:
     def take(self, result: Result | str) -> None:
         """Add the result of a batch, or the text that says why it has none."""
         if isinstance(result, str):
-            self._doubts.append(Remark("search-ended", result, "look for what takes your code so much memory or time"))
+            self._doubts.append(Remark("search-ended", result, "check why your code uses so much memory or time"))
             return
         self._has_gap |= result.is_cut_short
         if not self._has_gap:
@@ -180,7 +180,7 @@ class Findings:
         if result.refusal:
             self._doubts.append(Remark("refused", visible(result.refusal), "add --real-time to sweep it in real time"))
         if result.unrepeated:
-            fact = f"{visible(result.unrepeated)} failed, and passed when the same steps were taken again"
+            fact = f"{visible(result.unrepeated)} failed, but passed when the same steps were replayed"
             self._doubts.append(unrepeated(fact, self._sources))
         if result.lead and (self._failure is None or len(result.lead.told.steps) < self._failure.steps):
             try:
@@ -189,7 +189,7 @@ class Findings:
                 self._doubt_for_lack_of_time(result.lead.sentence)
 
     def _doubt_for_lack_of_time(self, sentence: str) -> None:
-        fact = f"a run has failed, and there was no time to repeat it ({visible_sentence(sentence)})"
+        fact = f"a run failed, but there was no time to reproduce the failure ({visible_sentence(sentence)})"
         self._doubts.append(Remark(OUT_OF_TIME, fact))
 
     def _confirm(self, lead: Lead) -> None:
@@ -205,7 +205,7 @@ class Findings:
             if not has_failed and not lead.is_stuck:
                 raise BadInput("the check passed there")
         except (BadInput, ValueError) as error:
-            fact = f"the simulator did not repeat a failure of {visible(check)} ({error})"
+            fact = f"the simulator did not reproduce a failure of {visible(check)} ({error})"
             self._doubts.append(unrepeated(fact, self._sources))
             return
         if has_failed:
@@ -304,7 +304,7 @@ def _spread(node: str, source: str | None, tasks: Iterator[Task], jobs: int) -> 
             try:
                 yield result_of(waiting.popleft())
             except workers.deaths:
-                yield "a process of the search has died, perhaps because memory ran out"
+                yield "a search worker process died, possibly because it ran out of memory"
             waiting.extend(workers.submit(run_batch, node, source, task) for task in islice(tasks, 1))
 
 

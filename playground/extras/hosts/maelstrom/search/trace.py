@@ -167,15 +167,17 @@ class Trace:
         if step.kind == RESTART:
             return f"loses power and RESTARTS ({_fate_of_saves(step)})" if step.loses_writes else "RESTARTS"
         epoch = sum(other.kind == MEMBERS and other.at <= step.at for other in self.cluster.steps)
-        converge = f"the servers get {write_duration(self.cluster.plan.settle)} to converge"
-        then = "clients try one server after another" if self._check == LIVENESS else converge
+        converge = f"the servers have {write_duration(self.cluster.plan.settle)} to converge"
+        then = "clients try each server in turn" if self._check == LIVENESS else converge
         has_faults = self._needs is None or self._needs.faults
         return {
-            FIRE: {WAKE: "wakes up", NEWS: "hears of the new members"}.get(step.timer, f"times out ({step.timer})"),
+            FIRE: {WAKE: "wakes up", NEWS: "learns of the membership change"}.get(
+                step.timer, f"times out ({step.timer})"
+            ),
             MEMBERS: f"{'JOINS' if step.amount else 'LEAVES'} (epoch {epoch})",
-            STALL: "has a disk that STALLS: nothing that it sends after its next save leaves",
+            STALL: "has a disk that STALLS: all messages after its next save are blocked",
             WAIT: f"Time passes: {roughly(step.amount)}",
-            CALM: f"{'All faults end, and' if has_faults else 'Now'} {then} (repeated steps are left out)",
+            CALM: f"{'All faults end, and' if has_faults else 'Now'} {then} (repeated steps omitted)",
         }[step.kind]
 
     def _message(self, message: Message) -> str:

@@ -17,8 +17,8 @@ CAUSES = (
     ),
     (
         r"os\.urandom|secrets\.\w+|uuid\.uuid[14]|random\.(SystemRandom|Random|seed)",
-        "draws numbers that the seed does not decide",
-        "use the functions of random, such as random.random()",
+        "uses random numbers that do not come from the seed",
+        "use the random module, as in random.random()",
     ),
     (r"threading\.(Thread|Timer)", "starts a real thread", "use set_timer"),
     (r"open", "keeps state in a real file", "use save and load"),
@@ -26,8 +26,8 @@ CAUSES = (
 )
 """The full name of a function, what code that calls it does, and what to do instead. The likeliest comes first."""
 UNKNOWN = (
-    "if your code iterates over a set of strings, sort it; otherwise this is a bug of the playground, so please "
-    "report it with your file"
+    "if your code iterates over a set of strings, sort it; otherwise this is a "
+    "bug in the playground, so please report it with your file"
 )
 
 

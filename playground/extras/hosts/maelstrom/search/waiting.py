@@ -13,8 +13,8 @@ from playground.io.wording import listed
 LONGEST_ATTRIBUTE = 30
 MOST_ATTRIBUTES = 8
 NO_RETRIES = (
-    "No server has ever set a timer, so nothing repeats a lost message. If your algorithm assumes that none is lost, "
-    "add --with faults=none."
+    "No server ever set a timer, so lost messages are never retried. If your algorithm "
+    "assumes reliable delivery, add --with faults=none."
 )
 
 
@@ -48,8 +48,8 @@ class Standstill:
         operation = next(one for one in self._cluster.clients.history.operations if one.invoked_at == step.at)
         asked = f"{step.client}'s {step.call.request}"
         if operation.ended is None:
-            return f"{node} never answers {asked}."
-        return f"{node} answers {asked}: {result_of(operation, self._cluster.plan.settings.workload)}."
+            return f"{node} never responds to {asked}."
+        return f"{node} responds to {asked}: {result_of(operation, self._cluster.plan.settings.workload)}."
 
     def _traffic(self, node: str) -> str:
         sent = [packet for packet in self._packets if packet.source == node]
@@ -57,20 +57,20 @@ class Standstill:
         got = _types(packet for packet in self._packets if packet.target == node and packet.sent_at > self._since)
         timer = "" if self._cluster.hosts[node].timers else ", and has no timer set"
         if recent:
-            gets = f"{',' if timer else ' and'} gets {got or 'nothing'}"
+            gets = f"{',' if timer else ' and'} receives {got or 'nothing'}"
             return f"It sends {_types(recent)} to {_targets(recent)}{gets}{timer}."
-        idle = f"It {f'gets {got} but sends nothing' if got else 'waits for a message'}{timer}."
+        idle = f"It {f'receives {got} but sends nothing' if got else 'is waiting for a message'}{timer}."
         last = [packet for packet in sent if packet.sent_at == sent[-1].sent_at]
         if not last:
             return idle
-        fate = "" if any(packet.deliveries for packet in last) else ", and that was lost"
+        fate = "" if any(packet.deliveries for packet in last) else ", which was lost"
         return f"{idle} It last sent {_types(last)} to {_targets(last)} {self._when(last[0].sent_at)}{fate}."
 
     def _state(self, node: str) -> str:
         latest = self._narrator.latest[node]
         attributes = changes(self._narrator.boots[node].after, latest.after)
         brief = [attribute for attribute in attributes if len(attribute) <= LONGEST_ATTRIBUTE][:MOST_ATTRIBUTES]
-        return f"It has {', '.join(brief)}." if brief else ""
+        return f"Its state is {', '.join(brief)}." if brief else ""
 
 
 def _sent_at(packet: Packet) -> int:

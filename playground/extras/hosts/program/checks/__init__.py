@@ -13,7 +13,7 @@ GUARANTEES = {
     "linearizable": "the results of the clients' functions could all have come from a single copy of the data",
     "always": "every `always` and every rule holds, and no line matches a pattern in `never`",
     "eventually": "every `eventually` comes true, every such pattern is printed, and the programs in `ends` end",
-    "progress": "each sign of progress comes again, as long as at most a minority of the servers is dead",
+    "progress": "each progress signal keeps recurring, as long as at most a minority of the servers is down",
     "at-least-once": "every acknowledged record is processed",
     "at-most-once": "with `exactly_once`, no record is processed twice",
     "in-order": "with `in_order`, the records of a key are first processed in the order of their acknowledgement",

@@ -27,5 +27,7 @@ class Applied:
             self._findings.add(SAME_APPLIED, f"at index {brief(index)}, {values}", nodes, leads=leads)
 
     def seen(self) -> tuple[Seen, ...]:
-        never = Remark("unmatched", "no two programs printed the same index", "see that followers print it too")
+        never = Remark(
+            "unmatched", "no two programs printed the same index", "check that followers also print applied entries"
+        )
         return (Seen(SAME_APPLIED, "applied values compared", self._comparisons, if_never=never),)

@@ -71,7 +71,7 @@ OF_LOST_RECORDS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
 USUAL_DELAY = 2_000_000
 """Work that has been outstanding for less than this is no backlog (us)."""
 SYNC_FIRST = "Append to the output file, and call flush() and os.fsync() before committing or acknowledging"
-NO_PROOF = "but an error or a warning counts as work only if you name it with --processed PATTERN"
+NO_PROOF = "but an error or a warning counts as work only if you match it with --processed PATTERN"
 
 
 class Debt(NamedTuple):
@@ -251,7 +251,7 @@ class PromiseChecker:
         if self._settings.consensus and step.node in self._peers:
             self._raft.take(step)
             if sentence := self._elections.take(step, self._faults.are_over):
-                cause = "None of them got a leader. See that a candidate resets its election timer"
+                cause = "None of those terms elected a leader. Check that a candidate resets its election timer"
                 self._findings.add(PROGRESS, sentence, (step.node,), cause, which=RUNAWAY)
             has_stepped_down = step.before.leads and not step.reading.leads and not step.reading.is_midway
             if has_stepped_down and not self._settings.leader:
@@ -279,7 +279,7 @@ class PromiseChecker:
                 explained = f": {detail}" if detail else ""
                 self._findings.add(ALWAYS, f'"{subject}" does not hold{explained}', (node,), which=f'"{subject}"')
             case "never":
-                sentence = f'it printed "{brief(detail or "", 200)}", which it never may'
+                sentence = f'it printed the forbidden line "{brief(detail or "", 200)}"'
                 self._findings.add(ALWAYS, sentence, (node,), which=f'"{subject}"')
             case "eventually" if not holds:
                 self._open.setdefault((node, subject), at)
@@ -385,7 +385,7 @@ class PromiseChecker:
 
     def _report_stall(self, debt: Debt) -> None:
         dead = " and ".join(self._faults.dead)
-        excuse = f"only {dead} was down" if dead else "nothing was wrong"
+        excuse = f"only {dead} was down" if dead else "no faults were active"
         sentence = f"{debt.sentence}, although {excuse} for the last {write_duration(self.patience)}"
         cause, is_deadlock = self._whereabouts(debt)
         self._findings.add(
@@ -400,9 +400,9 @@ class PromiseChecker:
             machine = machine_on(self._world, node, self._service)
             waiting = machine.waiting() if isinstance(machine, ProgramMachine) else Waiting(())
             if waiting.deadlocks:
-                return f"{node} waits at {waiting.deadlocks[0]} for a lock that its own thread holds", True
+                return f"{node} is blocked at {waiting.deadlocks[0]} on a lock that the same thread holds", True
             if waiting.places:
-                found.append(f"{node} waits at {' and at '.join(waiting.places[:MOST_PLACES])}")
+                found.append(f"{node} is waiting at {' and at '.join(waiting.places[:MOST_PLACES])}")
         return "; ".join(found[:MOST_PLACES]), False
 
     # ------------------------------------------------------------ what is owed
@@ -439,18 +439,18 @@ class PromiseChecker:
         for node in self._settings.ends:
             if node in self._world.nodes and not self._has_ended(node):
                 since = self._faults.changed_at + self._settings.run_time
-                yield Debt(EVENTUALLY, f"the program on {node} has not come to its end", (node,), since)
+                yield Debt(EVENTUALLY, f"the program on {node} did not exit", (node,), since)
 
     def debts(self, until: int) -> Iterator[Debt]:
         """What has been owed since `until` or earlier, except for progress and the ends of programs."""
         for (node, name), since in self._open.items():
             if since <= until:
-                sentence = f'"{name}" has not come true' if node else f'no program has printed "{brief(name)}"'
+                sentence = f'"{name}" did not become true' if node else f'no program printed "{brief(name)}"'
                 yield Debt(EVENTUALLY, sentence, (node,) if node else (), since, f'"{brief(name)}"')
         for record, report in self.records.waiting.items():
             if report.at > until:
                 break
-            sentence = f'"{brief(record)}" was acknowledged and never processed'
+            sentence = f'"{brief(record)}" was acknowledged but not processed'
             leads = [report.lead] if report.line else []
             if complaint := self._complaints.get(record):
                 leads.append(replace(complaint.lead, text=f"{complaint.lead.text}, {NO_PROOF}"))
@@ -473,14 +473,14 @@ class PromiseChecker:
         if now - healed_at <= self.patience:
             for request in self._requests.values():
                 if request.is_step or request.at <= healed_at:
-                    yield f'"{brief(request.record)}" had yet to be acknowledged'
+                    yield f'"{brief(request.record)}" had not yet been acknowledged'
         last_fault = self._faults.changed_at
         if self._output.has_orphans and now - last_fault < USUAL_DELAY:
             yield "a restarted program could still have truncated its output files"
         if now - last_fault < self._settings.lasting:
             for node, acknowledged_at in self._senders.items():
                 if acknowledged_at <= last_fault and not self._has_ended(node):
-                    yield f"{node} had acknowledged no record since the last fault"
+                    yield f"{node} had acknowledged no records since the last fault"
 
     def awaited(self, owed_at: int, signs_since: int) -> Iterator[Debt]:
         """What the settle phase waits for: what was owed at the first instant, and signs from the second on."""
@@ -518,7 +518,7 @@ class PromiseChecker:
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         late = Findings(world)
         for debt in filter(self.is_overdue, (*self.unfinished(), *self.debts(world.now))):
-            sentence = f"{debt.sentence} within {write_duration(self.patience)} without faults"
+            sentence = f"{debt.sentence} within {write_duration(self.patience)} of fault-free operation"
             cause, is_deadlock = ("", False) if late.count(debt.check) else self._whereabouts(debt)
             if debt.check == DURABLE_OUTPUT and not is_deadlock:
                 cause = SYNC_FIRST
@@ -536,8 +536,8 @@ class PromiseChecker:
         settings = self._settings
 
         def counted_by(key: str, name: str, times: int, kind: str = PROMISE) -> Seen:
-            fact = f'no line ever matched "{brief(getattr(settings, key))}", the pattern of {key}'
-            unmatched = Remark("unmatched", fact, "compare it with what the programs print")
+            fact = f'no output ever matched the {key} pattern "{brief(getattr(settings, key))}"'
+            unmatched = Remark("unmatched", fact, "compare the pattern with the programs' output")
             return Seen(kind, name, times, if_never=unmatched if getattr(settings, key) else None)
 
         comparisons = self._applied.seen() if settings.applied else ()
@@ -570,9 +570,9 @@ class PromiseChecker:
                 f"{len(records.processed):,} processed",
             ]
         if records.repeats:
-            parts.append(f"{counted(records.repeats, 'time')} one was processed again")
+            parts.append(f"{counted(records.repeats, 'duplicate')}")
         if self._locks.acquisitions:
-            parts.append(f"a lock was taken {counted(self._locks.acquisitions, 'time')}")
+            parts.append(f"a lock was acquired {counted(self._locks.acquisitions, 'time')}")
         return ", ".join(parts)
 
 

@@ -32,4 +32,4 @@ class Elections:
         if self.has_run_away or len(self._begun) < TERMS or (took := step.at - self._begun[0]) > WITHIN:
             return ""
         self.has_run_away = True
-        return f"the elections do not end: with no fault in effect, {TERMS} terms began in {took / SECOND:.1f} s"
+        return f"elections do not converge: {TERMS} terms started in {took / SECOND:.1f} s with no faults active"

@@ -50,7 +50,10 @@ class Records:
         if (first := self.processed.get(record)) is not None:
             self.repeats += 1
             if self._exactly_once:
-                sentence = f'"{brief(record)}" was processed again; {first.node} had done so at {first.at / 1e6:.3f} s'
+                sentence = (
+                    f'"{brief(record)}" was processed again; {first.node} first '
+                    f"processed it at {first.at / 1000000.0:.3f} s"
+                )
                 nodes = tuple(dict.fromkeys((report.node, first.node)))
                 self._findings.add(AT_MOST_ONCE, sentence, nodes, leads=(report.lead, first.lead))
             return

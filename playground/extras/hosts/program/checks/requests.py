@@ -37,6 +37,6 @@ class Requests:
 
     def seen(self) -> Iterator[Seen]:
         for function, made in sorted(self._made.items()):
-            advice = f"the last one ended with: {brief(self._reasons.get(function, 'no answer'), 100)}"
+            advice = f"the last attempt ended with: {brief(self._reasons.get(function, 'no answer'), 100)}"
             never = Remark("unanswered", f"no {function} ever succeeded", advice)
             yield Seen(REQUEST, function, self._succeeded[function], made, never)

@@ -35,7 +35,7 @@ class PromiseSettling:
         if lasting := checker.lasting:
             watched_until = world.now + lasting
             while world.now < watched_until and checker.lasting:
-                yield "their progress had yet to last"
+                yield "they had not yet made sustained progress"
             yield from _until_paid(checker, since, min(world.now, watched_until))
 
     def look(self) -> str | None:
@@ -43,7 +43,7 @@ class PromiseSettling:
         return None if self._reason else self._rest.look()
 
     def why_not(self) -> str:
-        return f"the programs were still at work: {self._reason}" if self._reason else self._rest.why_not()
+        return f"the programs were still working: {self._reason}" if self._reason else self._rest.why_not()
 
 
 def _until_paid(checker: PromiseChecker, owed_at: int, signs_since: int) -> Iterator[str]:

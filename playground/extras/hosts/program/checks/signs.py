@@ -25,7 +25,7 @@ class Sign(NamedTuple):
             return f'no program has reported "{brief(self.name)}"'
         if self.kind == ANSWER:
             return f"no {self.name} has succeeded"
-        return f"nothing has been heard from {self.name or 'any program'}"
+        return f"no messages have been received from {self.name or 'any program'}"
 
     @property
     def which(self) -> str:

@@ -31,7 +31,9 @@ class Report(NamedTuple):
 
     @property
     def lead(self) -> Lead:
-        return Lead(self.at, self.node, f'printed "{brief(self.line, 200)}"' if self.line else "had it acknowledged")
+        return Lead(
+            self.at, self.node, f'printed "{brief(self.line, 200)}"' if self.line else "received the acknowledgement"
+        )
 
 
 class Statement(NamedTuple):

@@ -16,10 +16,10 @@ NEARBY = (*ITSELF, "10.0.0.", "10.1.0.", "255.")
 """How the addresses begin that lead to a node."""
 IDLE = Remark(
     "idle",
-    "the programs printed nothing or only errors, wrote nothing and talked to nobody",
-    "see that each script starts its work when it is run",
+    "the programs wrote no files, sent no messages and printed no normal output",
+    "check that each script starts its work when it is run",
 )
-APART = Remark("apart", "the programs never sent each other a message", "see that each knows its peers")
+APART = Remark("apart", "the programs never sent each other a message", "check each program's list of peers")
 
 
 def evidence_in(lives: Sequence[tuple[str, Activity]], must_talk: bool, may_talk: bool, has_work: bool) -> Evidence:
@@ -31,7 +31,9 @@ def evidence_in(lives: Sequence[tuple[str, Activity]], must_talk: bool, may_talk
     unheard = APART if must_talk and not has_work else None
     has_tried = any(life.has_tried if must_talk else _has_tried_others(node, lives) for node, life in lives)
     if has_tried:
-        unheard = Remark("unheard", "the programs send, but none ever heard another", _about_addresses(activities))
+        unheard = Remark(
+            "unheard", "the programs sent messages to each other, but none were received", _about_addresses(activities)
+        )
     arrived = sum(life.heard.total() for life in activities)
     seen = [
         Seen(PEER_MESSAGE, "messages between programs", arrived, if_never=unheard if may_talk else None),
@@ -61,12 +63,12 @@ def _about_addresses(activities: list[Activity]) -> str:
     used = [address for life in activities for address in life.addresses]
     bound = {(address.port, address.is_tcp) for address in used if address.is_bound}
     if foreign := [address for address in used if not address.is_bound and not address.host.startswith(NEARBY)]:
-        return f"{foreign[0].host} is outside the simulated cluster; let the programs use localhost"
+        return f"{foreign[0].host} is outside the simulated cluster; use localhost instead"
     missed = {f"{address.host}:{address.port}" for address in used if (address.port, address.is_tcp) not in bound}
     if not missed:
-        return "compare their addresses"
+        return "check that the programs' addresses match"
     only = f"; the only open port is {bound.pop()[0]}" if len(bound) == 1 else ""
-    return f"no program listens at {listed(sorted(missed)[:MOST_ADDRESSES])}{only}"
+    return f"no program listens on {listed(sorted(missed)[:MOST_ADDRESSES])}{only}"
 
 
 def _logged(life: Activity) -> int:
@@ -77,7 +79,7 @@ def _logged(life: Activity) -> int:
 def _remarks(node: str, life: Activity) -> Iterator[Remark]:
     yield from life.breakpoints
     for library in life.stand_ins:
-        yield Remark("stand-in", f"a simulated {library} took the place of the real library")
+        yield Remark("stand-in", f"a simulated {library} replaced the real library")
     for failure in life.crashes[:1]:
         yield Remark("crash", f"the program on {node} crashed: {brief(failure, LONGEST_FAILURE)}")
     for raised in life.raised[:1]:

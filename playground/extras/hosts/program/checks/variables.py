@@ -23,7 +23,7 @@ CUT_SHORT = "cut-short"
 """The kind of `Seen` for a run whose logs were not checked to its end."""
 COMPACTED = Remark(
     "snapshot",
-    "the logs are cut by snapshots, so they were checked only until the first one of each run",
+    "snapshots truncate the logs, so the logs were checked only until the first snapshot of each run",
     "to check the rest, add --applied PATTERN",
 )
 
@@ -87,8 +87,8 @@ class RaftChecks:
         shown = Seen("snapshot", "runs with a snapshot", int(has_snapshots))
         if doubt is None or any(map(self._findings.count, OF_LOGS)):
             return Evidence(seen=(shown,)) if has_snapshots else Evidence()
-        advice = "if one has cut the log, keep the last index that it covers in a variable snapshot_index"
-        unexplained = Remark("lost-entries", f"{doubt.sentence}, and nothing shows a snapshot", advice)
+        advice = "if a snapshot truncated the log, store its last index in a variable named snapshot_index"
+        unexplained = Remark("lost-entries", f"{doubt.sentence}, and no snapshot was detected", advice)
         seen = replace(shown, if_never=unexplained), Seen(CUT_SHORT, "runs whose logs were checked in part", 1)
         remarks = (COMPACTED,) if has_snapshots else ()
         return Evidence(seen=seen, remarks=remarks)

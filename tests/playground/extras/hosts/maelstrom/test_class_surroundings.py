@@ -33,9 +33,15 @@ def evidence(source: str, workload: str = "echo"):
 @pytest.mark.parametrize(
     ("source", "words"),
     [
-        (echo("self.send('n0', 'store')", more="def on_stroe(self, m): pass"), "on_store; the nearest is on_stroe"),
-        (echo("self.set_timer('tick', 0.01)", more="def on_timers(self, name): pass"), "the nearest is on_timers"),
-        (echo("time.sleep(60)", "import time"), "time.sleep() (mine.py, line 3) lets no time pass"),
+        (
+            echo("self.send('n0', 'store')", more="def on_stroe(self, m): pass"),
+            "on_store is not defined; the closest match is on_stroe",
+        ),
+        (
+            echo("self.set_timer('tick', 0.01)", more="def on_timers(self, name): pass"),
+            "the closest match is on_timers",
+        ),
+        (echo("time.sleep(60)", "import time"), "time.sleep() (mine.py, line 3) does not advance time"),
         (echo("monotonic()", "from time import monotonic"), "returns virtual time; use self.now"),
         (echo("datetime.now()", "from datetime import datetime"), "reads the real clock"),
         (

@@ -54,7 +54,7 @@ def test_liveness_does_not_wait_for_a_server_that_ignores_the_probe() -> None:
 
 def test_liveness_fails_if_all_servers_ignore_the_probe() -> None:
     source = subclass("Node", ONE_IS_SILENT.replace('self.name != "n0"', "False"))
-    assert "no server had answered" in failures(run(scenario("lin-kv", source, "rate=0")))["liveness"]
+    assert "no server had responded" in failures(run(scenario("lin-kv", source, "rate=0")))["liveness"]
 
 
 def test_the_last_words_of_a_server_keep_their_lines() -> None:
@@ -62,7 +62,7 @@ def test_the_last_words_of_a_server_keep_their_lines() -> None:
     check = next(each for each in run(scenario("echo", source)).checks if each.name == "no-crash")
     lines = violation_lines(check)
     assert "ValueError: no" in lines[0]
-    assert "  its last words:" in lines
+    assert "  last output:" in lines
     assert "    about to fail" in lines
 
 

@@ -117,7 +117,7 @@ def test_a_fault_and_a_named_step_amid_many_others_are_shown(fault, exchanges):
     assert {step.number for step in told.steps if step.fault} <= shown_steps(text, told)
     assert ("overdue on n0, n1 and n2" in " ".join(text.split())) == (fault == "pauses")
     assert len(shown_steps(text, told)) < len(told.steps) / 2
-    assert ("steps left out, with" in text) == (exchanges > 6)
+    assert ("steps omitted, with" in text) == (exchanges > 6)
 
 
 def test_a_message_is_lost_even_at_the_very_end_if_a_later_one_has_passed_it():

@@ -129,7 +129,7 @@ def test_a_restart_is_a_new_process_and_the_failure_shrinks_to_it(program) -> No
 @pytest.mark.parametrize(
     ("body", "check", "words"),
     [
-        ("sys.exit('out of ideas')", "no-crash", "n0: exited with code 1\n  its last words:\n    out of ideas"),
+        ("sys.exit('out of ideas')", "no-crash", "n0: exited with code 1\n  last output:\n    out of ideas"),
         ("os.kill(os.getpid(), 9)", "no-crash", "signal 9"),
         ("print('got it')", "protocol", "n0: wrote got it (standard output is for JSON messages only"),
         ("os.write(1, b'{\\xff\\n')", "protocol", "malformed"),

@@ -39,7 +39,7 @@ def ruled(rule: str, steps: str = ""):
 def test_a_broken_rule_is_a_check_of_its_name_with_the_values_that_it_read() -> None:
     found = failures(run(ruled("@always\ndef few_requests(servers): return sum(s.count for s in servers) < 1")))
     assert list(found) == ["few-requests"]
-    assert 'broke the rule "few requests": n0 has count=' in found["few-requests"]
+    assert 'violated the rule "few requests": n0 has count=' in found["few-requests"]
     assert "seen" not in found["few-requests"]
 
 
@@ -47,14 +47,14 @@ def test_a_broken_rule_is_a_check_of_its_name_with_the_values_that_it_read() -> 
 @pytest.mark.parametrize(
     ("rule", "words"),
     [
-        ("@always\ndef r(self): assert self.count < 2, 'too many'", 'broke the rule "r": too many; n'),
-        ("@in_the_end\ndef r(servers): return not servers[0].seen", "does not hold in the end: n0 has seen={'c1'}"),
+        ("@always\ndef r(self): assert self.count < 2, 'too many'", 'violated the rule "r": too many; n'),
+        ("@in_the_end\ndef r(servers): return not servers[0].seen", "does not hold at the end: n0 has seen={'c1'}"),
         (
             "@always\ndef r(self): return self.cuont",
             'n0 has no attribute "cuont"; did you mean "count"? (mine.py, line 11)',
         ),
         ("@sometimes\ndef r(servers): return (s.count for s in servers)", "not a generator"),
-        ("@always\ndef r(requests): return not any(q['reply'] for q in requests)", 'broke the rule "r"'),
+        ("@always\ndef r(requests): return not any(q['reply'] for q in requests)", 'violated the rule "r"'),
         ("@always\ndef r(self, memory): return memory.setdefault(self.name, self.count) == self.count", "count=1"),
     ],
 )
@@ -117,7 +117,7 @@ def test_a_fork_keeps_what_a_rule_remembers() -> None:
     fork = session.fork()
     fork.run_until(1_000_000)
     (violation,) = fork.world.machine("n0", "maelstrom").lives.shared.referee.broken.values()
-    assert violation.sentence.startswith("broke")
+    assert violation.sentence.startswith("violated")
     assert not session.world.machine("n0", "maelstrom").lives.shared.referee.broken
 
 
@@ -228,7 +228,7 @@ def test_every_life_hears_of_every_epoch_in_order() -> None:
     ("body", "command", "words"),
     [
         ("pass", "add node n3", "needs a class with the method on_members_changed"),
-        (MEMBERS, "add node n0", "n0 is a member already"),
+        (MEMBERS, "add node n0", "n0 is already a member"),
         (MEMBERS, "remove node n0", "the last member"),
     ],
 )
@@ -273,7 +273,7 @@ def lab(tmp_path: Path) -> Path:
 @pytest.mark.slow
 def test_the_rules_of_a_lab_run_outside_the_sandbox(lab: Path) -> None:
     (mark,) = grade(find(str(lab)), str(lab.parent), "correct")
-    assert 'broke the rule "nobody counts too far"' in mark.complaint
+    assert 'violated the rule "nobody counts too far"' in mark.complaint
     assert mark.is_unsafe
 
 

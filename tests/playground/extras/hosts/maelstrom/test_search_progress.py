@@ -141,7 +141,7 @@ def test_a_node_that_stops_late_is_stuck_and_its_story_ends_with_who_waits(condi
     assert failure.check == "liveness"
     assert "no write" in failure.told.conclusion
     assert [fact.node for fact in failure.told.facts][:3] == ["n0", "n1", "n2"]
-    assert "never answers" in failure.told.facts[0].text
+    assert "never responds to" in failure.told.facts[0].text
     assert len(failure.story) < 100
 
 
@@ -218,7 +218,7 @@ def test_a_program_that_polls_is_searched_and_its_log_is_in_the_story() -> None:
 
 @pytest.mark.parametrize(
     ("source", "cause"),
-    [("from datetime import datetime as d\nd.now()", "real clock"), ("import uuid\nuuid.uuid4()", "draws numbers")],
+    [("from datetime import datetime as d\nd.now()", "real clock"), ("import uuid\nuuid.uuid4()", "random numbers")],
 )
 def test_a_failure_that_does_not_repeat_names_its_cause(source: str, cause: str) -> None:
     assert cause in unrepeated("it failed once", [source]).fact
@@ -231,7 +231,7 @@ def test_a_failure_that_does_not_repeat_names_its_cause(source: str, cause: str)
 def test_what_is_printed_stands_under_its_step() -> None:
     failure = searched(STORE.replace('value=self.store.get(request["key"])', 'value=print("looking") or 7')).failure
     place = failure.story.index("          | looking")
-    assert "ANSWERS" in failure.story[place - 1]
+    assert "REPLIES to" in failure.story[place - 1]
 
 
 @pytest.mark.slow

@@ -75,7 +75,9 @@ def test_a_record_is_lost_only_when_the_programs_have_had_time_without_faults():
     stage = Stage(**RECORDS)
     assert stage.play("a: sent x", "a: sent y", "b: done y", faults.Pause("b"), 20) == {}
     assert stage.play(faults.Resume("b"), 4) == {}
-    assert stage.play(2) == {"at-least-once": '"x" was acknowledged and never processed within 5s without faults'}
+    assert stage.play(2) == {
+        "at-least-once": '"x" was acknowledged but not processed within 5s of fault-free operation'
+    }
 
 
 def test_a_record_may_be_processed_before_it_is_acknowledged():
@@ -100,7 +102,7 @@ def test_work_on_new_records_does_not_excuse_a_lost_one():
 def test_a_second_processing_fails_only_exactly_once():
     steps = "a: sent x", "a: done x", "b: done x"
     assert Stage(**RECORDS).play(*steps) == {}
-    sentence = '"x" was processed again; a had done so at 0.100 s'
+    sentence = '"x" was processed again; a first processed it at 0.100 s'
     assert Stage(**RECORDS, exactly_once=True).play(*steps) == {"at-most-once": sentence}
 
 
@@ -178,8 +180,8 @@ def test_each_node_must_make_its_own_eventually_come_true():
 def test_patterns_must_never_and_eventually_match():
     found = Stage(never=("ERROR",), eventually=("ready", "bye")).play("a: ready", "b: an ERROR", 6)
     assert found == {
-        "always": 'it printed "an ERROR", which it never may',
-        "eventually": 'no program has printed "bye" within 5s without faults',
+        "always": 'it printed the forbidden line "an ERROR"',
+        "eventually": 'no program printed "bye" within 5s of fault-free operation',
     }
 
 

@@ -190,7 +190,7 @@ def test_redis_answers_loading_after_a_restart(settings, copes, loads):
     lines = printed("", client, "at 200ms restart n1\nwait 2s", settings, '"redis_server", "program"')
     assert ("BusyLoadingError" in lines) == loads
     assert (lines[-1] == "pushed") == copes
-    assert any("retry, as after" in line for line in lines) != copes
+    assert any("retry the command" in line for line in lines) != copes
 
 
 @pytest.mark.slow

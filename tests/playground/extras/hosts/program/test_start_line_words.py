@@ -37,7 +37,7 @@ def test_the_first_edition_passes_every_word(place, arguments):
 def test_the_second_edition_says_what_it_takes_for_the_shells(place, taken):
     line, told = read(place.format(f"app.py --op {taken} 4"))
     assert line.words == ("app.py", "--op", "4")
-    assert f'"{taken}" is taken for' in told
+    assert f'"{taken}" is treated as' in told
 
 
 def test_a_missing_input_is_refused_with_the_way_to_quote_it():
