@@ -121,5 +121,5 @@ HASHES: Final = tuple(_BY_NAME)
 def hash_named(name: str) -> Hash:
     """The hash function with this name, or a `ValueError` that lists all names."""
     if name not in _BY_NAME:
-        raise ValueError(f'there is no hash "{name}"; there are {", ".join(HASHES)}')
+        raise ValueError(f'unknown hash "{name}"; valid hashes: {", ".join(HASHES)}')
     return _BY_NAME[name]

@@ -46,7 +46,7 @@ def checked_names(names: Iterable[str]) -> tuple[str, ...]:
 def check_known(node: str, names: tuple[str, ...]) -> None:
     """Raise an error unless the node is one of the names."""
     if node not in names:
-        raise ValueError(f'there is no node "{node}"; there are {_first(names)}')
+        raise ValueError(f'unknown node "{node}"; valid nodes: {_first(names)}')
 
 
 def check_removable(node: str, names: tuple[str, ...]) -> None:

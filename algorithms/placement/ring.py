@@ -72,7 +72,7 @@ class HashRing:
         if self.virtual_nodes < 1:
             raise ValueError(f"a node has at least 1 virtual node, not {self.virtual_nodes}")
         if self.load_bound is not None and not 1 < self.load_bound < inf:
-            raise ValueError(f"the load bound is {self.load_bound:g}; it must be above 1, for example 1.25")
+            raise ValueError(f"the load bound must be greater than 1, not {self.load_bound:g}; try 1.25")
         bounds, owners = continuum([(each.name, self.positions_of(each)) for each in members])
         self._keep("members", tuple(members))
         self._keep("nodes", tuple(member.name for member in members))

@@ -53,7 +53,7 @@ def why(
     verbose: bool = False,
     settings: tuple[str, ...] = (),
 ) -> int:
-    """Trace a failure or any other state back to its causes.
+    """Trace a failure, state or message back to its causes.
 
     SUBJECT is a query or condition such as "role(n3)", a field such as n3.term, a message such as "#48", a node (to
     explain its last action), or a failed check. It defaults to the check that failed the run.

@@ -107,7 +107,7 @@ def _shrink_test(test: str, seed: int | None, limit: float, schedule: str | None
 @a_limit(help="CPU time limit per bug, such as 60s (default: 2min).")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: float, jobs: int, first: int = 1) -> None:
-    """Measure how far the failures of known bugs can be shrunk.
+    """Measure how well shrinking works on known bugs.
 
     For each bug, shrinks the first run that fails under random faults. BUG is a name from `playground museum` or a
     system (default: all bugs).

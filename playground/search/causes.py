@@ -51,7 +51,7 @@ def failed_checks(checks: Iterable[CheckResult]) -> list[CheckResult]:
 def refuse_empty(known: Iterable[str]) -> None:
     """Raise BadInput for a text that every cause contains."""
     if not all(each.strip() for each in known):
-        raise BadInput('--known takes a part of a cause, such as "KeyError" or "at-most-once"')
+        raise BadInput('--known expects text from the cause of a failure, such as "KeyError" or "at-most-once"')
 
 
 def new_causes(causes: Iterable[str], known: Iterable[str]) -> list[str]:

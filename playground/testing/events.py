@@ -172,7 +172,7 @@ class EventSource:
         known = get_args(EventKind)
         for each in kinds:
             if each not in known:
-                raise BadInput(f'there is no kind of event "{each}"; there are {", ".join(known)}')
+                raise BadInput(f'unknown event kind "{each}"; valid kinds: {", ".join(known)}')
         if "data-lost" in kinds and not self._sees_losses:
             raise BadInput('"data-lost" needs to see every write; call `events` first, before any time has passed')
         stream = EventStream(services, kinds)

@@ -81,7 +81,7 @@ def _evidence(served: Served, result: RunResult, wants_faults: bool) -> Evidence
 def _options(given: Mapping[str, Any], config: pytest.Config) -> dict[str, Any]:
     """The marker `simulated` says `allow`, and the marker `cluster` says `may_fail`. Raises BadInput."""
     if unknown := [each for each in given if each not in OPTIONS]:
-        raise BadInput(f'there is no option "{unknown[0]}"; there are {", ".join(OPTIONS)}')
+        raise BadInput(f'unknown option "{unknown[0]}"; valid options: {", ".join(OPTIONS)}')
     if "allow" in given and "may_fail" in given:
         raise BadInput("allow is another name for may_fail; give only one of them")
     options = {"may_fail" if name == "allow" else name: value for name, value in given.items()}

@@ -83,7 +83,7 @@ class _OtherLines:
             return BadLine(self.first, "this log of Jepsen has no operations")
         if any(text.lstrip().startswith(("{", "[")) for text in self.head[1:]):
             return BadLine(self.first, f"{brief(self.head[0])} is not JSON or EDN; remove what precedes the events")
-        return BadLine(self.first, f"this is not JSON, EDN or a log of Jepsen; a history has events like {EXAMPLE}")
+        return BadLine(self.first, f"this is not JSON, EDN or a Jepsen log; expected events such as {EXAMPLE}")
 
 
 def _event(number: int, found: re.Match[str]) -> Line:

@@ -123,7 +123,7 @@ def check(events: Iterable[Mapping[str, Any]], model: object = None, **terms: An
     numbered = ((number, event(number, each, remarks)) for number, each in enumerate(as_json, 1))
     history = paired("", numbered, None, remarks, verbatim=own is not None)
     if len(history.services) > 1:
-        raise BadInput(f"The events are of several services ({', '.join(history.services)}); check one at a time.")
+        raise BadInput(f"The history contains several services ({', '.join(history.services)}); check one at a time.")
     result = check_operations(
         next(iter(history.services.values()), []), own or cast("str | None", model), Terms(**terms)
     )
@@ -144,7 +144,7 @@ def model_named(name: str) -> str:
     """The model that has this name or alias. Raises BadInput."""
     if name not in MODELS and name not in ALIASES:
         hint = nearest(name, [*MODELS, *ALIASES]) or "."
-        raise BadInput(f'There is no model "{name}"{hint} There are {", ".join(MODELS)}, or your own in a .py file.')
+        raise BadInput(f'Unknown model "{name}"{hint} Valid models: {", ".join(MODELS)}, or your own .py file.')
     return ALIASES.get(name, name)
 
 
@@ -191,7 +191,7 @@ def _check_by_own(operations: list[Operation], own: OwnModel, terms: Terms, keys
     model = Model(own.check, (), LINEARIZABLE, by_key=own.by_key)
     _check_terms(own.name, model, terms)
     if keys and not own.by_key:
-        raise BadInput(f"--key needs a model whose keys are independent, and {own.name} does not say by_key = True.")
+        raise BadInput(f"--key needs a model whose keys are independent, and {own.name} does not set by_key = True.")
     operations = _on_keys(operations, keys) if keys else operations
     return _completed(_apply(model, operations, terms), own.name, model, operations)
 
@@ -254,7 +254,7 @@ def _check_terms(name: str, model: Model, terms: Terms) -> None:
     for each in terms.assume:
         known = (kafka.REBALANCES,) if name == "kafka" else tuple(ASSUMPTIONS)
         if each not in known:
-            raise BadInput(f'There is no assumption "{each}"; the model {name} has {", ".join(known)}.')
+            raise BadInput(f'Unknown assumption "{each}"; valid assumptions for {name}: {", ".join(known)}.')
 
 
 ON_ZNODES = ("create", "exists", "stat", "ls", "acl", "sync", "multi", "watch", "elect", "join", "guarded")

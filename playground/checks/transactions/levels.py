@@ -52,7 +52,7 @@ def level_named(name: str | None) -> str:
     if name is None or name == "strong-serializable":
         return STRICT
     if name not in LEVELS:
-        raise BadInput(f'There is no consistency model "{name}"{nearest(name, LEVELS) or f"; the usual is {STRICT}."}')
+        raise BadInput(f'Unknown consistency model "{name}"{nearest(name, LEVELS) or f"; the default is {STRICT}."}')
     return name
 
 

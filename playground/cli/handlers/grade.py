@@ -78,7 +78,8 @@ def grade_work(
         return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope}, full)
     if solution is None or part or junit or gradescope or full:
         raise BadInput(
-            'a lesson requires a SOLUTION and accepts only --course, --edition and --json; "playground lab" lists labs'
+            "grading a lesson requires a SOLUTION and accepts only --course, --edition and --json. "
+            'To list the labs, run "playground lab".'
         )
     return _grade_lesson(name, solution, course, json, edition)
 

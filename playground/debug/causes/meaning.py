@@ -57,13 +57,13 @@ def _able(call: Call, session: Session) -> list[str]:
     if question is None:
         for name, each in readers:
             if Word(name) in call.arguments and call.name not in (*each.roles, *each.stand_ins, *each.questions):
-                roles = f"; its roles are {', '.join(each.roles)}" if each.roles else ""
-                raise BadInput(f"{call.function}() is not a question about {name}{roles}")
+                roles = f"; valid roles: {', '.join(each.roles)}" if each.roles else ""
+                raise BadInput(f"{call.function}() does not apply to {name}{roles}")
         return []
     package = next((name for name, each in forms().items() if question in each.questions), "")
     kinds = ANSWERED_BY.get(call.function) or ANSWERED_BY.get(package) or (package,)
     named = [each for each in services if Word(each.name) in call.arguments[-1:] and "SERVICE" in question.form]
     if package and all(each.kind in BUILT_IN and each.kind not in kinds for each in named or services):
         there = ", ".join(each.name for each in named or services)
-        raise BadInput(f"{call.function}() is a question about {' or '.join(kinds)}, not about {there}")
+        raise BadInput(f"{call.function}() applies to {' or '.join(kinds)}, not to {there}")
     return [each.name for each in services if each.kind in kinds]

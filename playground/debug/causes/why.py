@@ -315,7 +315,7 @@ def why(recording: Recording, subject: str, service: str = "", graph: Graph | No
         if graph is None or number not in graph.flights or graph.flights[number].sender.number == UNTRACED:
             graph = Graph.of(recording)
         if number not in graph.flights:
-            raise BadInput(f"there is no message #{number} yet; {len(graph.flights):,} have been sent")
+            raise BadInput(f"message #{number} not found (messages sent so far: {len(graph.flights):,})")
         return of_message(graph, graph.flights[number])
     if subject.isidentifier():
         graph = graph or Graph.of(recording)
@@ -517,7 +517,7 @@ def _asks(subject: str, session: Session, service: str) -> tuple[str, Probe]:
             subject = re.sub(rf"(?<![\w-]){re.escape(role)}\(\s*\)", f"{role}({each.name})", subject)
     typed = parse_condition(subject, "why")
     if not any(calls_in(typed)):
-        raise BadInput(f'{brief(subject)} asks nothing about this run; try "role(n1)", n1.term or "#48"')
+        raise BadInput(f'{brief(subject)} does not refer to anything in this run; try "role(n1)", n1.term or "#48"')
     asked = spelt_out(typed, session, service)
     if not isinstance(asked, Call | Sum) and (mistake := impossible(asked, session)):
         raise BadInput(mistake)

@@ -139,7 +139,7 @@ def in_download(download: str, without: str, opened: ExitStack) -> list[File]:
     if os.path.isdir(download):
         return list(in_folder(download, without))
     if not os.path.isfile(download):
-        raise BadInput(f'there is no folder or zip "{visible(download)}"')
+        raise BadInput(f'no such directory or ZIP archive "{visible(download)}"')
     try:
         if ARCHIVE.search(download) and not download.lower().endswith(".zip"):
             return list(in_tar(File((download,), partial(_opened, Path(download))), LARGEST_TAR))
@@ -147,7 +147,7 @@ def in_download(download: str, without: str, opened: ExitStack) -> list[File]:
     except BadInput:
         raise
     except DAMAGE:
-        raise BadInput(f"{visible(download)} is neither a folder nor a zip or tar that can be read") from None
+        raise BadInput(f"{visible(download)} is not a directory or a readable ZIP or tar archive") from None
 
 
 def _extracted(archive: tarfile.TarFile, member: tarfile.TarInfo) -> IO[bytes]:

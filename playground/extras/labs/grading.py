@@ -139,7 +139,7 @@ def grade(lab: Lab, submission: str | None, part: str | None = None, jobs: int =
     """
     parts = lab.chosen(part)
     if submission is not None and not os.path.exists(submission):
-        raise BadInput(f'there is no folder or file "{visible(submission)}"')
+        raise BadInput(f'no such file or directory "{visible(submission)}"')
     path = os.path.join(submission, lab.skeleton.name) if submission and os.path.isdir(submission) else submission
     validate(lab)
     was_unsafe = False

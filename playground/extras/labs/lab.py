@@ -84,7 +84,7 @@ class Lab(NamedTuple):
         """The names of all parts, or only this one. Raises BadInput."""
         parts = list(self.parts())
         if part is not None and part not in parts:
-            hint = nearest(part, parts) or f"; it has {', '.join(parts)}"
+            hint = nearest(part, parts) or f"; valid parts: {', '.join(parts)}"
             raise BadInput(f'{self.name} has no part "{visible(part)}"{hint}')
         return parts if part is None else [part]
 
@@ -148,7 +148,7 @@ class Lab(NamedTuple):
         """Copy the handout and the skeleton, and return their new paths. Raises BadInput if either exists."""
         copies = {os.path.join(folder, each.name): each for each in (self.folder / HANDOUT, self.skeleton)}
         if taken := next(filter(os.path.lexists, copies), None):
-            raise BadInput(f"{visible(taken)} exists already; choose another folder")
+            raise BadInput(f"{visible(taken)} already exists; choose another directory")
         os.makedirs(folder or ".", exist_ok=True)
         for path, original in copies.items():
             Output("lab", path).write(original.read_bytes())
@@ -208,9 +208,9 @@ def find(name: str) -> Lab:
     if name in known:
         return known[name]
     if not os.path.isdir(name):
-        raise BadInput(f'there is no lab "{visible(name)}"{nearest(name, known) or "; there are " + ", ".join(known)}')
+        raise BadInput(f'unknown lab "{visible(name)}"{nearest(name, known) or "; valid labs: " + ", ".join(known)}')
     lab = Lab(visible(name), Path(name))
     if not (lab.parts() and len(_skeletons(lab.folder)) == 1 and (lab.folder / HANDOUT).exists()):
         contents = f"a {HANDOUT}, one Python file besides {RULES}, and folders of scenarios"
-        raise BadInput(f"{lab.name} is not a lab, which has {contents}")
+        raise BadInput(f"{lab.name} is not a lab; a lab must contain {contents}")
     return lab

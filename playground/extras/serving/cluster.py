@@ -39,10 +39,12 @@ def served_scenario(
     what = [_system_for(each, notice) for each in what]
     if len(what) == 1 and what[0] not in names() and (is_built_in(what[0]) or os.path.exists(what[0])):
         if nodes is not None:
-            raise BadInput("--nodes is for systems; a scenario has its own cluster")
+            raise BadInput("--nodes cannot be used with a scenario, which has its own cluster")
         scenario = load(what[0])
         if not any(system_of(each.kind).adapter for each in scenario.spec.services):
-            raise BadInput(f"no service of {scenario.name} speaks to real clients; {', '.join(_speaking())} do")
+            raise BadInput(
+                f"no service in {scenario.name} supports real clients; valid systems: {', '.join(_speaking())}"
+            )
         chaos = scenario.chaos and replace(scenario.chaos, is_served=True)
         scenario = replace(scenario, spec=for_real_clients(scenario.spec, only_limits=True), chaos=chaos)
     else:
@@ -73,8 +75,8 @@ def allowing(scenario: Scenario, checks: Sequence[str]) -> Scenario:
     known = check_names(scenario.spec)
     allowed = (*successors(checks, known), *(name for name in consequences_of(checks) if name in known))
     if unknown := [each for each in allowed if each not in (*known, EXERCISED)]:
-        hint = nearest(unknown[0], known) or f"; there are {', '.join(known)}"
-        raise BadInput(f'there is no check "{brief(unknown[0])}" that could be allowed to fail{hint}')
+        hint = nearest(unknown[0], known) or f"; valid checks: {', '.join(known)}"
+        raise BadInput(f'unknown check "{brief(unknown[0])}"{hint}')
     return replace(scenario, expect=replace(scenario.expect, may_fail=(*scenario.expect.may_fail, *allowed)))
 
 
@@ -152,8 +154,8 @@ def _service(name: str) -> ServiceSpec:
 def _why_not(name: str) -> str:
     speaking = _speaking()
     if name in names():
-        return f"{name} does not speak to real clients; {', '.join(speaking)} do"
+        return f"{name} does not support real clients; valid systems: {', '.join(speaking)}"
     if is_built_in(name) or os.path.exists(name):
-        return f'"{brief(name)}" is a scenario, which has its own cluster; name it alone'
-    hint = nearest(name, (*speaking, *other_names(), *all_names())) or f"; the systems are {', '.join(speaking)}"
-    return f'there is no system, no scenario and no file "{brief(name)}"{hint}'
+        return f'"{brief(name)}" is a scenario, which has its own cluster; specify it on its own'
+    hint = nearest(name, (*speaking, *other_names(), *all_names())) or f"; valid systems: {', '.join(speaking)}"
+    return f'no such system, scenario or file "{brief(name)}"{hint}'

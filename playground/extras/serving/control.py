@@ -64,7 +64,7 @@ class Control:
         """What to send as JSON. Raises Refused."""
         if path not in self._routes:
             routes = ", ".join(f"{wanted} {each}" for each, (wanted, _) in self._routes.items())
-            raise Refused(HTTPStatus.NOT_FOUND, f'there is no route "{brief(path)}"; there are {routes}')
+            raise Refused(HTTPStatus.NOT_FOUND, f'unknown route "{brief(path)}"; valid routes: {routes}')
         wanted, route = self._routes[path]
         if method != wanted:
             raise Refused(HTTPStatus.METHOD_NOT_ALLOWED, f"{path} takes {wanted}, not {brief(method)}")

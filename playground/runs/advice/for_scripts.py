@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from functools import reduce
 
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, valid_values
 from playground.io.problems import Problem, problem_of
 from playground.runs.advice.for_the_console import LONGEST, as_hinted, intent_of, parts_of, tidied
 from playground.runs.advice.intents import KEY, ON_REBALANCING, Intent
@@ -79,7 +79,7 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     problem = refusal.place + refusal.fact
     if len(line) > LONGEST:
         return str(mistake)
-    if refusal.is_unknown("question"):  # The list of all would fill the screen.
+    if refusal.is_unknown("function"):  # The list of all would fill the screen.
         problem = f'{refusal.place}unknown function "{refusal.word}"'
     if line.startswith(("//", ";", "--")):
         return f"{refusal.place}comments start with #"
@@ -95,16 +95,27 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     if (ways := ways_to_stop(tidied(situation, line))) and all(map(works, ways)):
         return f'{problem}; write "{ways[0]}" for a graceful stop, or "{ways[1]}" for a crash'
     if (intent := intent_of(situation, line)) and intent in ON_REBALANCING:
-        offers = ", ".join(f'"{each}"' for each in dict.fromkeys(filter(works, _offers(situation, line, intent))))
-        return f"{refusal.place}{intent.why}" + (f"; examples: {offers}" if offers else "")
+        offers = dict.fromkeys(filter(works, _offers(situation, line, intent)))
+        return _with_examples(f"{refusal.place}{intent.why}", list(offers))
     meanings = (each for each in _meanings(situation, line, refusal, names) if keeps_meaning(line, each, names.nodes))
     if meant := next(filter(works, meanings), None):
         return _with_hint(problem, f"did you mean: {meant}")
     examples = dict.fromkeys(filter(works, (*_related(line, names), *_examples(line.lower()))))
     lines = [*examples] or [*filter(works, FIRST_LINES)]
     with_same_verb = [example for example in lines if example.split()[:1] == line.split()[:1]]
-    quoted = [f'"{example}"' for example in with_same_verb or lines]
-    return _with_hint(problem, f"examples: {', '.join(quoted[:MOST_EXAMPLES])}")
+    if refusal.is_unknown("node") and refusal.meant_word:  # Otherwise the message already lists the nodes.
+        problem += valid_values(names.nodes, "nodes")
+    return _with_examples(problem, (with_same_verb or lines)[:MOST_EXAMPLES])
+
+
+def _with_examples(problem: str, examples: list[str]) -> str:
+    """Append example lines to an error message as a new sentence."""
+    if not examples:
+        return problem
+    quoted = [f"'{example}'" if '"' in example else f'"{example}"' for example in examples]
+    stop = "" if problem.endswith(("?", ".")) else "."
+    label = "Example" if len(examples) == 1 else "Examples"
+    return f"{problem}{stop} {label}: {', '.join(quoted)}"
 
 
 def _with_hint(problem: str, hint: str) -> str:

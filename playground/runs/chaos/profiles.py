@@ -370,7 +370,7 @@ def with_profile(chaos: Chaos, text: str) -> Chaos:
         elif each == "unfair":
             chaos = replace(chaos, unfair=True)
         else:
-            raise BadInput(no_such("option of a profile", each, known, known))
+            raise BadInput(no_such("profile option", each, known, known))
     if not PROFILES[name].draws_a_cluster and {*options} - {"unfair"}:
         raise BadInput(f'the profile "{name}" makes no random choices that could be fixed or varied; use "{SWARM}"')
     return replace(chaos, profile=name)

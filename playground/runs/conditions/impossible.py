@@ -36,7 +36,7 @@ from playground.session.plugin.forms import ANYTHING, NODE, NUMBER, TRUTH, Gives
 from playground.session.plugin.system import System
 from playground.session.session import Session
 
-KINDS = {"number": "a number", "truth": "true or false", "node": "a node", "role": "a role", "word": "a word"}
+KINDS = {"number": "a number", "truth": "a boolean", "node": "a node", "role": "a role", "word": "a string"}
 
 NUMERALS = ("zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten")
 SYNONYMS = {

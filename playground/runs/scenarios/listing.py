@@ -51,7 +51,7 @@ def entries(words: Sequence[str] = ()) -> list[Entry]:
         known = (*INTRODUCTIONS, *other_names(), *(part for each in every for part in each.name.split("-")))
         unknown = [word for word in words if not any(each.matches(word) for each in every)]
         hint = nearest(unknown[0].casefold(), known) if unknown else ""
-        advice = hint or '; "playground list --all" shows all of them'
+        advice = hint or '; run "playground list --all" to see all scenarios'
         raise BadInput(f'no scenario matches "{visible(brief(" ".join(words)))}"{advice}')
     return found
 
@@ -77,11 +77,14 @@ def example_list() -> str:
     for topic, names in TOPICS.items():
         lines.append(topic)
         lines += [f"  {name:<{width}}  {entry_of(name).title}" for name in names]
-    lines += ["", f"{len(all_names()) - len(EXAMPLES)} more scenarios, by group (playground list GROUP)"]
+    lines += [
+        "",
+        f"{len(all_names()) - len(EXAMPLES)} more scenarios (playground list GROUP, or playground list --all)",
+    ]
     groups = {**INTRODUCTIONS, MULTI_SYSTEM: SEVERAL}
     width = max(map(len, groups))
     lines += [f"  {name:<{width}}  {group.summary}" for name, group in groups.items()]
-    return "\n".join((*lines, "", *_uses(EXAMPLES[0]), "List all:       playground list --all"))
+    return "\n".join((*lines, "", *_uses(EXAMPLES[0])))
 
 
 def _uses(name: str) -> list[str]:

@@ -37,8 +37,8 @@ def model_named(name: str) -> Model:
     """Raises BadInput if there is none."""
     known = models()
     if name not in known:
-        hint = nearest(name, known) or f"; there are {', '.join(known)}"
-        raise BadInput(f'there is no model "{name}"{hint}')
+        hint = nearest(name, known) or f"; valid models: {', '.join(known)}"
+        raise BadInput(f'unknown model "{name}"{hint}')
     return known[name]
 
 

@@ -107,7 +107,7 @@ def chosen(names: Sequence[str]) -> tuple[str, ...]:
 def answer(strategy: str, asked: Question, clock: Clock) -> Answer:
     """Place every key before and after the change. Raises BadInput if the change is impossible."""
     if asked.remove >= asked.nodes:
-        raise BadInput(f"removing {asked.remove} of {asked.nodes} nodes leaves none; at least one must stay")
+        raise BadInput(f"cannot remove {asked.remove} of {asked.nodes} nodes; at least one must remain")
     try:
         return _answer(strategy, asked, clock)
     except ValueError as error:

@@ -48,8 +48,8 @@ class Best:
         try:
             chosen = choose(broken, check, allowing, control.failed if control else ())
         except NothingFails as error:
-            uncounted = "unmet steps do not count, nor does liveness while only a core is healthy"
-            raise NothingFails(f"there is nothing to shrink: {error}; {uncounted}") from None
+            uncounted = "Shrinking ignores failed steps, and liveness failures while only a core of servers is healthy."
+            raise NothingFails(f"there is nothing to shrink: {error}. {uncounted}") from None
         self._is_by_design = chosen.name in by_design
         """A bug must not shrink to a documented weakness that breaks the same check, nor the other way round."""
         self.needs_bug = control is not None and chosen.name not in self._broken(control)

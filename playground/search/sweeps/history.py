@@ -22,7 +22,7 @@ def existing(path: str | None) -> AbstractContextManager[Store]:
     if path is None:
         return open_store(usual_path() if os.path.exists(usual_path()) else None)
     if not os.path.exists(path):
-        raise BadInput(f'there is no store "{visible(path)}"; "playground sweep" makes one')
+        raise BadInput(f'sweep database "{visible(path)}" not found; run "playground sweep" to create it')
     return open_store(path)
 
 

@@ -239,7 +239,7 @@ class Store:
     def summary(self, sweep: int) -> Summary:
         row = self._connection.execute("SELECT * FROM sweeps WHERE id = ?", (sweep,)).fetchone()
         if row is None:
-            raise BadInput(f'there is no sweep {sweep}; "playground history" lists them')
+            raise BadInput(f'unknown sweep {sweep}; run "playground history" to list the sweeps')
         totals = self._connection.execute(
             """SELECT scenario, count(*), sum(verdict = 'pass'), sum(verdict = 'error'), min(seed), max(seed),
             round(sum(cpu_seconds), 3) FROM runs WHERE sweep = ? GROUP BY scenario""",

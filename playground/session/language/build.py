@@ -251,7 +251,7 @@ class Builder(Words):
         question = question_for(meant, [word for word in words if word])
         if question is None and meant == function and function not in language().roles:
             questions = tuple(each.name for each in language().questions)
-            self._known(function, "question", asked_of_services(), (*asked_of_services(), *questions), questions)
+            self._known(function, "function", asked_of_services(), (*asked_of_services(), *questions), questions)
         least, most = (question.least, question.most) if question else (1, 1)
         form = question.form if question else f"{function}(SERVICE)"
         own = list(arguments)

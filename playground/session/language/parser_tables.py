@@ -105,7 +105,7 @@ def _misfit(plugin: str) -> str:
     if taken := next((each for each in _rules_of(own) if each in rules), ""):
         return f'the rule or alias "{taken}" already exists; choose another name'
     if taken := next((name for name in (*(each.name for each in own.questions), *own.places) if name in functions), ""):
-        return f'the question or selector "{taken}" already exists; choose another name'
+        return f'the function or selector "{taken}" already exists; choose another name'
     if _rules_of(own) and not own.verbs:
         return "its forms have a grammar, but name no module as `verbs`"
     return "its forms have questions, but name no module as `answers`" if own.questions and not own.answers else ""

@@ -47,7 +47,7 @@ def planted_bug(name: str) -> PlantedBug:
     """The planted bug of this name. Raises BadInput."""
     known = planted_bugs()
     if name not in known:
-        hint = nearest(name, known) or '; "playground museum" lists them'
+        hint = nearest(name, known) or '; run "playground museum" to list the bugs'
         raise BadInput(f'unknown planted bug "{name}"{hint}')
     return known[name]
 

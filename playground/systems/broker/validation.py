@@ -68,7 +68,7 @@ def refusal(ask: Ask, service: str) -> str:
     """Why `service` cannot do this at all; empty if it can."""
     verb = verb_of(ask.request)
     if verb not in VERBS:
-        return f'{service} has no command "{verb}"; it has {", ".join(VERBS)}'
+        return f'{service} has no command "{verb}"; valid commands: {", ".join(VERBS)}'
     if ask.reach != Reach():
         return f"{service} has no --n, --r and --w; use --acks and --min-isr"
     return ""
@@ -117,7 +117,7 @@ def _with_more_partitions(request: AddPartitions, service: str, world: World) ->
         raise BadInput(f'there are {len(sizes)} topics; name one, as in "{example}"')
     total = sizes[topic] + request.count
     if total not in PARTITIONS:
-        raise BadInput(f"{topic} would have {total} partitions, and a topic has {PARTITIONS.most} at most")
+        raise BadInput(f"{topic} would have {total} partitions; the limit is {PARTITIONS.most}")
     return commands.AlterTopic(topic, TopicConfig(), total)
 
 
@@ -171,7 +171,7 @@ def _must_be_brokers(who: Sequence[Who], service: str, world: World) -> None:
     for each in who:
         name = name_of(each)
         if name not in known:
-            raise BadInput(f'"{name}" is not a broker; brokers are {", ".join(known)}')
+            raise BadInput(f'"{name}" is not a broker; valid brokers: {", ".join(known)}')
 
 
 def request(ask: Ask, session: Running) -> Record:

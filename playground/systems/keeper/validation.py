@@ -35,7 +35,7 @@ def refusal(ask: Ask, service: str) -> str:
         if f"{verb} PATH" in [each.verb for each in REQUESTS.values()]:
             return f"{service} stores znodes, whose paths begin with / and are not quoted: {verb} /a"
         known = dict.fromkeys(each.verb for each in REQUESTS.values())
-        return f'{service} has no command "{verb}"; it has {", ".join(known)}, shut down'
+        return f'{service} has no command "{verb}"; valid commands: {", ".join(known)}, shut down'
     if ask.reach != Reach():
         return f"{service} has no --n, --r and --w: a quorum stores each write, and one server answers each read"
     return ""
@@ -96,7 +96,7 @@ def _server_of(world: World, service: str, client: str) -> str:
     view = lookup.clients(world, service).get(client)
     if view is None:
         known = tuple(lookup.clients(world, service))
-        raise BadInput(f'"{client}" is not a client that is up; there are {", ".join(known) or "none"}')
+        raise BadInput(f'"{client}" is not a running client; running clients: {", ".join(known) or "none"}')
     if not view.server:
         raise BadInput(f"{client} is not connected to a server at the moment")
     return view.server

@@ -45,7 +45,7 @@ def refusal(ask: Ask, service: str) -> str:
     if verb in VERBS:
         return ""
     why = f": {WHY[verb]}" if verb in WHY else ""
-    return f'{service} has no command "{verb}"{why}; it has {", ".join(VERBS)}'
+    return f'{service} has no command "{verb}"{why}; valid commands: {", ".join(VERBS)}'
 
 
 # ---------------------------------------------------------------- what makes no sense now
@@ -119,9 +119,9 @@ def _file(name: str, service: str, world: World) -> None:
     names = files(world, service)
     if name not in names:
         hint = nearest(name, names) or (
-            f"; the files are {', '.join(names)}" if names else "; no file has been stored yet"
+            f"; stored files: {', '.join(names)}" if names else "; no file has been stored yet"
         )
-        raise BadInput(f'there is no file "{name}"{hint}')
+        raise BadInput(f'unknown file "{name}"{hint}')
 
 
 def files(world: World, service: str) -> tuple[str, ...]:

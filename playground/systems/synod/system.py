@@ -66,7 +66,9 @@ class SynodRequests(Requests):
     def refusal(self, ask: Ask, service: str) -> str:
         verb = verb_of(ask.request)
         if verb not in VERBS:
-            return unsupported(service, verb, f", because it decides a single value; it has {', '.join(VERBS)}")
+            return unsupported(
+                service, verb, f", because it decides a single value; valid commands: {', '.join(VERBS)}"
+            )
         if ask.reach != Reach():
             return f"{service} has no --n, --r and --w: its quorums are settings"
         return ""

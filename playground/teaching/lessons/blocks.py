@@ -130,8 +130,8 @@ def _kind(fence: _Fence, where: str, number: int) -> str:
     kind = next(iter(fence.info.strip("{.} \t").lower().split()), "")
     is_misspelt = get_close_matches(kind[:LONGEST], ALWAYS, cutoff=0.8)
     if kind not in (*KINDS, *SHOWN) and (_is_plain(fence) or is_misspelt):
-        hint = nearest(kind, (*KINDS, *SHOWN)) or f"; there are {', '.join(KINDS)}"
-        raise BadInput(f'{where}, line {number}: there is no block called "{brief(kind)}"{hint}')
+        hint = nearest(kind, (*KINDS, *SHOWN)) or f"; valid blocks: {', '.join(KINDS)}"
+        raise BadInput(f'{where}, line {number}: unknown block "{brief(kind)}"{hint}')
     return kind
 
 

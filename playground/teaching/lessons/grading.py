@@ -150,7 +150,7 @@ def named_edition(lesson: Lesson, name: str) -> Lesson:
     for release, then in releases.items():
         if name in (release, then.edition):
             return then
-    raise BadInput(f'{lesson.name} has no edition "{brief(name)}"; --edition takes one of {", ".join(releases)}')
+    raise BadInput(f'{lesson.name} has no edition "{brief(name)}"; valid editions: {", ".join(releases)}')
 
 
 def _grade_record(lesson: Lesson, text: str, path: str, fixed: Lesson | None) -> Grade:

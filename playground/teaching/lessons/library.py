@@ -39,12 +39,12 @@ class Course:
 
     def __init__(self, folder: str | None = None, language: str = ENGLISH) -> None:
         if folder is not None and not os.path.isdir(folder):
-            raise BadInput(f'a course is a folder, and there is no folder "{brief(folder)}"')
+            raise BadInput(f'course directory "{brief(folder)}" not found')
         self.folder = HOME if folder is None or Path(folder).resolve() == HOME else Path(folder)
         self.language = language
         known = sorted({each.parent.name for root in (HOME, self.folder) for each in root.glob("*/*.toml")})
         if language not in known:
-            raise BadInput(f'there is no language "{brief(language)}"; there are {", ".join(known)}')
+            raise BadInput(f'unknown language "{brief(language)}"; valid languages: {", ".join(known)}')
 
     @cached_property
     def covers(self) -> tuple[Cover, ...]:
@@ -56,7 +56,7 @@ class Course:
                 cover = read_cover(front_matter(text, _shown(path)), visible(path.stem))
                 covers.append(translated(cover, self.catalogue(str(path))))
         if not covers:
-            raise BadInput(f'there is no lesson in {visible(str(self.folder))}; "playground learn --new" writes one')
+            raise BadInput(f'no lessons found in {visible(str(self.folder))}; create one with "playground learn --new"')
         return tuple(sorted(covers, key=lambda cover: cover.order))
 
     @cached_property
@@ -90,7 +90,7 @@ class Course:
             return path
         known = {str(number): cover.name for number, cover in enumerate(self.covers, 1)}
         if name not in known:
-            raise BadInput(f'there is no lesson "{brief(name)}"{self._suggestion(name)}')
+            raise BadInput(f'unknown lesson "{brief(name)}"{self._suggestion(name)}')
         return self.folder / f"{known[name]}{ENDING}"
 
     def _suggestion(self, name: str) -> str:
@@ -99,8 +99,8 @@ class Course:
             return did_you_mean(misspelt[0])
         if hits := self.search(name):
             best = hits[0]
-            return did_you_mean(best.key.name) if best.is_on_topic else f'; "{best.key.name}" comes closest'
-        return '; "playground learn" lists them'
+            return did_you_mean(best.key.name) if best.is_on_topic else f'; the closest match is "{best.key.name}"'
+        return '; run "playground learn" to list the lessons'
 
     def search(self, topic: str) -> list[Hit[Cover]]:
         """The listed lessons on a topic, the best first. A number is no topic. Raises BadInput."""

@@ -159,7 +159,7 @@ def _in_sequence(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
     types = sorted({each.__name__ for each in RECORD_KINDS})
     for name in (each.name for each in drawn):
         if name[0].isupper() and name not in types:  # Rules and JSON messages are in lower case, and have no list.
-            raise place.wrong(entry.number, f'there is no type of message "{brief(name)}"{nearest(name, types)}')
+            raise place.wrong(entry.number, f'unknown message type "{brief(name)}"{nearest(name, types)}')
     return {"drawn": (*shown.drawn, *drawn)}
 
 

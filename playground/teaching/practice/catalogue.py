@@ -37,5 +37,5 @@ def _called(word: str) -> tuple[Kind, ...]:
     if word.lower() in kinds:
         return (kinds[word.lower()],)
     meant = "" if system else nearest(word, [*PRACTICE, *kinds])
-    valid = f'; there are some on {", ".join(PRACTICE)}, and "playground practice --list" names them'
-    raise BadInput(f'there are no questions on "{brief(word)}"{meant or valid}')
+    valid = f'; valid topics: {", ".join(PRACTICE)}. Run "playground practice --list" to see the question types.'
+    raise BadInput(f'unknown topic "{brief(word)}"{meant or valid}')

@@ -107,7 +107,7 @@ def _options(item: pytest.Function, marker: pytest.Mark) -> Options:
 
 def _checked(key: str, value: Any) -> Any:
     if key not in KNOWN:
-        raise BadInput(f'simulated has no setting "{key}"{nearest(key, KNOWN) or "; there are " + ", ".join(KNOWN)}')
+        raise BadInput(f'simulated has no setting "{key}"{nearest(key, KNOWN) or "; valid keys: " + ", ".join(KNOWN)}')
     if key == "env" and isinstance(value, dict):
         return tuple(f"{name}={text}" for name, text in value.items())
     if key in (*LISTS, "known", "output_files"):

@@ -76,7 +76,7 @@ def test_numbers_have_64_bits(name: str) -> None:
 
 
 def test_the_error_for_an_unknown_hash_lists_all_names() -> None:
-    with pytest.raises(ValueError, match='there is no hash "sha0"; there are blake2b, md5, murmur3, fnv1a, crc32'):
+    with pytest.raises(ValueError, match='unknown hash "sha0"; valid hashes: blake2b, md5, murmur3, fnv1a, crc32'):
         hash_named("sha0")
 
 

@@ -80,7 +80,7 @@ def test_a_mistake_is_one_sentence_whatever_the_strategy(name: str) -> None:
         (lambda: make(()), "there must be at least one node"),
         (lambda: make(("a", "a")), 'the node "a" is named twice'),
         (lambda: three.with_node("n2"), 'the node "n2" is named twice'),
-        (lambda: three.without_node("n4"), 'there is no node "n4"; there are n1, n2, n3'),
+        (lambda: three.without_node("n4"), 'unknown node "n4"; valid nodes: n1, n2, n3'),
         (lambda: make(("n1",)).without_node("n1"), '"n1" is the last node; it cannot be removed'),
         (lambda: three.preference_list("k", 4), "a preference list of 4 nodes is impossible: there are only 3"),
         (lambda: three.preference_list("k", 0), "a preference list has at least 1 node, not 0"),

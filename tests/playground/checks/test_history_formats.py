@@ -114,7 +114,7 @@ def test_what_clojure_prints_besides_edn_is_read() -> None:
         ('[\n\n{"type": "invoke",\n"f" 1}]', "h, line 4: this is not JSON"),
         ('[{"type": "invoke", "f": "get"},\n', 'h, line 1: this is not JSON ("[" is never closed).'),
         ("{:type :invoke :f}", "h, line 1: this is not EDN (a map has a key without a value; it ends with :f)."),
-        ("Dear diary", "h, line 1: this is not JSON, EDN or a log of Jepsen"),
+        ("Dear diary", "h, line 1: this is not JSON, EDN or a Jepsen log"),
     ],
 )
 def test_a_broken_file_is_refused_with_its_line(text: str, complaint: str, checked: Checked) -> None:

@@ -171,7 +171,7 @@ MISTAKES = [
     (["replay", "none.json"], "none.json cannot be read", ""),
     (["replay", "good.toml"], "good.toml is a TOML file, not a recording", ""),
     (["check", "none.jsonl"], "none.jsonl cannot be read", ""),
-    (["learn", "raft-electoin"], 'no lesson "raft-electoin"', "raft-election"),
+    (["learn", "raft-electoin"], 'unknown lesson "raft-electoin"', "raft-election"),
     (["play"], "the interactive UI needs a terminal", "playground run raft-leader-crash"),
 ]
 

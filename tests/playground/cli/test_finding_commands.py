@@ -140,7 +140,7 @@ def test_a_file_wins_over_a_product_of_its_name_and_a_folder_does_not(tmp_path, 
         ("run kafka-leader-crash", 'did you mean "broker-leader-crash"?'),
         ("run zookeper", 'did you mean "zookeeper"?'),
         ("list kafak", 'did you mean "kafka"?'),
-        ("list kafka figure", '"playground list --all" shows all of them'),
+        ("list kafka figure", 'run "playground list --all" to see all scenarios'),
         ("run raft --seed 9223372036854775808", "out of range for a 64-bit seed"),
     ],
 )

@@ -39,9 +39,9 @@ def test_it_serves_obeys_its_input_and_reports_after_a_signal(tmp_path: Path) ->
     ("arguments", "words"),
     [
         ("keper", 'did you mean "keeper"'),
-        ("synod", "synod does not speak to real clients"),
-        ("raft raft-leader-crash", "name it alone"),
-        ("raft-leader-crash --nodes 3", "a scenario has its own cluster"),
+        ("synod", "synod does not support real clients"),
+        ("raft raft-leader-crash", "specify it on its own"),
+        ("raft-leader-crash --nodes 3", "--nodes cannot be used with a scenario"),
         ("raft --host example.org", "--host must be an IP address"),
         ("raft --set raft.raeds=local", 'did you mean "reads"'),
         ("raft --for -1s", "-1s"),

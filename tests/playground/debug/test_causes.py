@@ -130,12 +130,12 @@ def test_a_decision_needs_its_evidence_and_nothing_outside_its_past(name: str, c
 @pytest.mark.parametrize(
     ("subject", "complaint"),
     [
-        ("#999999", "no message #999999"),
+        ("#999999", "message #999999 not found"),
         ("n9", 'unknown node "n9"'),
         ("n1.comit_index", "commit_index"),
         ("rol(n1)", "role"),
         ("role(n9)", "n9"),
-        ("3", "asks nothing"),
+        ("3", "does not refer to anything"),
         ("violation", "no check fails"),
     ],
 )

@@ -290,4 +290,4 @@ def test_an_unexpected_verdict_and_a_limit_have_exit_codes_of_their_own() -> Non
 
 def test_an_unknown_model_is_answered_with_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["explore", "synd"]) == 2
-    assert capsys.readouterr().err == 'playground: there is no model "synd"; did you mean "synod"?\n'
+    assert capsys.readouterr().err == 'playground: unknown model "synd"; did you mean "synod"?\n'

@@ -93,7 +93,7 @@ def test_a_service_may_have_a_name_of_its_own() -> None:
         ("[cluster.ring]\nn = 1", "line 9: the read quorum (r = 2) exceeds the replication factor (n = 1)"),
         ("[cluster.ring]\nn = 0", 'line 9: "n" must be at least 1, not 0'),
         ("[cluster.ring]\nw = 0", 'line 9: "w" must be at least 1, not 0'),
-        ('[cluster.ring]\nhash = "md6"', 'line 9: there is no hash "md6"'),
+        ('[cluster.ring]\nhash = "md6"', 'line 9: unknown hash "md6"'),
         ('[cluster.ring]\nzones = ["n9=a"]', 'line 9: "n9=a": unknown node "n9"; did you mean "n5"?'),
         ('[cluster.ring]\nzones = ["n1"]', 'line 9: invalid entry "n1"; expected NODE=ZONE, such as "n1=east"'),
         ('[cluster.ring]\nzones = ["n1=a", "n1=b"]', "line 9: n1 is assigned to more than one zone"),

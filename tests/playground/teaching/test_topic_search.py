@@ -64,9 +64,9 @@ def test_learn_finds_a_topic_in_a_teachers_course(tmp_path):
 @pytest.mark.parametrize(
     ("line", "sentence"),
     [
-        ("pacelc --text", '"one-cut-five-reactions" comes closest'),
-        ("mapreduce --text", '"playground learn" lists them'),
-        ("the --text", '"playground learn" lists them'),
+        ("pacelc --text", 'the closest match is "one-cut-five-reactions"'),
+        ("mapreduce --text", 'run "playground learn" to list the lessons'),
+        ("the --text", 'run "playground learn" to list the lessons'),
         ("first-look zab --text", "expected one lesson"),
         ("scalability --plain --restart", 'did you mean "scaling-out"'),
     ],

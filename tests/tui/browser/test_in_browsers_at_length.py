@@ -146,7 +146,7 @@ def test_a_question_can_be_cancelled(page, site, can_switch_stacks):
     ("fragment", "refusal"),
     [
         ("scenario=<b>/app/tui/app.py", 'unknown scenario "<b>/app/tui/app.py"'),
-        ("lesson=first-look&lang=../..", 'there is no language "../.."'),
+        ("lesson=first-look&lang=../..", 'unknown language "../.."'),
         ("scenario=redis-lock-two-holders", "a browser has no processes"),
     ],
 )

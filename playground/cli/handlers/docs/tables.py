@@ -64,7 +64,7 @@ def stale(folder: Path) -> dict[Path, str]:
 def _block(found: re.Match[str]) -> str:
     begin, name, end = found.groups()
     if name not in TABLES:
-        raise BadInput(f'there is no generated table "{name}"{nearest(name, TABLES)}')
+        raise BadInput(f'unknown generated table "{name}"{nearest(name, TABLES)}')
     return f"{begin}\n{TABLES[name]()}\n{end}"
 
 

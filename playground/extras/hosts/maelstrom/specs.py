@@ -18,7 +18,7 @@ def hosted(spec: Spec) -> ServiceSpec:
     """The first service of this system. Raises BadInput if there is none."""
     found = next((each for each in spec.services if each.kind == NAME), None)
     if found is None:
-        raise BadInput(f'code of your own needs a service of kind {NAME}, as in the scenario "{NAME}-echo"')
+        raise BadInput(f'running your own code requires a service of kind {NAME}, as in the scenario "{NAME}-echo"')
     return found
 
 

@@ -62,7 +62,7 @@ def test_an_ambiguous_comma_is_refused_with_its_two_readings():
 @pytest.mark.parametrize(
     ("step", "reason"),
     [
-        ("expect term(raft) < high", '"<" compares numbers, but high is a word'),
+        ("expect term(raft) < high", '"<" compares numbers, but high is a string'),
         ('wait until up(n1) or term(raft) == "3" within 1s', "term(raft) is a number"),
         ("sometimes term(raft) + up(n1) > 1", "a sum needs numbers"),
         ("expect up(n1) and latency(raft, p999) < 1s for 1s", 'invalid percentile "p999"'),

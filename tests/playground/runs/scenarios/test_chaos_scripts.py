@@ -153,7 +153,7 @@ def test_one_run_names_several_mistakes():
     Path("my.chaos").write_text("kil n1\nheal\nexpect duplicated(broker) == 0\n", "utf-8")
     first, second = playground("run", "my.chaos").err.splitlines()
     assert first.endswith("did you mean: kill n1")
-    assert 'line 3, column 8: unknown function "duplicated"; examples: "expect doubled(orders)' in second
+    assert 'line 3, column 8: unknown function "duplicated". Examples: "expect doubled(orders)' in second
 
 
 @pytest.mark.slow

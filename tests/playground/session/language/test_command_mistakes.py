@@ -92,7 +92,7 @@ def test_the_message_for_a_wrong_question_shows_its_form() -> None:
 
 
 def test_the_message_for_an_unknown_question_suggests_the_nearest() -> None:
-    with pytest.raises(BadInput, match='unknown question "comit"; did you mean "commit"'):
+    with pytest.raises(BadInput, match='unknown function "comit"; did you mean "commit"'):
         parse_condition("comit(raft) > 3")
 
 

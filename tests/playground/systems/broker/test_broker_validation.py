@@ -61,7 +61,7 @@ def test_only_a_member_can_leave_a_group(brokers: Session) -> None:
 
 
 def test_a_partition_moves_only_to_brokers(brokers: Session) -> None:
-    assert refusal(brokers, "reassign orders/0 n1 c1").startswith('"c1" is not a broker; brokers are n')
+    assert refusal(brokers, "reassign orders/0 n1 c1").startswith('"c1" is not a broker; valid brokers: n')
     assert outcome(brokers, "reassign orders/0 n5 n1 n2", 3) == Ok()
     assert outcome(brokers, "elect orders/0") == Ok()
     assert brokers.do("pause partition-leader(orders/0)").text == "pause n5"
@@ -75,7 +75,7 @@ def test_the_order_of_replicas_is_kept(brokers: Session) -> None:
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ("put x 1", 'broker has no command "put"; it has topic create'),
+        ("put x 1", 'broker has no command "put"; valid commands: topic create'),
         ("kill coordinator(nobody)", 'the group "nobody" has no coordinator at the moment'),
         ("kill partition-leader(orders/7)", "orders/7 has no leader at the moment"),
         ("kill partition-follower(orders/7)", "orders/7 has no other follower at the moment"),

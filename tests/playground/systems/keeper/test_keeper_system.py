@@ -72,10 +72,10 @@ def test_selectors_name_clients_and_servers(keeper: Session) -> None:
 def test_a_selector_or_command_without_a_target_is_refused(keeper: Session) -> None:
     assert refusal(keeper, "pause lock-holder(/l)") == "no client holds the lock at /l at the moment"
     assert refusal(keeper, "pause znode-owner(/e)") == "no client owns an ephemeral znode at /e at the moment"
-    assert refusal(keeper, "kill server-of(c9)") == '"c9" is not a client that is up; there are c1, c2, c3'
+    assert refusal(keeper, "kill server-of(c9)") == '"c9" is not a running client; running clients: c1, c2, c3'
     assert refusal(keeper, 'pause lock-holder("l")') == '"l" is no path: a path begins with "/"'
     assert "unknown server" in refusal(keeper, "reconnect c2 on c1")
-    assert 'keeper has no command "put"; it has create' in refusal(keeper, "put x 1")
+    assert 'keeper has no command "put"; valid commands: create' in refusal(keeper, "put x 1")
     why = "keeper stores znodes, whose paths begin with / and are not quoted"
     assert refusal(keeper, "get x") == f"{why}: get /a"
     assert refusal(keeper, "elect orders/0") == f"{why}: elect /a"

@@ -131,7 +131,7 @@ def test_what_cannot_be_put_is_reported_and_not_recorded(ring: Session, tmp_path
 
 def test_an_unknown_name_is_reported_with_the_nearest(ring: Session, report: Path) -> None:
     done(ring, f'file put "{report}" as report')
-    with pytest.raises(BadInput, match='there is no file "raport"; did you mean "report"'):
+    with pytest.raises(BadInput, match='unknown file "raport"; did you mean "report"'):
         ring.do("file get raport")
 
 

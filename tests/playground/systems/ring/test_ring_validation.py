@@ -155,7 +155,7 @@ def test_raft_on_a_new_node_waits_outside(both: Session) -> None:
         ("add node ring", 'invalid node name "ring"'),
         ("remove node c1", "c1 is not a member of the ring; members are n1, n2, n3, n4, n5"),
         ("weight n9 2", 'unknown node "n9"; did you mean "n5"?'),
-        ("file get report", 'there is no file "report"; no file has been stored yet'),
+        ("file get report", 'unknown file "report"; no file has been stored yet'),
         ("kill replica(x, 4)", "x has 3 replicas, not 4"),
     ],
 )

@@ -87,7 +87,7 @@ def test_there_is_no_workload_for_one_value() -> None:
 @pytest.mark.parametrize(
     ("line", "sentence"),
     [
-        ("put x 1", 'synod has no command "put", because it decides a single value; it has propose, learn'),
+        ("put x 1", 'synod has no command "put", because it decides a single value; valid commands: propose, learn'),
         ("kill owner(x)", r"owner\(\) requires a ring service"),
         ("kill leader(synod)", "synod has no leader because all of its servers are peers"),
     ],

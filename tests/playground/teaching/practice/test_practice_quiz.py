@@ -250,7 +250,7 @@ def test_the_key_of_a_sheet_has_the_answers_that_the_dialogue_of_the_same_seed_a
     ("arguments", "words"),
     [
         (["raft-votes"], 'did you mean "raft-vote"?'),
-        (["zookeeper"], "there are some on ring, raft, broker, paxos"),
+        (["zookeeper"], "valid topics: ring, raft, broker, paxos"),
         (["--key"], "--key requires the same --count"),
         (["--plain", "--count", "2"], "mutually exclusive"),
         (["ring"], "--plain"),
