@@ -219,7 +219,7 @@ def test_the_chinese_says_that_a_model_wrote_it(shell: Shell, line: str) -> None
         ("learn first-lok --check", 'did you mean "first-look"'),
         ("learn README.md --check", "line 1"),
         ("learn --course nowhere", 'course directory "nowhere" not found'),
-        ("learn --lang xx", "no language"),
+        ("learn --lang xx", "unknown language"),
         ("learn --csv", "requires --progress"),
         ("learn one.md --record", "you have not started"),
     ],
