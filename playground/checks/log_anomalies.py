@@ -38,7 +38,7 @@ GUARANTEES = {
     DUPLICATE: "no record is in a log twice",
     UNSEEN: "consumers that read to the end have seen every acknowledged record",
     REVIVED_KEY: "no deleted key reappeared in a compacted log",
-    NONMONOTONIC_POLL: "no consumer went back or skipped records in a partition that it kept",
+    NONMONOTONIC_POLL: "no consumer rewound or skipped records while it owned a partition",
     NONMONOTONIC_SEND: "the records of each client are in the log in the order in which it sent them",
     INCONSISTENT_OFFSETS: "every client and every log agree on the record at each offset",
     ABORTED_READ: "no read_committed consumer read a record from a failed transaction",

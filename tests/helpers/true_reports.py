@@ -18,9 +18,10 @@ from playground.status.state import WHOLE
 OUTAGE, PARTLY_DOWN = "_░"
 WIDTH = 78
 SAYS_DOWN = re.compile(
-    r"\b[Dd]own (for|from)|[Ss]till down|not served|(are|remain) delayed|more outages|"
-    r"cannot commit|^No (reads|writes|trans)"
+    r"\b([Dd]own|unavailable) (for|from)|[Ss]till (down|unavailable)|not served|(are|remain) delayed|"
+    r"more outages|cannot commit|^No (reads|writes|trans)"
 )
+START = re.compile(r"(down|unavailable|served|delayed|between|starting at) (from )?([\d.]+) s", re.IGNORECASE)
 
 
 def served_while_down(result):
@@ -61,7 +62,7 @@ def _times_told(entry, service, since, until, overview):
     for name, sentence in entry.lines:
         subject = name or subject
         if subject == service and SAYS_DOWN.search(sentence):
-            start = re.search(r"(down|served|delayed|between) (from )?([\d.]+) s", sentence, re.IGNORECASE)
+            start = START.search(sentence)
             yield min(since, float(start[3]) * SECOND) if start else since, until + SECOND / 10
             yield since, _end_told(re.split(r":|\. ", sentence)[0], since, overview.until)
 
@@ -72,7 +73,7 @@ def _end_told(clause, step, end):
         return end
     if last := re.search(r"(?:until|recovers at|s and) ([\d.]+) s", clause):
         return (float(last[1]) + 0.1) * SECOND
-    start = re.search(r"from ([\d.]+) s", clause)
+    start = re.search(r"(?:from|starting at) ([\d.]+) s", clause)
     length = re.search(r"for (?:at least |[\d.]+ to )?([\d.]+) (m?s)", clause)
     began = (float(start[1]) + 0.1) * SECOND if start else step + NOTICEABLE
     return began + float(length[1]) * (SECOND if length[2] == "s" else MS)

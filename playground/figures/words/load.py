@@ -118,7 +118,10 @@ def _who_is_full(part: OverloadPart) -> str:
     is_all = len(part.full) > 1 and {*window.utilization} <= {*part.full}
     subject = f"All {len(part.full)} servers are" if is_all else they(part.full, "is", "are")
     if part.is_draining:
-        return f"{subject} still draining {'their queues' if part.full[1:] else 'its queue'}{when}."
+        queues = "their queues" if part.full[1:] else "its queue"
+        if part.ends and overload.is_open:
+            return f"{subject} still draining {queues} when the run ends."
+        return f"{subject} draining {queues}{when}." if when else f"{subject} still draining {queues}."
     if window.peak > FULL:
         level = f"at {window.peak:,.0f}% of capacity"
         when += f", with {window.busiest} {level}" if part.full[1:] else f", {level}"

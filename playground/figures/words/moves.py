@@ -74,7 +74,7 @@ def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
     item = "key" if shortage.kind is Held.COPIES else "partition"
     subject = counted(shortage.count, item)
     nodes = shortage.nodes
-    where = _one_of(nodes) if len(nodes) <= FEW else f"some of {len(nodes):,} nodes"
+    where = _one_of(nodes) if len(nodes) <= FEW else f"at least one of {len(nodes):,} nodes"
     verb = "is" if shortage.count == 1 else "are"
     if not shortage.is_open:
         return f"{subject} {verb} missing a replica on {where} for {lasting(shortage.length)}."
@@ -83,7 +83,7 @@ def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
     if not any(name in down for name in shortage.nodes) or any(move.is_open for move in figures.moves):
         return f"{text}."
     if shortage.replaced_after:
-        return f"{text}. A node is replaced only after being considered failed for {lasting(shortage.replaced_after)}."
+        return f"{text}. A node is not replaced until {lasting(shortage.replaced_after)} after it is marked as down."
     if shortage.kind is Held.REPLICAS:
         return f"{text}. Kafka does not replace replicas automatically."
     return f"{text}. Replicas are rebuilt elsewhere only if you remove the node."
@@ -166,7 +166,7 @@ def _replicas(moves: Sequence[Move], time: range, is_explained: bool = False) ->
     move = added_up(moves)
     if move.gained:
         how = (
-            " through a reassignment (Kafka does not move them automatically)"
+            " through an explicit reassignment (Kafka does not move replicas automatically)"
             if is_explained and not move.is_open
             else ""
         )
@@ -183,8 +183,8 @@ def _transfer(move: Move, time: range) -> str:
     planned = sum(move.gained.values())
     subject = f"{planned:,} of {move.total:,} {move.kind.noun}"
     if move.is_open:
-        arrived = f"{move.moved:,} {'has' if move.moved == 1 else 'have'} arrived"
-        return f"{subject} must move{way}; {arrived}, and the move is still in progress"
+        verb = "is" if planned == 1 else "are"
+        return f"{subject} {verb} being moved{way}, with {move.moved:,} transferred so far"
     text = f"{subject} {'moves' if planned == 1 else 'move'}{way} {_when(move, time)}"
     return f"{text}, but {move.pending:,} must still be copied" if move.pending else text
 
@@ -204,7 +204,7 @@ def _least(move: Move) -> Iterator[str]:
     if move.left:
         yield f"{listed(move.left)} held {sum(move.before.counts[name] for name in move.left):,}"
     if move.joined:
-        yield f"an even share is {round(move.total * len(move.joined) / len(move.after.counts)):,}"
+        yield f"an even share would be {round(move.total * len(move.joined) / len(move.after.counts)):,}"
 
 
 def _members(move: Move, place: str = "") -> Iterator[str]:
@@ -278,9 +278,9 @@ def _left_uneven(last: Move, figures: ServiceFigures, *, is_reassignment_known: 
     shares = next((holding for holding in figures.holdings if holding.name == last.after.name), last.after)
     unused = [name for name in last.joined if name in shares.idle]
     if shares.kind is Held.LEADERS and shares.unpreferred and not lacks_replicas:
-        state = "is still not led by its" if shares.unpreferred == 1 else "are still not led by their"
+        verb = "has" if shares.unpreferred == 1 else "have"
         idle = f"; {they(shares.idle, 'leads', 'lead')} no partitions" if shares.idle else ""
-        yield f"{counted(shares.unpreferred, 'partition')} {state} preferred leader{idle}."
+        yield f"{counted(shares.unpreferred, 'partition')} still {verb} a non-preferred leader{idle}."
     elif shares.kind is Held.REPLICAS and not last.is_open and unused:
         why = "" if is_reassignment_known else " because Kafka does not move them automatically"
         yield f"{they(unused, 'receives', 'receive')} no replicas{why}."

@@ -16,6 +16,7 @@ from playground.status.patience import PATIENCE
 from playground.status.words import at_least, in_tenths, lasting, listed
 
 NO_CAUSE = "no server-side cause was found"
+SAME_CAUSE = ", for the same reason"
 MOST_CAUSES = 3
 NOTICEABLE = 300_000
 """Two instants that are closer than this are told as one (us)."""
@@ -92,7 +93,7 @@ def _subject(period: Period, noun: str) -> str:
     if period.client:
         return f"{period.client}'s {requests} are {still}not served"
     if period.only:
-        return f"{requests} are {still}down"
+        return f"{requests} are {still}unavailable"
     if shards:
         return f"{shards} {'is' if len(period.shards) == 1 else 'are'} {still}down"
     return f"all {counted(period.shard_count, noun)} are {still}down" if period.shard_count > 1 else f"{still}down"
@@ -104,14 +105,14 @@ def _time(period: Period, with_start: bool) -> str:
         until = instant(period.until)
         recovery = f" (the last recovers at {until})" if has_several_shards else f" until {until}"
         return " when the run ends" if period.lasts else recovery
-    since = f" from {instant(period.since)}" if with_start or period.lasts else ""
     if period.lasts:
-        return f"{since} to the end of the run"
+        return f" from {instant(period.since)} to the end of the run"
+    since = f", starting at {instant(period.since)}" if with_start else ""
     if period.is_open:
-        return f"{since} for at least {at_least(period.shortest)}"
+        return f" for at least {at_least(period.shortest)}{since}"
     if in_tenths(period.shortest) == in_tenths(period.longest):
-        return f"{since} for {lasting(period.longest)}"
-    return f"{since} for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}"
+        return f" for {lasting(period.longest)}{since}"
+    return f" for {period.shortest / SECOND:,.1f} to {in_tenths(period.longest)}{since}"
 
 
 def main_phases(period: Period) -> list[CausePhase]:
@@ -137,6 +138,17 @@ def told_phases(period: Period, known: Sequence[Cause]) -> list[CausePhase]:
     return [phase for phase in phases if phase.length >= NOTICEABLE and not any(map(phase.cause.is_like, known))]
 
 
+def cause_ending(cause: str, interval: str, *, is_next: bool = False) -> str:
+    """Format a cause for appending to the sentence about its effect, without the final full stop.
+
+    `interval` is empty if the cause held throughout. `is_next` means that an earlier cause precedes this one.
+    """
+    label = "Next cause" if is_next else "Cause"
+    if interval:
+        return f". {label} ({interval}): {visible(cause)}"
+    return f". {label}: {visible(cause)}" if is_next else f": {visible(cause)}"
+
+
 def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | None) -> str:
     """The end of the sentence: each cause with its own time, unless one has held nearly throughout."""
     phases = told_phases(period, known)
@@ -145,14 +157,16 @@ def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | Non
     text = ""
     reached = time.start
     for phase in phases:
-        when = ["then"] if text else []
+        when = []
         if phase.since - reached >= NOTICEABLE:
-            when = [f"from {instant(phase.since)}"]
+            when.append(f"from {instant(phase.since)}")
         if phase != phases[-1] or period.until - phase.until >= NOTICEABLE:
             when.append(f"until {instant(phase.until)}")
-        is_repeated = above is not None and not text and phase.cause.is_like(above)
-        clause = "the cause is the same" if is_repeated else visible(in_words(phase.cause))
-        text += f". {' '.join(when).capitalize()}, {clause}" if when else f": {clause}"
+        interval = " ".join(when)
+        if above is not None and not text and phase.cause.is_like(above):
+            text = cause_ending("same as above", interval) if interval else SAME_CAUSE
+        else:
+            text += cause_ending(in_words(phase.cause), interval, is_next=bool(text))
         reached = phase.until
     last = period.phases[-1].until
     if time.stop - last >= max(NOTICEABLE, len(time) // 2):

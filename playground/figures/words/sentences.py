@@ -11,7 +11,7 @@ from playground.figures.measure.witness import MANY
 from playground.figures.record import Outage, ServiceFigures
 from playground.figures.words.labels import written
 from playground.figures.words.load import of_load
-from playground.figures.words.outages import NOTICEABLE, instant, of_period
+from playground.figures.words.outages import NOTICEABLE, SAME_CAUSE, cause_ending, instant, of_period
 from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
 from playground.status.causes import Cause
@@ -86,7 +86,7 @@ def request_words(figures: ServiceFigures) -> str:
         if count:
             subject = f"{count:,}" if parts else f"{count:,} of {counted(figures.requests, 'request')}"
             parts.append(f"{subject} {one if count == 1 else several}")
-    return f"{listed(parts)}." if parts else "new requests are served promptly."
+    return f"{listed(parts)}." if parts else "new requests are served normally."
 
 
 def of_stoppage(service: str, stoppage: Stoppage, figures: ServiceFigures) -> str:
@@ -102,11 +102,13 @@ def stoppage_words(stoppage: Stoppage, figures: ServiceFigures, known: Sequence[
         what += f" ({visible(listed(stoppage.shards))})"
     if stoppage.has_fenced_leader:
         what += " by new clients"
-    until = "to the end of the run" if stoppage in figures.stayed_down else f"for {lasting(stoppage.length)}"
+    when = f"for {lasting(stoppage.length)}, starting at {instant(stoppage.since)}"
+    if stoppage in figures.stayed_down:
+        when = f"from {instant(stoppage.since)} to the end of the run"
     is_known = stoppage.why is not None and any(map(stoppage.why.is_like, known))
     phase = Phase(stoppage.cause, stoppage.cause_since, stoppage.cause_until or stoppage.until)
-    why = ", for the same reason" if is_known else f": {_timed(phase, stoppage.since, stoppage.until)}"
-    return f"{what} from {instant(stoppage.since)} {until}{why}."
+    why = SAME_CAUSE if is_known else _timed(phase, stoppage.since, stoppage.until)
+    return f"{what} {when}{why}."
 
 
 def _timed(phase: Phase, since: int, until: int) -> str:
@@ -116,7 +118,7 @@ def _timed(phase: Phase, since: int, until: int) -> str:
         when.append(f"from {instant(phase.since)}")
     if until - phase.until >= NOTICEABLE:
         when.append(f"until {instant(phase.until)}")
-    return visible(f"{' '.join(when)}, {phase.cause}" if when else phase.cause)
+    return cause_ending(phase.cause, " ".join(when))
 
 
 def of_stayed_down(service: str, figures: ServiceFigures) -> Iterator[str]:
@@ -158,10 +160,10 @@ def of_misread(service: str, figures: ServiceFigures, kind: str) -> Iterator[str
     for group in dict.fromkeys(each.group for each in misread):
         own = [each for each in misread if each.group == group]
         records = counted(sum(each.count for each in own), "record")
-        what = f"never receives {records}" if kind == NEVER_READ else f"receives {records} twice"
-        causes = [f"{each.count:,} because {each.cause}" for each in own[:MOST_CAUSES] if each.cause]
+        what = f"never received {records}" if kind == NEVER_READ else f"received {records} twice"
+        causes = [f"{each.cause} ({counted(each.count, 'record')})" for each in own[:MOST_CAUSES] if each.cause]
         why = own[0].cause if len(own) == 1 else "; ".join(causes)
-        yield f'{service}: the group "{visible(group)}" {what}{f": {visible(why)}" if why else ""}.'
+        yield f'{service}: the group "{visible(group)}" {what}{f". Cause: {visible(why)}" if why else ""}.'
 
 
 def _time_of(wait: Unread) -> str:
@@ -174,9 +176,11 @@ def _why(wait: Unread) -> str:
         return f": {visible(wait.cause)}." if wait.cause else "."
     *earlier, last = wait.phases
     if not earlier:
-        return f": {_timed(last, wait.since, wait.until)}."
-    clauses = [*(f"Until {instant(phase.until)}, {phase.cause}" for phase in earlier), f"Then {last.cause}"]
-    return f". {visible('. '.join(clauses))}."
+        return f"{_timed(last, wait.since, wait.until)}."
+    text = ""
+    for phase in earlier:
+        text += cause_ending(phase.cause, f"until {instant(phase.until)}", is_next=bool(text))
+    return f"{text}{cause_ending(last.cause, '', is_next=True)}."
 
 
 def _is_news(unread: Unread, outage: Outage | None) -> bool:

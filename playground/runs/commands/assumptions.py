@@ -112,7 +112,7 @@ def _instant_start(played: Played) -> Iterator[Shortfall]:
     if slowest.measured_start and any(hit.servers for hit in restarts):
         text += f". With almost no data, {slowest.product} took {lasting(slowest.measured_start)} to start"
         option = f"--set start_time={write_duration(slowest.measured_start)}"
-        yield _remark(ASSUMED, "start-time", text, "try that", option)
+        yield _remark(ASSUMED, "start-time", text, "simulate this", option)
     else:
         yield _remark(ASSUMED, "start-time", text, "try 5 s", "--set start_time=5s")
 
@@ -125,6 +125,5 @@ def untested(played: Played) -> Iterator[Shortfall]:
         yield _remark(UNTESTED, "no-tcp", text)
     compared = [(*COMPARED, *part.also_compared) for _, part in parts_of(played.spec)]
     if unknown := [f'"{kind}"' for kind in kinds if any(kind not in each for each in compared)]:
-        verb = "have" if unknown[1:] else "has"
-        text = f"{listed(unknown, MOST_NAMED)} {verb} not been validated against the real systems"
+        text = f"The simulation of {listed(unknown, MOST_NAMED)} has not been validated against the real systems"
         yield _remark(UNTESTED, "never-compared", text)

@@ -145,4 +145,4 @@ def token_notes(found: Iterable[Development]) -> list[str]:
 
 def by_hand_words(service: str, where: str = "") -> str:
     """A few tokens that were placed evenly beat many hashed ones, so they decide every answer on balance."""
-    return f"Tokens are assigned manually{where}. To hash them all: set {service}.initial_tokens=[]"
+    return f"Tokens are assigned manually{where}. To use hashed tokens: set {service}.initial_tokens=[]"

@@ -286,7 +286,7 @@ class _StepWriter:
 
             own_remarks = [remark.sentence for remark in remarks if remark.service == service]
             if own_remarks and not sentences and not self._moves_from(service, step):
-                own_remarks[0] = f"Nothing changes: {own_remarks[0]}"
+                own_remarks[0] = f"No effect: {own_remarks[0]}"
             lines += _labelled(service, [*sentences, *own_remarks])
 
         heading = _heading(step, run_end)
@@ -513,8 +513,8 @@ def _calm_words(reactions: Sequence[Reaction], duration: int) -> str:
         return "no new outage"
     if any(reaction.figures.requests for reaction in reactions):
         if any(reaction.has_older_waits for reaction in reactions):
-            return "new requests are served promptly"
-        return "requests are served promptly"
+            return "new requests are served normally"
+        return "requests are served normally"
     return "no traffic" if duration >= SILENCE else ""
 
 
@@ -528,7 +528,7 @@ def _event_sentences(events: Sequence[FaultSpan], run_end: int) -> Iterator[str]
         if event.setting:
             sentence += f" ({event.setting})"
         if event.since < event.until < run_end:
-            sentence += f"; it returns at {instant(event.until)}"
+            sentence += f"; it comes back at {instant(event.until)}"
         yield f"{sentence}."
 
     if further_events := events[MOST_PERIODS:]:
@@ -544,7 +544,7 @@ def _lost_writes_sentence(acknowledged_at: Sequence[int], *, is_exact: bool) -> 
     if not is_exact:
         writes = f"At least {writes}"
     verb = "is" if len(acknowledged_at) == 1 else "are"
-    return f"{writes} {verb} acknowledged {when} but later lost."
+    return f"{writes} acknowledged {when} {verb} later lost."
 
 
 def _minor_periods_sentence(periods: Sequence[Period]) -> str:
@@ -554,7 +554,7 @@ def _minor_periods_sentence(periods: Sequence[Period]) -> str:
 
     # An outage of all clients has an empty `client`.
     clients = sorted({period.client for period in periods})
-    whose = f" of {listed(clients)}" if all(clients) else ""
+    whose = f" affecting {listed(clients)}" if all(clients) else ""
     return f"{len(periods):,} more outages{whose} (up to {longest} each) occur between {since} and {until}; see -v."
 
 

@@ -114,7 +114,7 @@ class FaultReport:
         effect = f"effect (worst of {seeds:,} seeds)" if seeds > 1 else "effect"
         if self._detail is Detail.BRIEF:
             effect += "; -v shows more"
-        headings = FaultRow("", f"fault (for {lasting(fault_duration(survey.spec))})", effect, "lost")
+        headings = FaultRow("", f"fault (for {lasting(fault_duration(survey.spec))})", effect, "lost writes")
         return [row if survey.has_several else row[1:] for row in (headings, *self.rows)]
 
     def findings(self, width: int) -> Iterator[str]:

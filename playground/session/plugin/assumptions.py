@@ -98,5 +98,5 @@ class Assumption(NamedTuple):
 
 def data_size(copies_data: Callable[[Circumstances], object]) -> Assumption:
     """The assumption of every system that its servers are nearly empty."""
-    text = "Assumes that servers hold only this run's data. More data takes longer to copy"
+    text = "Assumes that servers hold only this run's data. Larger data sets take longer to copy"
     return Assumption("data-size", text, copies_data)

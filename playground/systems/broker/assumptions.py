@@ -132,11 +132,13 @@ ASSUMPTIONS = (
 
 DIFFERENCES = (
     Assumption(
-        "kafka-loss", "Under heavy packet loss, real Kafka can stall twice as long", lambda run: run.of_kind(*LOSSY)
+        "kafka-loss",
+        "Under heavy packet loss, real Kafka can stall for twice as long as shown here",
+        lambda run: run.of_kind(*LOSSY),
     ),
     Assumption(
         "kafka-rolling-restart",
-        "In a rolling restart, real Kafka can stall a second or two longer",
+        "In a rolling restart, real Kafka can stall for 1 to 2 s longer than shown here",
         lambda run: len(run.hit_by("shut down") & run.hit_by(*STARTS)) > 1,
     ),
 )

@@ -70,7 +70,7 @@ ASSUMPTIONS = (
 DIFFERENCES = (
     Assumption(
         "etcd-cut",
-        "After a long pause or network partition, more requests may fail on real etcd",
+        "After a long pause or network partition, more requests may fail on real etcd than in this simulation",
         _returns_after_long_silence,
     ),
 )

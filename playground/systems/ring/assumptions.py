@@ -28,7 +28,7 @@ def _rests_on_quorums(run: Circumstances) -> bool:
 def _level(requests: str, setting: str, *paths: str) -> Assumption:
     return Assumption(
         "consistency",
-        f"Assumes {requests} at QUORUM (the Cassandra driver defaults to LOCAL_ONE)",
+        f"Assumes that {requests} use QUORUM (the Cassandra driver defaults to LOCAL_ONE)",
         lambda run: _rests_on_quorums(run) and getattr(run.settings, paths[0]) == run.settings.n // 2 + 1,
         unless_stated=paths,
         purpose="use the default",

@@ -121,7 +121,7 @@ def test_a_backlog_is_told_from_the_fault_that_began_it():
     behind = figures.groups["billing"].behind
     assert behind.is_open
     assert SECOND <= behind.since < 1.3 * SECOND
-    assert " s, c1 cannot reach" in " ".join(sentences_of("broker", figures))
+    assert " s): c1 cannot reach" in " ".join(sentences_of("broker", figures))
 
 
 def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_were_late():
@@ -151,7 +151,7 @@ def test_an_automatic_removal_is_among_the_faults_until_the_node_returns():
     result = script("wait 1s\nkill n2\nwait 5s\nrestart n2\nwait 3s", RING)[1]
     (removal,) = (span for span in result.overview.faults if span.setting)
     assert 4 * SECOND < removal.since < 6 * SECOND < removal.until < result.overview.until
-    assert "ring removes n2 (ring.remove_dead_after); it returns at " in flowing(result)
+    assert "ring removes n2 (ring.remove_dead_after); it comes back at " in flowing(result)
 
 
 @pytest.mark.slow
@@ -197,7 +197,7 @@ def test_each_label_of_the_table_is_a_condition_or_is_refused_with_the_one_that_
     try:
         scenario = scenario_of(line)
     except BadInput as refusal:
-        advice = re.search(r"(?:did you mean: expect|write) ([\w-]+\(broker.*?\))", str(refusal))[1]
+        advice = re.search(r"(?:[Dd]id you mean: expect|write) ([\w-]+\(broker.*?\))", str(refusal))[1]
         scenario = scenario_of(f"expect {advice} < 5")
     (call,) = calls_in(scenario.lines[-1].step.condition)
     assert call.function in (*FIGURES, "latency")

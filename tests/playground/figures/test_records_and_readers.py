@@ -59,7 +59,7 @@ def test_records_that_retention_deletes_before_they_are_read_are_counted():
     assert result.figures["broker"].never_read == len(deleted) == answer(run, "never-read(billing)")
     assert result.figures["broker"].lost_writes == 0
     assert (
-        f"never receives {len(deleted)} records: they were deleted before they were read (retention.ms: 1 s)"
+        f"never received {len(deleted)} records. Cause: they were deleted before they were read (retention.ms: 1 s)"
         in flowing(result)
     )
 
@@ -71,7 +71,7 @@ def test_a_group_whose_offsets_have_expired_reads_everything_again():
     assert RATE / 2 < twice <= RATE  # It had read for most of the first second.
     assert (result.figures["broker"].read_twice, result.figures["broker"].never_read) == (twice, 0)
     assert answer(run, "read-twice()") == twice
-    assert f"receives {twice} records twice: its offsets expired" in flowing(result)
+    assert f"received {twice} records twice. Cause: its offsets expired" in flowing(result)
 
 
 @pytest.mark.slow
@@ -104,7 +104,7 @@ def test_a_comparison_never_leaves_out_records_that_are_not_read():
     ]
     table = ComparisonTable(columns)
     assert "never read" in [row.label for row in table.rows]
-    assert any(note.startswith("A, broker: ") and "never receives" in note for note in table.notes())
+    assert any(note.startswith("A, broker: ") and "never received" in note for note in table.notes())
 
 
 @pytest.mark.slow

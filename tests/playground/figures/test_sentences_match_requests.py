@@ -116,7 +116,9 @@ def test_a_clients_outage_without_a_cause_counts_the_other_shards_that_keep_it_w
     waits = [("c1", "a", 2_000), ("c1", "b", 500), ("c1", "c", 5), ("c2", "z", 500)]
     requests = [Request(client, 0, took * MS, End.OK, shards=(shard,)) for client, shard, took in waits]
     (period,) = periods(log)
-    assert "for 2 s, and are slow on 1 more;" in of_period(with_slow_shards(period, requests, log), "range")
+    assert "for 2 s, starting at 0.0 s, and are slow on 1 more;" in of_period(
+        with_slow_shards(period, requests, log), "range"
+    )
 
 
 # ---------------------------------------------------------------- causes
@@ -126,7 +128,7 @@ def test_a_cause_ends_when_its_node_is_back_whatever_steps_lie_between():
     worse = Cause(Reason.NO_MAJORITY, (*N1_DOWN, Missing("n2", "down")))
     looks = {0: servers("a", NO_MAJORITY), 1_000: servers("a", worse), 2_000: servers("a")}
     (period,) = periods(log_of(interval("a", 0, 4_000), looks=looks), until=1_000)
-    assert "for 4 s. Until 2.0 s, n1 is down" in of_period(period, "range", during(0, 1_000))
+    assert "for 4 s. Cause (until 2.0 s): n1 is down" in of_period(period, "range", during(0, 1_000))
 
 
 def test_too_few_replicas_stay_a_cause_when_a_later_fault_gives_a_graver_one():
@@ -144,7 +146,7 @@ def test_records_are_held_back_by_a_cut_only_while_it_is_there():
     (phase,) = wait.phases
     assert "partitioned" in phase.cause
     assert wait.since < 1_500 * MS <= phase.since < phase.until <= 3_500 * MS
-    assert ": from " in held_back_words(wait)
+    assert ". Cause (from " in held_back_words(wait)
     assert {each.cause_until for each in figures.came_back if "partitioned" in each.cause} == {3_500 * MS}
 
 

@@ -420,9 +420,9 @@ def _topic(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
 
 
 def _lines(facts: BrokerFacts, now: int) -> tuple[str, ...]:
-    who = f"controller {facts.controller} of epoch {facts.controller_epoch}" if facts.controller else "no controller"
+    who = f"controller {facts.controller} (epoch {facts.controller_epoch})" if facts.controller else "no controller"
     return (
-        f"after healing: {facts.brokers} brokers, {facts.fenced} of them fenced, {who}; "
+        f"{facts.brokers} brokers ({facts.fenced} fenced) and {who} after all faults were cleared; "
         f"{facts.consumed:,} records consumed",
         *(_of_topic(each, now) for each in facts.topics[:MOST]),
         *(_of_group(each) for each in facts.groups[:MOST]),
@@ -442,10 +442,10 @@ def _topic_in_brief(topic: TopicFacts) -> str:
 def _of_topic(topic: TopicFacts, now: int) -> str:
     rate = topic.acknowledged * 1_000_000 / max(1, now)
     return (
-        f"{topic.topic}: {counted(topic.partitions, 'partition')} of {counted(topic.replicas, 'replica')}; "
+        f"{topic.topic}: {counted(topic.partitions, 'partition')}, replication factor {topic.replicas}; "
         f"{counted(topic.leader_changes, 'leader change')}, "
-        f"leader epochs up to {topic.highest_leader_epoch}, "
-        f"partitions were leaderless for {write_duration(topic.offline_time // 1000 * 1000)} in total; "
+        f"highest leader epoch {topic.highest_leader_epoch}, "
+        f"leaderless for {write_duration(topic.offline_time // 1000 * 1000)} in total; "
         f"{counted(topic.records, 'record')}, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
         f"{rate:,.1f} per second"
     )

@@ -40,7 +40,7 @@ GUARANTEES = {
     KEPT: "no acceptor breaks a promise, even after a restart [Paxos Made Simple 2.2, P1a]",
     QUORUM: "a leader has the promises of a quorum of phase 1, on different disks [Paxos Made Simple 2.2, 3]",
     MONOTONE: "a running server never forgets what it knows to be chosen [Paxos Made Simple 2.3]",
-    LEASES: "no read is served by a lease once another leader may have chosen something [Paxos Made Live 5.2]",
+    LEASES: "no read is served under a lease once another leader may have chosen a value [Paxos Made Live 5.2]",
 }
 NAMES = tuple(GUARANTEES)
 """The checks, in the order of a report."""

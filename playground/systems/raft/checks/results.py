@@ -34,8 +34,8 @@ SOURCES = {
     Rule.COMMIT_INDEX_MONOTONE: "Raft Figure 2: commitIndex increases monotonically",
     Rule.COMMITTED_IS_DURABLE: "Raft 5.3, Figure 2; dissertation 10.2.1: committed means durable on a majority",
     Rule.COMMITTED_IS_KEPT: "Raft 5.3, 5.4: no log drops or changes an entry in or after the term of its commit",
-    Rule.ELECTED_BY_MAJORITY: "Raft 5.2: a leader has the votes of a majority of different servers, on their disks",
-    Rule.LEASES_EXCLUSIVE: "dissertation 6.4.1: no read is served by a lease once another leader may have committed",
+    Rule.ELECTED_BY_MAJORITY: "Raft 5.2: a majority of distinct servers have persisted their votes for the leader",
+    Rule.LEASES_EXCLUSIVE: "dissertation 6.4.1: no read is served under a lease once another leader may have committed",
 }
 """Each rule, close to the paper's wording, with its section."""
 

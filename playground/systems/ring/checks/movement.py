@@ -222,9 +222,8 @@ class LeastMoved:
             return CheckResult(LEAST_MOVED, "fail", detail, tuple(self._wrong[:MOST]))
         if not self.changes:
             return CheckResult(LEAST_MOVED, "pass", "no membership change was completed")
-        began = "it began" if self.changes == 1 else "they began"
-        moved = f"{self.taken:,} bytes of values moved; when {began}, {self.least:,} were the least possible"
-        return CheckResult(LEAST_MOVED, "pass", f"{counted(self.changes, 'change')} of members: {moved}")
+        moved = f"{self.taken:,} bytes of values moved (minimum at the start: {self.least:,})"
+        return CheckResult(LEAST_MOVED, "pass", f"{counted(self.changes, 'membership change')}: {moved}")
 
 
 def _difference(old: Ring, new: Ring) -> str:

@@ -94,7 +94,7 @@ class Tables:
         epochs = len(self._first)
         newest = f", up to {self.newest.epoch}" if self.newest.epoch != epochs else ""
         each = " each" if epochs > 1 else ""
-        return CheckResult(ONE_OWNER, "pass", f"{counted(epochs, 'epoch')}{newest}, one table{each}")
+        return CheckResult(ONE_OWNER, "pass", f"{counted(epochs, 'epoch')}{newest}, one ownership table{each}")
 
 
 def _same(one: Ring, other: Ring) -> bool:

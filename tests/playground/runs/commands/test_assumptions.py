@@ -130,7 +130,9 @@ def test_a_plain_kill_gets_two_lines_at_most():
 
 def test_faults_that_were_never_compared_share_one_remark():
     found = said(run(ETCD + "kill n1; disk n2 full; disk n2 ok; skew n2 +1s; skew n3 +1s; raft: get x"))
-    assert found["never-compared"].text == '"disk full" and "skew" have not been validated against the real systems'
+    assert found["never-compared"].text == (
+        'The simulation of "disk full" and "skew" has not been validated against the real systems'
+    )
 
 
 def test_only_production_has_assumptions():

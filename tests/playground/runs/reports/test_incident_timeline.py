@@ -186,14 +186,16 @@ def test_a_cause_that_came_later_than_the_stoppage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
     (writes,) = result.figures["raft"].stayed_down
     assert (writes.since, writes.cause_since) == (SECOND, 3 * SECOND)
-    assert "from 1.0 s to the end of the run: from 3.0 s, " in stoppage_words(writes, result.figures["raft"])
+    assert "from 1.0 s to the end of the run. Cause (from 3.0 s): " in stoppage_words(writes, result.figures["raft"])
 
 
 def test_a_cause_that_came_later_than_the_outage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
     (period,) = result.figures["raft"].periods
     begun_before = replace(period, since=SECOND // 2)
-    assert "from 0.5 s to the end of the run. From 1.0 s, " in of_period(begun_before, "", range(SECOND, 3 * SECOND))
+    assert "from 0.5 s to the end of the run. Cause (from 1.0 s): " in of_period(
+        begun_before, "", range(SECOND, 3 * SECOND)
+    )
 
 
 def test_a_client_that_misses_the_last_server_is_said_to_be_cut_off_from_that_one():
@@ -220,7 +222,7 @@ def test_failed_requests_stand_with_their_outage_and_a_harmless_fault_takes_one_
 def test_without_pre_vote_the_outage_stands_under_the_return_of_a_follower():
     _, result = script("wait 1s\nisolate follower for 1s\nwait 1s", RAFT, "raft.pre_vote=false")
     cut, end = entries(result)
-    assert (cut.outcome, end.time) == ("requests are served promptly", "2.0 s")
+    assert (cut.outcome, end.time) == ("requests are served normally", "2.0 s")
     assert dict(end.lines)["raft"].startswith("Down ")
 
 

@@ -70,7 +70,7 @@ def test_a_removed_broker_is_said_to_keep_what_the_table_gives_it():
 
 def test_a_removal_whose_move_has_not_ended_names_the_node_that_leaves():
     (entry,) = entries(script("remove node n1\nwait 300ms", RING)[1])
-    assert " replicas must move from n1 to " in sentences(entry, "ring")
+    assert " replicas are being moved from n1 to " in sentences(entry, "ring")
 
 
 def test_the_step_that_leaves_a_voter_says_so_and_how_to_change_that():
@@ -78,7 +78,7 @@ def test_the_step_that_leaves_a_voter_says_so_and_how_to_change_that():
     (entry,) = entries(result)
     advice = "raft: members n1 n3 n4 n5"
     assert entry.lines == [
-        ("raft", f"Nothing changes: n2 was removed but is still a voter in Raft. To change that: {advice}")
+        ("raft", f"No effect: n2 was removed but is still a voter in Raft. To change that: {advice}")
     ]
     assert flowing(result).count("still a voter") == 1
     assert "still a voter" not in flowing(script(f"remove node n2\n{advice}\nwait 500ms", RAFT)[1])
@@ -88,7 +88,7 @@ def test_the_step_that_leaves_a_voter_says_so_and_how_to_change_that():
 def test_there_is_one_advice_for_the_end_state_under_the_last_change(steps):
     _, result = script(f"{steps}\nwait 200ms", RAFT)
     first, last = entries(result)
-    assert sentences(first, "raft").startswith("Nothing changes: ")
+    assert sentences(first, "raft").startswith("No effect: ")
     assert sentences(last, "raft").endswith("To change that: raft: members n1 n3 n4 n5 n6")
     assert flowing(result).count("raft: members") == 1
     assert [remark.remedy for remark in result.shortfalls if remark.remedy] == ["raft: members n1 n3 n4 n5 n6"]
@@ -117,7 +117,7 @@ def test_a_reassignment_that_a_fault_interrupts_has_one_count():
     _, result = script("add node\nwait 100ms\nkill n2\nwait 2s", BROKER)
     held = result.figures["broker"].spread.counts["n6"]
     assert held < 3
-    assert f"3 of 18 replicas must move to n6; {held} ha" in sentences(entries(result)[0], "broker")
+    assert f"3 of 18 replicas are being moved to n6, with {held} transferred" in sentences(entries(result)[0], "broker")
     assert f"{held} of the broker's 18 replicas moved" in flowing(result)
 
 
@@ -167,7 +167,7 @@ def test_shown_holdings_add_a_line_and_no_second_table():
 def test_that_kafka_moves_nothing_by_itself_is_said_once(cluster):
     _, result = script(f"{cluster}add node\nwait 2s\nadd node\nwait 2s\nremove node n1\nwait 2s")
     assert sum("replicas move" in sentences(entry, "broker") for entry in entries(result)) > 1
-    assert flowing(result).count("Kafka does not move") == 1
+    assert flowing(result).count("Kafka does not ") == 1
 
 
 def test_a_consumer_that_is_idle_from_the_start_is_named():
@@ -199,8 +199,8 @@ def arrivals_told(result, service):
     """How many copies or replicas the sentences say have got a new holder."""
     text = " ".join(sentences(entry, service) for entry in entries(result))
     ended = re.findall(r"(\d+) of \d+ (?:copies|replicas) moves? ", text)
-    under_way = re.findall(r"(\d+) ha(?:s|ve) arrived", text)
-    summed_up = re.findall(r"moves, (\d+) copies get", text)
+    under_way = re.findall(r"(\d+) transferred so far", text)
+    summed_up = re.findall(r"moves, (\d+) replicas change", text)
     return sum(map(int, (*ended, *under_way, *summed_up)))
 
 
@@ -210,7 +210,7 @@ def test_the_sentences_on_changes_of_members_agree_with_the_tables(seed):
     _, result = script(text, seed=seed)
     assert list(named_too_early(result)) == []
     assert flowing(result).count("raft: members") <= 1
-    assert flowing(result).count("Kafka does not move") <= 1
+    assert flowing(result).count("Kafka does not ") <= 1
 
     for table in developments(result.figures):
         if not table.after.kind.is_data:

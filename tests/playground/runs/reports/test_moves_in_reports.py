@@ -33,7 +33,7 @@ def test_a_join_has_a_sentence_for_each_system_and_one_number_for_its_copies():
     said = dict(entry.lines)
     held = result.figures["ring"].spread.counts["n6"]
     assert said["ring"].startswith(f"{held} of {3 * 240} replicas move to n6")
-    assert f"an even share is {3 * 240 // 6}" in said["ring"]
+    assert f"an even share would be {3 * 240 // 6}" in said["ring"]
     assert said["broker"].startswith("3 of 18 replicas move to n6")
     assert "not a voter" in said["raft"]
     assert f"0→{held}" in report(result)

@@ -51,7 +51,7 @@ def test_the_least_is_what_new_homes_must_have(move: Move) -> None:
     least = f"{move.gained * 10_000:,}"
     assert move.gained > 10
     assert move.play.verdict(CHECK).detail == (
-        f"1 change of members: {least} bytes of values moved; when it began, {least} were the least possible"
+        f"1 membership change: {least} bytes of values moved (minimum at the start: {least})"
     )
 
 
@@ -149,6 +149,4 @@ def test_a_node_that_leaves_makes_others_gain(move: Move) -> None:
     move.table(Ring(4, move.new, without))
     move.table(Ring(5, without))
     gone = sum("n1" in move.play.homes(f"k{number}", move.new) for number in range(40))
-    assert move.play.verdict(CHECK).detail.endswith(
-        f"when they began, {(move.gained + gone) * 10_000:,} were the least possible"
-    )
+    assert move.play.verdict(CHECK).detail.endswith(f"(minimum at the start: {(move.gained + gone) * 10_000:,})")
