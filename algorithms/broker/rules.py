@@ -81,7 +81,7 @@ EXPAND_ISR = Rule(
 SHRINK_ISR = Rule(
     "broker.kip-16.shrink",
     "KIP-16",
-    "@ ask[s] the controller to remove {followers} from the in-sync replicas of {partition}, for seeming to lag.",
+    "@ ask[s] the controller to remove {followers} from the in-sync replicas of {partition} because of apparent lag.",
 )
 REFUSED_ISR = Rule(
     "broker.kip-497.refused",

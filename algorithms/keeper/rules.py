@@ -123,7 +123,7 @@ TORN = Rule("keeper.zab.log.torn", "", "@ discard[s] log record {number}, which 
 
 LEADER_LOST = Rule("keeper.zab.failures.leader_lost", "", "the connection is broken ({failure})")
 """A learner whose connection to the leader breaks looks for a new leader."""
-LEADER_SILENT = Rule("keeper.zab.failures.leader_silent", "syncLimit", "that server has gone silent")
+LEADER_SILENT = Rule("keeper.zab.failures.leader_silent", "syncLimit", "that server has stopped responding")
 """A learner that has not heard its leader for `sync_limit` ticks looks for a new one."""
 STOP_FOLLOWING = LEADER_SILENT.worded("@ stop[s] following {leader}: {reason}.")
 LEARNER_SILENT = Rule(
@@ -199,7 +199,7 @@ DISCONNECTED = Rule(
     "@ lose[s] [its connection|their connections] to {server}: {reason}.",
 )
 """Without a connection, a client does not know whether its session lives."""
-SERVER_SILENT = DISCONNECTED.worded("that server has gone silent")
+SERVER_SILENT = DISCONNECTED.worded("that server has stopped responding")
 NO_ANSWER = DISCONNECTED.worded("that server does not answer")
 TOLD_TO_RECONNECT = DISCONNECTED.worded("a command told the client to reconnect")
 WRITABLE_SERVER = DISCONNECTED.worded("that server is read-only, and {other} can take writes")

@@ -64,13 +64,13 @@ FORMER_OWNERS_HEARD = FORMER_OWNER.worded(
 STAND_IN = Rule(
     "ring.4.6.stand_in",
     "Dynamo 4.6",
-    "@ ask[s] {stand_in} to store the write of {key} as a hint, because the owner {owner} does not answer.",
+    "@ ask[s] {stand_in} to store the write of {key} as a hint, because the owner {owner} is unresponsive.",
 )
 """Another node takes a write in place of an owner that does not answer."""
 STANDS_IN_ITSELF = STAND_IN.worded(
-    "@ stand[s] in for the owner {owner}, which does not answer, and store[s] the write of {key} as a hint."
+    "@ stand[s] in for the owner {owner}, which is unresponsive, and store[s] the write of {key} as a hint."
 )
-HINT = Rule("ring.4.6.hint", "", "@ store[s] the write of {key} as a hint, because the owner {owner} does not answer.")
+HINT = Rule("ring.4.6.hint", "", "@ store[s] the write of {key} as a hint, because the owner {owner} is unresponsive.")
 """The coordinator itself keeps a write for an owner that does not answer."""
 HINT_AFTER_STAND_IN = HINT.worded(
     "@ store[s] the write of {key} as a hint for {owner}, because the stand-in {stand_in} does not answer in time."
@@ -172,10 +172,10 @@ SUSPECTED = Rule(
 """Neither a direct nor an indirect probe of a node was answered."""
 SUSPECTED_BY_RUMOUR = SUSPECTED.worded("@ hear[s] that {peer} is suspected, and suspect[s] it too.")
 DEAD = Rule(
-    "ring.swim.4.2.dead", "SWIM 4.2", "@ declare[s] the suspect {peer} dead, after waiting in vain for a sign of life."
+    "ring.swim.4.2.dead", "SWIM 4.2", "@ declare[s] the suspect {peer} dead: the suspicion timeout has expired."
 )
 """A suspected node has not refuted the suspicion in time."""
-DEAD_BY_RUMOUR = DEAD.worded("@ hear[s] a rumour that {peer} is dead, and believe[s] it.")
+DEAD_BY_RUMOUR = DEAD.worded("@ learn[s] through gossip that {peer} has been declared dead.")
 DEAD_BY_SHUTDOWN = DEAD.worded("@ take[s] {peer} for dead, because it has announced its shutdown.")
 DEAD_SINCE_START = DEAD.worded("@ take[s] {peer} for dead: it has not answered since [its|their] own restart.")
 ALIVE = Rule("ring.swim.4.2.alive", "SWIM 4.2", "@ no longer suspect[s] {peer}.")

@@ -1,4 +1,4 @@
-"""An answer that starts from a keyframe is that of the whole run, or says that the chain goes further back."""
+"""An answer that starts from a keyframe is that of the whole run, or says that the chain of causes starts before."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from tui.screens.answers import Answers
 from tui.screens.comparison import Pair
 
 FAULTS = ("kill {}", "pause {}", "isolate {}", "mute {}", "slow {} -- * 80ms", "restart {}", "shut down {} --whole")
-CUT = "the chain goes further back"
+CUT = "the chain of causes starts before"
 
 
 @pytest.fixture(autouse=True)

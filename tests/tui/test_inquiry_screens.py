@@ -295,7 +295,7 @@ async def test_why_on_a_stopped_or_unchanged_server_explains_the_new_leader(faul
             main.selection.select(node)
             await pilot.press("w")
             assert f"{new} wins the election" in pilot.app.screen.answer.heading
-            assert f"hears nothing more from {old}" in pilot.app.screen.canvas.plain
+            assert f"receives nothing more from {old}" in pilot.app.screen.canvas.plain
             await pilot.press("escape")
         typed(main, f"{fault} {follower}", "go 2500ms")
         await pilot.press("w")

@@ -97,7 +97,7 @@ async def test_the_inspector_goes_from_turn_to_turn_and_from_node_to_node() -> N
         await press(pilot, "I", "tab", "tab", "shift+tab", "full_stop")
         assert "n2 in Raft" in shown(app)
         assert app.main.run.log.last_turns["n2", "raft"].at == app.main.run.now > 1_000_000
-        point_at(app, "last turn")
+        point_at(app, "last event")
         await press(pilot, "enter", "down", "down", "y")
         assert "effects" in app.clipboard
         await press(pilot, "up", "up", "enter")

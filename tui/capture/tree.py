@@ -263,10 +263,10 @@ def _summary(found: Inspection) -> Iterator[Entry]:
 def _last_turn(log: ScreenLog, node: str, service: str, now: int) -> Entry:
     turn = log.last_turns.get((node, service))
     if turn is None:
-        return Entry("last turn")
+        return Entry("last event")
     what = turn_words(log, turn)
     parts = [Entry("event", turn.event), Entry("effects", turn.effects, starts_open=True)]
-    return Entry("last turn", parts, f"{f'{duration(now - turn.at)} ago' if now > turn.at else 'now'}: {what}")
+    return Entry("last event", parts, f"{f'{duration(now - turn.at)} ago' if now > turn.at else 'now'}: {what}")
 
 
 def turn_words(log: ScreenLog, turn: Turn) -> str:
@@ -323,7 +323,7 @@ def _clocks(node: Node, now: int) -> Entry:
     times = {"true time": now, "monotonic": clock.read(now), "wall": now + clock.offset(now)}
     parts = {name: f"{time / 1e6:.6f} s" for name, time in times.items()} | {"drift": f"{clock.ppm:+} ppm"}
     is_right = not clock.ppm and all(time == now for time in times.values())
-    return Entry("clocks", parts, "right" if is_right else f"{signed(clock.offset(now))}, {parts['drift']}")
+    return Entry("clocks", parts, "accurate" if is_right else f"{signed(clock.offset(now))}, {parts['drift']}")
 
 
 def _connections(world: World, name: str) -> Entry:

@@ -77,6 +77,6 @@ class NodeMenu:
             return f"Elect {name} as the leader of {title}"
         if action == "voter":
             has_vote = name in run.session.state(service).voters
-            return f"Voter: remove it from {title}'s voters" if has_vote else f"Voter: add it to {title}'s voters"
+            return f"Remove it from {title}'s voters" if has_vote else f"Add it to {title}'s voters"
         is_added = isinstance(command := parse(line), Ask) and verb_of(command.request) == "add node"
         return f"Add node {name} to {title}" if is_added else f"Remove node {name} from {title}"

@@ -36,7 +36,7 @@ def draw_node(canvas: Canvas, picture: Picture) -> None:
     if view.keys:
         draw_hint(canvas, 0, f"{view.keys['out']}: close", f"{view.keys['zoom']}: open", after=end)
     below = len(rows) - place.first - room
-    changes = ["* changed in its last turn"] if any(row.is_changed for row in rows) else []
+    changes = ["* changed by the last event"] if any(row.is_changed for row in rows) else []
     draw_hint(canvas, canvas.height - 1, *([f"PgDn: {below} more"] if below > 0 else []), *changes, after=0)
     color_names(canvas.page, picture.servers, canvas.look)
 

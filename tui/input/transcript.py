@@ -11,7 +11,7 @@ from playground.io.escaping import visible
 MAX_LINES = 200
 """The most lines of answers kept."""
 
-WELCOME = "Type a command, or help for examples. Press Tab to complete."
+WELCOME = 'Type a command, or "help" for examples. Press Tab to complete.'
 
 
 class Transcript:

@@ -182,7 +182,7 @@ class Causes(Sheet):
         keys = {"↑ ↓": "Select", "w": "Why"}
         keys["enter"] = "Unfold" if isinstance(self.rows.selected, Fold) else "Go there"
         if self.answer is not None:
-            keys["d"] = "All reasons" if self._is_short else "All messages"
+            keys["d"] = "All causes" if self._is_short else "All messages"
             if self.answer.further_back is not None:
                 keys["b"] = "Further back"
         else:

@@ -453,7 +453,7 @@ class DashboardView:
             Choice(str(place), f"{'Hide' if name in self.viewpoint.tiles else 'Show'} {name}", name)
             for place, name in enumerate(self._services[:9], 1)
         )
-        self._controls.menus.open("tiles", (*choices, Choice("u", "The default tiles", "")), self._toggle_tile)
+        self._controls.menus.open("tiles", (*choices, Choice("u", "Restore the default tiles", "")), self._toggle_tile)
 
     def _toggle_tile(self, choice: Choice) -> None:
         shown = self.viewpoint.tiles

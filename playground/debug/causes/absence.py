@@ -183,9 +183,9 @@ def _silence(
             is_stopped = fault is not None and any(type(each) is faults.StopService for each in fault.faults)
             be = "is" if until >= point.at else "was"
             how = f"where {point.service} {be} stopped" if is_stopped else f"which {be} {state}"
-            said = f"{point.node} hears nothing more from {peer}, {how}."
+            said = f"{point.node} receives nothing more from {peer}, {how}."
             if fault is None:  # It is older than the graph, so the line's time is not when the silence began.
-                said = f"{point.node} still hears nothing from {peer}, where {point.service} {be} {state}."
+                said = f"{point.node} still receives nothing from {peer}, where {point.service} {be} {state}."
             found.append(Absence(text, fault or last, fault, said=said, nodes=(point.node, peer)))
             break
     going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]

@@ -157,7 +157,7 @@ def _after_receiving(graph: Graph, receipt: Point, answer: Point) -> Iterator[Ab
     else:
         yield Absence(f"{server} had received it in {receipt.received}", receipt, said=f"{server} gets the write.")
         fault = stopped_by(graph, server, boot.at - 1, DOWN, boot.service)
-        yield Absence(f"{server} has restarted since then", boot, fault, said=f"{server} starts again from its disk.")
+        yield Absence(f"{server} has restarted since then", boot, fault, said=f"{server} restarts from its disk.")
 
 
 def _carries(message: object, write: Operation) -> bool:

@@ -79,7 +79,7 @@ def _mark_words(row: Marks) -> str:
 def _fold_words(fold: Fold) -> str:
     counts = {"message": len(fold.arrows), "event": len(fold.marks)}
     folded = ", ".join(counted(count, noun) for noun, count in counts.items() if count)
-    return f"{lasting(fold.lasts)} pass; folded: {folded}" if fold.lasts >= SLOW else f"folded: {folded}"
+    return f"{lasting(fold.lasts)} elapsed; folded: {folded}" if fold.lasts >= SLOW else f"folded: {folded}"
 
 
 def remark_on(arrows: list[Arrow], has_times: bool = True) -> str:

@@ -105,7 +105,7 @@ class SynodSteps(QuorumReaction):
             is_waiting = rule_of(note) == rules.OVERTAKEN
             then = "waits for a random time before it tries again" if is_waiting else "tries again at once"
             lost = values(note)["reason"].values["ballot"]
-            text = f"{name} hears of the higher ballot {facts['promised']}, so it gives up {lost} and {then}."
+            text = f"{name} learns of the higher ballot {facts['promised']}, so it gives up {lost} and {then}."
             self.merge(turn, note.words, lambda _: text, tone="waiting", rule=note.rule)
         elif note.rule == rules.FIND_OUT.id:
             self.merge_note(turn, note)

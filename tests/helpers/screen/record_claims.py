@@ -71,7 +71,7 @@ STEPS = {
     "With acks=1, it does not wait for a follower": answers_at_once,
     "No other replica is in sync": lambda w: w.replica(w.subject).leading.in_sync_replicas == (w.subject,),
     "With acks=0 it waits for no answer, and cannot notice a loss": lambda w: w.outcome.offset < 0,
-    "<n> gets the record, but its disk does not take it": lambda w, name: w.lacks(name),
+    "<n> gets the record, but cannot store it on disk": lambda w, name: w.lacks(name),
     "It counts only if its transaction commits": is_transactional,
     "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
     "Followers confirm by fetching again": lambda w: any(w.leaders()),
@@ -111,7 +111,7 @@ STEPS = {
     "<n> {misses} <n>, the leader of <*>": lambda w, name, leader, _: (
         not w.f.talk(name, leader) and leader in w.leaders()
     ),
-    "<n> still takes <n> for the leader of <*>": lambda w, name, old, _: any(
+    "<n> still considers <n> the leader of <*>": lambda w, name, old, _: any(
         w.f.machine(name).session.leader(it.partition) == old != it.leader for it, _ in place(w)
     ),
     "<*> has no working leader": lambda w, _: not w.f.is_led(home(w)) or not w.f.runs(home(w).leader),

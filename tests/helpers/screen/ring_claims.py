@@ -266,7 +266,7 @@ STEPS = {
     "<n> has too few answers in time, so it turns to (itself and |itself, )?<ns>": lambda w, name, names: (
         operation_of(w, name).asked_others and {*names} <= {*operation_of(w, name).silent}
     ),
-    "<n> does not ask <ns>, which it takes for down": lambda w, name, names: (
+    "<n> does not ask <ns>, which it considers down": lambda w, name, names: (
         {*names} <= {*(own := operation_of(w, name)).owners, *own.next_owners} - {*own.asked}
     ),
     "<ns> stands? in": lambda w, names: {*names} == {*operation_of(w, w.subject).stand_ins},
@@ -285,12 +285,12 @@ STEPS = {
     "<n> keeps a hint for <n>, and does not know that <n> has the write": lambda w, holder, name, _: (
         w.hint(holder) and w.has(name)
     ),
-    "<n> (gets the write|is to keep a hint for <n>), but its disk does not take it": lambda w, name, _: (
+    "<n> (receives the write|should keep a hint for <n>), but cannot store it on disk": lambda w, name, _: (
         are_full(w.f, [name]) or not w.f.world.node(name).up
     ),
     "<n> delivers its hint, so <n> has the write": lambda w, _, name: w.has(name),
     "<n> (now gets the write too|gets the write from <n>, as a repair|(compares its|takes over) keys <*>)": has,
-    "<n> sees too few replicas( and stand-ins)? alive, and refuses the (write|read)": lambda w, name: responds(
+    "<n> sees too few replicas( and stand-ins)? alive and rejects the (write|read)": lambda w, name: responds(
         w, name, "Unavailable"
     ),
     "<n> stops waiting: too few of the replicas that it needs have answered": lambda w, name: responds(
@@ -309,7 +309,7 @@ STEPS = {
         w.copies and answers(w, w.f.turn.node, [])
     ),
     "<n> was behind, so <n> sends it what it lacked .read repair.": lambda w, name, by: name in sent(w, by, "Store"),
-    "<n> takes the repair, and now has 1": has,
+    "<n> applies the repair and now has 1": has,
     "The repair has not reached <ns>": lambda w, names: w.lacks(*names),
-    "<n> still waits for <ns>, to repair what is behind": ring_waits,
+    "<n> still waits for <ns>, to repair any stale copies": ring_waits,
 }

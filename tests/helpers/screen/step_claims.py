@@ -139,17 +139,17 @@ STEPS = {
         "went down" in why
         or all(any(may_lose(w.f, source, it, why) for source in sources if source != it) for it in targets)
     ),
-    "<n> sends (the (write|read)|it) to (the (leader|primary), )?<n>(, the server of its session)?": acts,
+    "<n> sends (the (write|read)|it) to (the (leader|primary), )?<n>(, which hosts its session)?": acts,
     "<n> (has no answer from <n> after <t>|has had no success for <t>), so it sends the same <*>": lambda w, *_: (
         w.outcome is None
     ),
     "<n> is (not the (leader|primary)|a replica),? and (points to <*>|knows of none)": lambda w, name, _: (
         w.f.heard[w.f.turn.node].get(name) == w.f.world.now or (w.f.turn.node == name and not w.f.leads(name))
     ),
-    "<n> has turned the (write|read) away": lambda w, name: w.f.heard[w.f.turn.node].get(name) == w.f.world.now,
-    "From here on, steps that repeat are left out": anything,
+    "<n> has rejected the (write|read)": lambda w, name: w.f.heard[w.f.turn.node].get(name) == w.f.world.now,
+    "From here on, repeated steps are omitted": anything,
     "So <n> asks <n>": lambda w, client, name: w.f.turn.node == client and name in sent_to(w),
-    "<n> waits a little, and keeps trying|<n> has no connection, so the <*>": lambda w, *_: w.outcome is None,
+    "<n> waits briefly and retries|<n> has no connection, so the <*>": lambda w, *_: w.outcome is None,
     # Replicated logs.
     "<n> appends the write to its log as {entry}(, and sends it to <ns> with AppendEntries)?": logs_it,
     "<n> logs the write as {entry}(, and sends it to <ns> as a PROPOSAL)?": logs_it,
@@ -159,7 +159,7 @@ STEPS = {
     "<n> (gets {entry}, and writes it to its disk before it confirms|logs the retry too, as {entry})": has,
     "<n> gets {entry}, and writes it to its disk before it confirms with an ACK": has,
     "It sends COMMIT to its followers": lambda w: w.f.service == "keeper" and w.has_majority,
-    "<n> gets {entry}, but its disk does not take it": lambda w, name: w.lacks(name),
+    "<n> gets {entry}, but cannot store it on disk": lambda w, name: w.lacks(name),
     "<n> confirms (that ({entry}|<*>) is on its disk|the (write|hint))": lambda w, name, _: w.has(name) or w.hint(name),
     "(With <n> itself, that|That) makes <#> of <#>, and <#> are needed": lambda w, _, count, total, needed: (
         count <= w.copies and count < needed == total // 2 + 1 and total == len(w.f.voters_of(w.f.turn.node))
@@ -192,10 +192,10 @@ STEPS = {
     ),
     "No (server|broker) has (the write|it) now": lambda w: not w.copies,
     "<ns> {has} learned of the commit, and applied the write too": lambda w, names: w.holds(*names),
-    "<n> (has caught up, and applies {entry} too|hears of the commit, applies the write, and only then answers)": has,
+    "<n> (has caught up, and applies {entry} too|learns of the commit, applies the write, and only then answers)": has,
     "<ns> {has} the write, uncommitted": lambda w, names: w.holds(*names),
     "Only servers that are down may have the write, uncommitted": lambda w: w.lacks(*w.f.up),
-    "<n> hears of the commit, applies the write, but cannot write to its disk": lambda w, name: w.holds(name),
+    "<n> learns of the commit, applies the write, but cannot write to its disk": lambda w, name: w.holds(name),
     "<ns> {has} not applied the write yet": lambda w, names: all(
         name not in w.f.up or w.token not in repr(w.f.machine(name).view()) or w.f.service == "paxos" for name in names
     ),

@@ -64,7 +64,7 @@ STEPS = {
     "<ns> had promised the higher ballot <*>, so (they|it) refuses? (Prepare|Accept) <*> .Nack.": (
         lambda w, names, promised, refused: have_promised(w, names, promised) and order(refused) < order(promised)
     ),
-    "<n> hears of the higher ballot <*>, so it gives up <*> and (waits for a random time .*|tries again at once)": (
+    "<n> learns of the higher ballot <*>, so it gives up <*> and (waits for a random time .*|tries again at once)": (
         lambda w, name, higher, own: order(own) < order(higher) and name == own.partition(".")[2]
     ),
     "<ns> learns? that <*> is chosen: (each|it) has Accepted for ballot .* from 3 of the 5 acceptors": know,
@@ -85,5 +85,5 @@ STEPS = {
         w.f.world.node(name).disk.full or not w.f.world.node(name).up
     ),
     "That value is chosen(, and not <*>)?": lambda w, own: (w.outcome.value != w.token) == (own == w.token),
-    "There have been <#> ballots, and more follow: those are left out": anything,
+    "There have been <#> ballots; later ones are omitted": anything,
 }

@@ -47,7 +47,7 @@ def test_full_disks_stay_the_cause_after_the_leader_has_stepped_down():
 def test_the_time_in_which_a_server_led_is_no_silence():
     hunt = after("deafen n3", then=700)
     hunt.do("kill n1 n2", "restart n4 n5", "heal", "fire election on n3", then=5 * MS)
-    assert "n3 has not heard from a leader and tries to start an election." in story(hunt)
+    assert "n3 has not heard from a leader and seeks an election." in story(hunt)
 
 
 def test_votes_that_no_disk_has_saved_are_not_split():
@@ -105,7 +105,7 @@ def test_a_write_on_lying_disks_gets_no_tick():
 
 
 def test_a_full_disk_takes_no_entry():
-    assert "n1 gets entry 11, but its disk does not take it." in followed(after("disk n1 n2 n4 full"))[0]
+    assert "n1 gets entry 11, but cannot store it on disk." in followed(after("disk n1 n2 n4 full"))[0]
 
 
 @pytest.mark.parametrize("command", ["cas {} 1 2", "get {}"])
@@ -157,7 +157,7 @@ def test_a_server_that_names_a_leader_knows_of_one_even_if_the_client_stays():
     session.run_until(300 * MS)
     follower = Follower(session, session.do("put x 1").request_id)
     session.run_until(320 * MS)
-    assert follower.steps[1].text.startswith("n1 is not the leader, and points to n3. app1 waits a little")
+    assert follower.steps[1].text.startswith("n1 is not the leader, and points to n3. app1 waits briefly")
 
 
 def test_a_follower_that_times_out_with_the_whole_log_is_not_behind():

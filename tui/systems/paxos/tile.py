@@ -214,4 +214,4 @@ def _about(state: State) -> str:
     quorums = state.quorums_for(state.commit_index + 1)
     ballot = "nothing" if promised == NO_BALLOT else f"ballot {promised}"
     needed = counted(quorums.phase_1, "acceptor")
-    return f"has promised {ballot}. It takes {needed} to lead, and {quorums.phase_2} to choose."
+    return f"has promised {ballot}. Leading takes {needed}; choosing a value takes {quorums.phase_2}."

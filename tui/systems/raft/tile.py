@@ -272,7 +272,7 @@ def _words(scene: Scene, flight: Flight) -> str:
 
 
 def _about(state: State) -> str:
-    voted = "itself" if state.voted_for == state.name else state.voted_for or "nobody"
+    voted = "itself" if state.voted_for == state.name else state.voted_for or "no candidate"
     snapshot = f" Its snapshot ends at {state.snapshot_index}." if state.snapshot_index else ""
     joint = " Old and new voters both count." if state.configuration.old_voters else ""
     return f"voted for {voted} in term {state.current_term}. Its commit index is {state.commit_index}.{snapshot}{joint}"

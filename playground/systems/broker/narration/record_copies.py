@@ -148,7 +148,7 @@ class Copies:
         if now != before and not has_started and not self._trail.can_write(node):
             self._unwritten[node] = None
             if not before:
-                text = f"{node} gets the record, but its disk does not take it."
+                text = f"{node} gets the record, but cannot store it on disk."
                 self._trail.tell_once(("full", node), text, node, tone="waiting")
             return
         if now:

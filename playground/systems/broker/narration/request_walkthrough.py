@@ -37,7 +37,7 @@ def _leader(trail: Trail, name: str, partition: TopicPartition) -> str:
     """`n3, the leader of orders/2`. A client's metadata can be out of date."""
     replica = leading_replica(trail.world, trail.service, partition)
     leads = replica is not None and replica.leader == name
-    return f"{name}, {'' if leads else 'which it takes for '}the leader of {named(partition)}"
+    return f"{name}, {'' if leads else 'which it considers '}the leader of {named(partition)}"
 
 
 class Readers:
@@ -77,7 +77,7 @@ class Readers:
                 position = commit[1]
                 was_read = commit[0] in self.groups.values()
                 effect = "is done with this record" if was_read else "skips this record"
-                effect = "has yet to pass the duplicate" if position <= last else effect
+                effect = "has not yet passed the duplicate" if position <= last else effect
                 text = f"{node} commits offset {position}, the next to read, so {group} {effect}."
                 self._trail.tell(text, node, event.source, tone="good" if was_read else "plain")
 
@@ -121,7 +121,7 @@ class Readers:
             if not nodes.talk(name, leader):
                 return f"{nodes.gap(name, leader)}, the leader of {where}."
             if (asked := client.session.leader(partition)) not in ("", leader):
-                return f"{name} still takes {asked} for the leader of {where}."
+                return f"{name} still considers {asked} the leader of {where}."
             position = next(each.position for each in client.consumer.consumed_view() if each.partition == partition)
             if position > offset:
                 return f"{name} has skipped it."
@@ -306,7 +306,10 @@ class ProduceTracer(Tracer):
         if self._acks == "0" and not (self.holders() or self.trail.machine(self._target)):
             return []  # Nobody sends it again.
         answer = self.trail.outcome is None and self._acks != "0", "The client gets its acknowledgement."
-        watermark = copies is None or not copies.is_committed, "The high watermark moves once all in sync have it."
+        watermark = (
+            copies is None or not copies.is_committed,
+            "The high watermark moves once all in-sync replicas have it.",
+        )
         is_orphaned = copies and not copies.is_committed and not self.trail.machine(copies.newest or self._target)
         stages = (
             (is_orphaned, "The partition needs a new leader."),

@@ -74,7 +74,7 @@ class ZabLogs(Logs):
         elif pending.xid != self.identity[1]:
             self.identity = (state.session_id, pending.xid)
             self.server = state.server
-            trail.tell(f"{client} sends the {noun} to {self.server}, the server of its session.", client, self.server)
+            trail.tell(f"{client} sends the {noun} to {self.server}, which hosts its session.", client, self.server)
 
     def places(self, node: str) -> tuple[int, ...]:
         return tuple(each.zxid.number for each in self._state(node).log.transactions if self.is_ours(each))
@@ -155,7 +155,7 @@ class WriteTracer(Tracer):
             self._watchers.setdefault(target, False)
         elif logs.is_of_connection(node, target, payload) and node != self._write.leader and self._write.is_committed:
             then = "and only then answers" if trail.can_write(node) else "but cannot write to its disk"
-            trail.tell_once("replies", f"{node} hears of the commit, applies the write, {then}.", node)
+            trail.tell_once("replies", f"{node} learns of the commit, applies the write, {then}.", node)
 
     def _is_event(self, payload: Record | None) -> bool:
         """A client that reconnects gets the events that it has missed, under the zxid of whatever came last."""

@@ -119,8 +119,8 @@ class PaxosReaction(QuorumReaction):
 
         def sentence(nodes: Sequence[str]) -> str:
             asks = "they ask" if nodes[1:] else "it asks"
-            silence = f"{they(nodes, 'hears', 'hear')} no leader for an election timeout"
-            return f"{silence}, so {asks} whether the others miss one too (PrePrepare)."
+            silence = f"{they(nodes, 'hears', 'hear')} nothing from a leader for an election timeout"
+            return f"{silence}, so {asks} whether the others have lost it too (PrePrepare)."
 
         self.merge(turn, PrePrepare, sentence, rule=note.rule)
 
@@ -136,9 +136,9 @@ class PaxosReaction(QuorumReaction):
         if isinstance(message, TakeOver):
             cause = f"the leader hands over to {name}, so it"
         elif isinstance(message, PrePromise):
-            cause = f"a quorum misses the leader, so {name}"
+            cause = f"a quorum has lost the leader, so {name}"
         else:
-            cause = f"{name} hears no leader, so it"
+            cause = f"{name} hears from no leader, so it"
         text = f"Phase 1a: {cause} begins ballot {ballot}, with one Prepare for slot {slot} and all later slots."
         self.merge(turn, (Prepare, ballot), lambda _: text, rule=note.rule)
 
@@ -273,7 +273,7 @@ class PaxosReaction(QuorumReaction):
         name = leader.name
         for old in self._leaders():
             if old is not leader and (old.settings.check_quorum or self.trail.can_talk(old.name, name)):
-                return f"{old.name} still takes itself for the leader, in ballot {old.ballot}."
+                return f"{old.name} still considers itself the leader, in ballot {old.ballot}."
         if leader.leading.transfer is not None or leader.leading.change is not None:
             return f"{name} has not finished the {'change of acceptors' if leader.leading.change else 'handover'}."
         if self._goal[0] != leader.ballot:

@@ -37,9 +37,7 @@ class QuorumReaction(Reaction):
         """Count a ballot or an election, and say so when it is one too many."""
         self.attempts += 1
         if self.attempts == self.most_attempts + 1:
-            self.trail.tell(
-                f"There have been {self.most_attempts} {plural}, and more follow: those are left out.", tone="waiting"
-            )
+            self.trail.tell(f"There have been {self.most_attempts} {plural}; later ones are omitted.", tone="waiting")
 
     def actors(self, subject: Hashable) -> Sequence[str]:
         """The nodes that have taken this step since the last action."""

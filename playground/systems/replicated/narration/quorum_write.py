@@ -182,7 +182,7 @@ class QuorumWrite:
             risk = " It is not safe yet." if self._noun == "write" else ""
             self._trail.tell(f"{node} {logs.appends.format(noun=self._noun, place=name)}{onward}.{risk}", node)
         elif not self.is_committed and not self._trail.can_write(node):
-            self._trail.tell(f"{node} gets {name}, but its disk does not take it.", node, tone="waiting")
+            self._trail.tell(f"{node} gets {name}, but cannot store it on disk.", node, tone="waiting")
         elif not self.is_committed:
             text = f"{node} gets {name}, and writes it to its disk before it confirms{self._logs.confirmed_with}."
             self._trail.tell_once(("copy", self.leader, place), text, node)
@@ -320,9 +320,9 @@ class QuorumWrite:
 
     def ahead(self) -> list[str]:
         stages = (
-            (self.place is None, f"The leader logs the {self._noun}, and sends it to the other servers."),
+            (self.place is None, f"The leader logs the {self._noun} and sends it to the other servers."),
             (not self.is_committed, "Once enough servers have confirmed it, the leader commits it."),
-            (self._trail.outcome is None, "The client gets its answer."),
+            (self._trail.outcome is None, "The client receives the response."),
             (not self.is_committed or self._behind(), "The other servers learn of the commit."),
         )
         return [text for is_open, text in stages if is_open]

@@ -94,7 +94,7 @@ class Tries:
             if target in leaders and not trail.has_told(("leader", target)):
                 trail.tell_once(("leader", target), text, client, target)
             else:
-                trail.tell_once("gap", f"{text} From here on, steps that repeat are left out.", client, target)
+                trail.tell_once("gap", f"{text} From here on, repeated steps are omitted.", client, target)
         if target:
             self._server = target
             self._sent_at = turn.at
@@ -114,12 +114,12 @@ class Tries:
         client = self._trail.client
         refusal = f"{server} is not the {self._role}, and {f'points to {hint}' if hint else 'knows of none'}."
         if leads:  # It is handing over, or has been elected since.
-            refusal = f"{server} has turned the {self._noun} away."
+            refusal = f"{server} has rejected the {self._noun}."
         if target:
             self._trail.tell_once(("redirected", target), f"{refusal} So {client} asks {target}.", client, server)
         elif server == self._server:
             self._was_refused = True
-            text = f"{refusal} {client} waits a little, and keeps trying."
+            text = f"{refusal} {client} waits briefly and retries."
             self._trail.tell_once("no leader", text, client, server, tone="waiting")
 
     def take_detour(self, turn: Turn) -> None:
@@ -277,7 +277,7 @@ class ReadTracer(Tracer):
         self._leader = node
         if rules.HELD_READ.id in cited:
             self._round = leading.round + 1
-            text = f"{node} is a new leader, and holds the read until it knows all that is committed."
+            text = f"{node} is a new leader, and holds the read until it knows what is committed."
         else:
             self._round = leading.reads.waiting[-1].round
             text = (
@@ -289,7 +289,7 @@ class ReadTracer(Tracer):
         found = holds(self.key, value)
         (index, newest) = self._newest
         if rules.LOCAL_READ.id in cited:
-            text = f"{node} answers from its own store, without asking anybody: {found}."
+            text = f"{node} answers from its own store, without asking the others: {found}."
         elif rules.LEASE_READ.id in cited:
             text = f"{node} holds a lease, so it answers from its store without asking the others: {found}."
         elif [*self._logs.voters(node)] == [node]:
@@ -316,7 +316,7 @@ class ReadTracer(Tracer):
         return [Remark(name, holds(self.key, value)) for name, value in values.items()]
 
     def ahead(self) -> Sequence[str]:
-        return ["The client gets its answer."] if self.trail.outcome is None else []
+        return ["The client receives the response."] if self.trail.outcome is None else []
 
 
 class LogFollowing(Following):

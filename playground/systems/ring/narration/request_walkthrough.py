@@ -122,7 +122,7 @@ class RingTracer(Tracer):
         homes = dict.fromkeys((*operation.owners, *(operation.next_owners if self.is_write else ())))
         if skipped := [name for name in homes if name not in operation.asked and not state.is_alive(name)]:
             rest = f" {they([*operation.stand_ins], 'stands', 'stand')} in." if operation.stand_ins else ""
-            text = f"{node} does not ask {listed(skipped)}, which it takes for down.{rest}"
+            text = f"{node} does not ask {listed(skipped)}, which it considers down.{rest}"
             self.trail.tell_once(text, text, node)
         letter = "W" if self.is_write else "R"
         asked = listed(list(operation.asked), 5)
@@ -181,11 +181,11 @@ class RingTracer(Tracer):
             settings = self._state(node).settings
             is_sloppy = settings.sloppy_quorum and (settings.hinted_handoff or not self.is_write)
             replicas = "replicas and stand-ins" if is_sloppy else "replicas"
-            text = f"{node} sees too few {replicas} alive, and refuses the {self.noun}."
+            text = f"{node} sees too few {replicas} alive and rejects the {self.noun}."
         elif response.error in (READ_TIMEOUT, WRITE_TIMEOUT):
             text = f"{node} stops waiting: too few of the replicas that it needs have answered."
         else:
-            text = f"{node} refuses the {self.noun}: {response.reason}."
+            text = f"{node} rejects the {self.noun}: {response.reason}."
         self.trail.tell_once(text, text, node, tone="waiting")
 
     def _at_server(self, turn: Turn) -> None:
@@ -216,9 +216,9 @@ class RingTracer(Tracer):
 
     def ahead(self) -> Sequence[str]:
         stages = (
-            (not self.replicas, "The coordinator hashes the key, and finds its replicas."),
+            (not self.replicas, "The coordinator hashes the key to find its replicas."),
             (not self._is_answered, "The coordinator waits until enough replicas have answered."),
-            (True, "The client gets its answer."),
+            (True, "The client receives the response."),
         )
         return [text for is_open, text in stages if is_open and self.trail.outcome is None]
 
@@ -306,7 +306,7 @@ class WriteTracer(RingTracer):
                 if target in self.holders():
                     text = f"{node} keeps a hint for {target}, and does not know that {target} has the write."
                 if not self.trail.can_write(node):
-                    text = f"{node} is to keep a hint for {target}, but its disk does not take it."
+                    text = f"{node} should keep a hint for {target}, but cannot store it on disk."
                 self.trail.tell_once(("hint", node, target), text, node, tone="waiting")
         self._hints = {name: kept for name, kept in (self._hints | {node: targets}).items() if kept}
 
@@ -324,7 +324,7 @@ class WriteTracer(RingTracer):
 
     def success(self, outcome: Record) -> tuple[str, str]:
         if self.trail.has_told("loses"):
-            return "ok", "But another version has won over it."
+            return "ok", "But another version has superseded it."
         if self._wanted < 2:
             return "ok", "W=1 promises only one copy on disk."
         return "ok", f"That promises {self._wanted} copies on disk, enough to survive the loss of {self._wanted - 1}."
@@ -429,7 +429,7 @@ class ReadTracer(RingTracer):
         if isinstance(message, Store) and (source, message.operation) == self._operation:
             del self._repairing[turn.node]
             held = content_of(self._state(turn.node).storage.get(self.key))
-            self.trail.tell_write(turn, f"{turn.node} takes the repair, and now has {held}.")
+            self.trail.tell_write(turn, f"{turn.node} applies the repair and now has {held}.")
 
     def _succeeds(self, node: str, response: RingResponse) -> None:
         found = response.versions
@@ -451,7 +451,7 @@ class ReadTracer(RingTracer):
 
     def success(self, outcome: Record) -> tuple[str, str]:
         values = outcome.values if isinstance(outcome, Found) else ()
-        siblings = "These writes did not know of each other, so the client must choose." if len(values) > 1 else ""
+        siblings = "These writes were concurrent, so the client must choose." if len(values) > 1 else ""
         return listed([shown(unpadded(each)) for each in values]) or "nothing", siblings
 
     def remarks(self) -> Sequence[Remark]:
@@ -464,7 +464,7 @@ class ReadTracer(RingTracer):
         if self._repairing:
             return f"The repair has not reached {listed(list(self._repairing))}."
         silent = self._state(node).operations[number].silent if is_open else []
-        return f"{node} still waits for {listed(silent)}, to repair what is behind." if silent else ""
+        return f"{node} still waits for {listed(silent)}, to repair any stale copies." if silent else ""
 
 
 class RingFollowing(Following):

@@ -35,7 +35,7 @@ ELECTIONS = {
     rules.ELECT_UNCLEAN: "No replica in the ISR can lead, so an unclean election picks a leader that may lack records: "
     "{choices}.",
     rules.OFFLINE: "No replica in the ISR can lead, so the controller leaves {partitions} without a leader.",
-    None: "The preferred leader is in the ISR, so the controller hands the lead back to it: {choices}.",
+    None: "The preferred leader is in the ISR, so the controller returns leadership to it: {choices}.",
 }
 """By the rule of the election; None for a leader that could have stayed."""
 
@@ -85,16 +85,16 @@ class ControllerSteps:
         if has_timed_out and any(notes(turn, raft.PRE_VOTE, raft.CAMPAIGN)):
             votes = list(sends(turn, MetadataQuorum))
             if votes and controller_with_majority(self._trail) is None and self._trail.is_first("campaign"):
-                text = f"{node} hears no active controller, so it asks the other voters of the metadata log for votes."
+                text = f"{node} hears from no active controller, so it asks the other metadata log voters for votes."
                 walk.tell(text, node, sent=votes, tone="waiting")
         if has_timed_out and any(notes(turn, rules.RESIGN)) and self._trail.is_first("resign", node):
-            text = f"{node} no longer hears a majority of the voters, so it steps down as the active controller."
+            text = f"{node} no longer hears from a majority of the voters, so it steps down as the active controller."
             walk.tell(text, node, tone="waiting", rule=rules.RESIGN.id)
         for note in notes(turn, rules.ACTIVATE):
             if self._trail.is_first("active", node):
                 text = (
                     f"A majority has voted for {node} (Raft), so it is the active controller of epoch "
-                    f"{values(note)['epoch']}, and starts every broker's session anew."
+                    f"{values(note)['epoch']}, and restarts every broker's session."
                 )
                 walk.tell(text, node, rule=note.rule)
 

@@ -41,7 +41,7 @@ SENTENCES: dict[Rule | None, str] = {
     rules.REVOKE: "@'s new assignment lacks {partitions}, so it stops reading there.",
     rules.GROUP_EPOCH: "{client} joins with a ConsumerGroupHeartbeat" + _EPOCH,
     rules.EPOCH_AFTER_LEAVE: "{client} says that it leaves" + _EPOCH,
-    rules.MEMBER_SESSION: "The session of {client} has passed without a heartbeat" + _EPOCH,
+    rules.MEMBER_SESSION: "The session of {client} has expired without a heartbeat" + _EPOCH,
     rules.TARGET: "Epoch {epoch} needs a new target assignment, so coordinator @ computes it ({protocol} assignor).",
     rules.REVOKE_FIRST: "The target takes {partitions} from {client}, so @ answers its heartbeat with only the rest.",
     rules.GIVE_UP: "@ has stopped reading {partitions}, as it was told, and confirms that with a heartbeat.",
@@ -200,9 +200,9 @@ class RebalanceSteps:
         error = given["error"]
         if error in FENCING and self._is_first(given["group"], "refused", client):
             number = f"{'generation' if note.rule == rules.REFUSE_COMMIT.id else 'epoch'} {given['generation']}"
-            text = f"{client}'s OffsetCommit is from {number}, and its membership is over, so {turn.node} refuses it"
+            text = f"{client}'s OffsetCommit is from {number}, and its membership is over, so {turn.node} rejects it"
             if error is Error.ILLEGAL_GENERATION:
-                text = f"{client}'s OffsetCommit is from {number}, which is over, so {turn.node} refuses it"
+                text = f"{client}'s OffsetCommit is from {number}, which is over, so {turn.node} rejects it"
             sent = sends(turn, OffsetCommitResponse)
             self._walk.tell(f"{text} ({error.name}).", turn.node, sent=sent, tone="waiting", rule=note.rule)
 
@@ -268,7 +268,7 @@ class RebalanceSteps:
             policy = client.session.settings.auto_offset_reset
             found = f"no committed offset, so auto.offset.reset={policy} decides where it starts"
         else:
-            found = f"that the group has committed offset {offset}, so it goes on from there"
+            found = f"that the group has committed offset {offset}, so it resumes from there"
         if self._is_first(request.group, "offset"):
             self._walk.tell(
                 f"{node} takes over {named(moved[0])}, and its OffsetFetch finds {found}.", node, tone="good"

@@ -82,7 +82,7 @@ class ReplicaSteps:
         given = values(note)
         if record is not None and (record.partition, record.leader_epoch) == (given["partition"], given["epoch"]):
             text = (
-                f"{node} reads its election in the metadata log, so it leads {named(record.partition)} from offset "
+                f"{node} sees its election in the metadata log, so it leads {named(record.partition)} from offset "
                 f"{given['offset']} on, in the new leader epoch {record.leader_epoch}."
             )
             self._walk.tell(text, node, tone="good", rule=note.rule)
@@ -168,7 +168,9 @@ class ReplicaSteps:
             if now.leader and len(now.in_sync_replicas) < needed <= len(old.in_sync_replicas):
                 small.append(now.partition)
         if small and self._trail.is_first("too few"):
-            text = f"The ISR of {several(small)} is now below min.insync.replicas, so writes with acks=all are refused."
+            text = (
+                f"The ISR of {several(small)} is now below min.insync.replicas, so writes with acks=all are rejected."
+            )
             self._walk.tell(text, state.name, tone="bad")
         self._tell_return(state)
 

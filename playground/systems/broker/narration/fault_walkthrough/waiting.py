@@ -67,7 +67,7 @@ def of_brokers(trail: Trail, failed_over: PartitionRecord | None) -> Iterator[st
     if stopping := [each.name for each in near if each.is_shutting_down and not each.is_shut_down]:
         yield f"{they(stopping, 'has', 'have')} not finished shutting down."
     if failed_over is not None and (unaware := [each.name for each in near if _is_unaware(each, failed_over)]):
-        yield f"{they(unaware, 'has', 'have')} not read yet who leads {named(failed_over.partition)}."
+        yield f"{they(unaware, 'has', 'have')} not yet learned who leads {named(failed_over.partition)}."
     if outside := outside_the_isr(trail):
         yield f"{they(outside, 'has', 'have')} not caught up with every partition yet."
     led = [each for each in image.partitions.values() if trail.is_working(each.leader)]

@@ -94,7 +94,7 @@ class BrokerReaction(SparingReaction):
             return ""
         partitions = several(each.partition for each in short)
         lacking = they(state.outside_isr(short), "is", "are")
-        return f"Writes with acks=all to {partitions} are refused (NOT_ENOUGH_REPLICAS): {lacking} out of sync."
+        return f"Writes with acks=all to {partitions} are rejected (NOT_ENOUGH_REPLICAS): {lacking} out of sync."
 
     def conclusion(self) -> str:
         world = self.trail.world

@@ -164,7 +164,7 @@ class BrokerNarrator(Narrator):
             is_return = all(
                 it.leader == it.replicas[0] and self._leaders[it.partition] in it.in_sync_replicas for it in led
             )
-            switch = ": a switch to preferred leaders" if is_return else ""
+            switch = ": preferred leader election" if is_return else ""
             text = f"The controller picks {_leaderships(state, led)}{switch}."
             leaders = [each.leader for each in led]
             self.say(text, (*by, *leaders), is_outcome=True, kind=LineKind.PARTITION_LEADER, subjects=leaders)

@@ -125,7 +125,7 @@ class ElectionSteps:
         """A term has failed once a server asks for the next one. Without PreVote, the candidacy's own step says so."""
         rivals = [name for name in self._trail.world.names if name in self._candidates.get(term, ())]
         if len(rivals) > 1 and not self._trail.is_under_way(RequestVoteResponse):
-            text = f"Term {term} was a split vote: {listed(rivals, 6)} stood at once, and none of them got a majority."
+            text = f"Term {term} was a split vote: {listed(rivals, 6)} ran at the same time, and none got a majority."
             self._trail.tell_once(("split vote", term), text, *rivals, tone="waiting")
 
     def _is_just_after_action(self) -> bool:
@@ -148,7 +148,7 @@ class ElectionSteps:
             if isinstance(message, TimeoutNow):
                 cause = f"{listed(nodes)} gets TimeoutNow from the leader, so it"
             elif isinstance(message, RequestVoteResponse):
-                cause = f"A majority has said yes to PreVote, so {listed(nodes, 6)}"
+                cause = f"A majority has granted the PreVote, so {listed(nodes, 6)}"
             elif len(rivals) > 1 and not is_commanded:
                 timer = they(nodes, "times", "time", 6)
                 cause = f"Term {term - 1} was a split vote, which nobody won. {timer} out again, and"
@@ -335,4 +335,4 @@ def _timeout(nodes: Sequence[str], is_commanded: bool) -> str:
     if is_commanded:
         return f"{they(nodes, 'times', 'time', 6)} out"
     timers = "their election timers run" if nodes[1:] else "its election timer runs"
-    return f"{they(nodes, 'hears', 'hear', 6)} no leader until {timers} out"
+    return f"{they(nodes, 'hears', 'hear', 6)} from no leader until {timers} out"

@@ -85,9 +85,9 @@ class RaftReaction(Reaction):
             self._goal = leader.current_term, leader.log.last_index
         for old in servers.leaders():
             if old is not leader and (old.settings.check_quorum or self.trail.can_talk(old.name, leader.name)):
-                return f"{old.name} still takes itself for the leader of term {old.current_term}."
+                return f"{old.name} still considers itself the leader of term {old.current_term}."
         if leading.transfer is not None or leading.change is not None:
-            return f"{leader.name} has not finished the {'change of members' if leading.change else 'handover'}."
+            return f"{leader.name} has not finished the {'membership change' if leading.change else 'handover'}."
         if behind := [name for name in servers.within_reach(leader) if not self._has_caught_up(leader, name)]:
             return f"{they(behind, 'has', 'have')} not caught up with the leader {leader.name} yet."
         if leader.settings.no_op_on_election and leader.commit_index < leading.term_start:
@@ -107,7 +107,7 @@ class RaftReaction(Reaction):
         servers = self._servers
         stale = [each for each in servers.leaders() if not each.settings.check_quorum]  # Any other steps down.
         claim = "".join(
-            f" {each.name} still takes itself for the leader, but can commit nothing." for each in stale[:1]
+            f" {each.name} still considers itself the leader, but can commit nothing." for each in stale[:1]
         )
         if servers.able_to_win():
             return f"No leader is in touch with a majority, and no election has succeeded yet.{claim}"
@@ -126,8 +126,8 @@ class RaftReaction(Reaction):
         term = leader.current_term
         reached = servers.within_reach(leader)
         if stale := [each for each in servers.leaders() if each is not leader]:
-            old = f"{stale[0].name} still takes itself for the leader of term {stale[0].current_term}"
-            return f"{old}, since it hears nothing of {name}'s term {term}; without a majority, it can commit nothing."
+            old = f"{stale[0].name} still considers itself the leader of term {stale[0].current_term}"
+            return f"{old}, since it is unaware of {name}'s term {term}; without a majority, it can commit nothing."
         if repaired := [each for each in self._repair.repaired if each in reached and each != name]:
             progress = leader.leading.progress if leader.leading is not None else {}
             index = min(progress[each].match_index for each in repaired)

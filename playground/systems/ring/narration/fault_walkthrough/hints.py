@@ -54,7 +54,7 @@ class HintSteps:
         elif state.is_alive(owner):
             why = f"{owner} has not confirmed the write of {shown(key)} in time, so {node}"
         else:
-            why = f"{node} takes {owner}, a replica of {shown(key)}, for down, so it"
+            why = f"{node} believes that {owner}, a replica of {shown(key)}, is down, so it"
         if keeper == node:
             text = f"{why} keeps the write for {owner}, as a hint."
         else:
@@ -69,7 +69,7 @@ class HintSteps:
         stores = [(target, each) for target, each in sends(turn, Store) if not each.hint_for]
         if stores and self._can_hand_over(node, target := stores[0][0]) and self._trail.is_first("handoff"):
             hints = counted(len(state.hints.of(target)), "hint")
-            text = f"{node} keeps {hints} for {target} and takes it for alive, so the hinted handoff begins (Store)."
+            text = f"{node} keeps {hints} for {target} and considers it alive, so the hinted handoff begins (Store)."
             self._walk.key = stores[0][1].key
             self._walk.label = shown(stores[0][1].key)
             self._walk.tell(text, node, sent=stores[:1])
@@ -87,7 +87,7 @@ class HintSteps:
             targets = [name for name in self._trail.world.names if name in self._served]
             self._served = set()
             confirmed = f"{they(targets, 'has', 'have', 6)} confirmed every hint from the nodes within reach (Stored)"
-            text = f"{confirmed}, so these have deleted them."
+            text = f"{confirmed}, so those nodes have deleted them."
             self._walk.tell(text, *targets, tone="good", rule=rules.HINTS_DELIVERED.id)
 
     def _can_hand_over(self, node: str, target: str) -> bool:
@@ -104,7 +104,7 @@ class HintSteps:
     def unfinished(self, members: Mapping[str, State], everyone: Sequence[str]) -> str:
         """What happens without further help. It names nobody, since the load keeps changing who has hints."""
         if self._owed():
-            return "Some hints have not been handed over yet."
+            return "Some hints have not been replayed yet."
         if any(name not in everyone for each in members.values() for name in each.hints.targets()):
             return "The hints for a former member have not gone to the new owners of their keys yet."
         return ""

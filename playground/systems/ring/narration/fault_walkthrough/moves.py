@@ -80,9 +80,9 @@ class MoveSteps:
             walk.tell(text, node, sent=prepares)
         for note in notes(turn, rules.EVICT):
             peer = values(note).get("peer", node)
-            text = f"A majority takes {node} for alive again, so {node} proposes a ring with itself in it{how}."
+            text = f"A majority considers {node} alive again, so {node} proposes a ring with itself in it{how}."
             if peer != node:
-                why = f"{node} has taken {peer} for dead for {walk.timeout(node, state.settings.remove_dead_after)}"
+                why = f"{node} has considered {peer} dead for {walk.timeout(node, state.settings.remove_dead_after)}"
                 text = f"{why}, and a majority agrees, so {node} proposes a ring without {peer}{how}."
             if self._trail.is_first("operator", peer, peer == node):
                 walk.tell(text, node, peer, sent=prepares, rule=note.rule)
@@ -96,7 +96,7 @@ class MoveSteps:
         rule = rules.EPOCH.id
         if type(event) is Received and isinstance(event.message, RingIs):
             if node in names_of(ring.evicted) and node in names_of(before.goal):
-                text = f"{node} learns from {event.source} (RingIs) that it was taken for dead, and lost its place."
+                text = f"{node} learns from {event.source} (RingIs) that it was declared dead and removed."
                 self._walk.tell(text, node, event.source, tone="waiting", rule=rule)
         elif _content(ring) not in self._known:
             self._walk.key = self._walk.label = ""
@@ -116,7 +116,7 @@ class MoveSteps:
         if ring.coming:
             return f"{opening} (RingIs), in which {_difference(ring)}, {self._copies_to_make(state)}."
         if before.coming and ring.members == before.members:
-            return f"{opening}, which takes the change back, so the keys stay with {listed(ring.names, 6)}."
+            return f"{opening}, which cancels the change, so the keys stay with {listed(ring.names, 6)}."
         owners = f"{they(ring.names, 'owns', 'own', 6)} the keys now"
         if before.coming == ring.members and gains(before.members, before.coming, settings):
             return f"Every new owner reports that it is ready (RangesHeld), so {decision}: {owners}."
@@ -131,7 +131,7 @@ class MoveSteps:
         moved = movement(live_keys(stores, settings), ring.members, ring.coming, settings)
         self._planned = moved.moved
         if not moved.moves:
-            return "but no key is stored in the ranges that change hands"
+            return "but no key is stored in the ranges that change owners"
         targets = {name for _, name in moved.moves}
         return f"so {moved.words()} of keys must move to {listed([name for name in world.names if name in targets])}"
 

@@ -84,7 +84,7 @@ class SuspicionSteps:
             self._probe = ("", 0)
             if self._trail.has_told("probe") and not self._trail.has_told("suspected", ack.node):
                 way = "late" if event.source == ack.node else f"through {event.source}"
-                self._walk.tell(f"{ack.node}'s Ack arrives {way}, so {node} takes it for alive.", node, ack.node)
+                self._walk.tell(f"{ack.node}'s Ack arrives {way}, so {node} considers it alive.", node, ack.node)
 
     def _tell_suspicion(self, state: State, peer: str) -> None:
         node = state.name
@@ -126,14 +126,14 @@ class SuspicionSteps:
             sign = f"gets {'a Ping' if isinstance(event.message, Ping) else 'an Ack'} from {peer}"
         else:
             sign = f"hears from {event.source} that {peer} is alive"
-        text = f"{node} {sign}, so it no longer {'takes it for dead' if was_dead else 'suspects it'}."
+        text = f"{node} {sign}, so it no longer {'considers it dead' if was_dead else 'suspects it'}."
         walk.tell(text, node, peer, tone="good", rule=rules.ALIVE.id)
 
     def unfinished(self, servers: Servers, members: Mapping[str, State], everyone: Sequence[str]) -> str:
         """Over a link that is lossy, slow or open in one direction, opinions never settle, so none is waited for."""
         prober, sequence = self._probe
         if prober in members and (target := members[prober].membership.probes.get(sequence)):
-            return f"{prober} still waits for an Ack from {target}."
+            return f"{prober} is still waiting for an Ack from {target}."
         sides = servers.sides(everyone)
         for side in sides:
             unheard = [name for name in everyone if not any(servers.hears(each, name) for each in side)]

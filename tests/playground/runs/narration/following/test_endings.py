@@ -74,13 +74,13 @@ def test_a_walk_goes_on_through_the_repair_and_the_report_has_the_cost(tmp_path)
 @pytest.mark.slow
 def test_a_walk_does_not_end_well_while_requests_hang_after_a_new_leader_serves(tmp_path):
     report = report_of('use production\nset services=["raft"]\nwait 1s\nfollow kill leader\nwait 4s', tmp_path)
-    assert re.search(r"leads term \d.*, but .* not served\. The checks", report)
+    assert re.search(r"leads term \d.*, but .* not being served\. The checks", report)
 
 
 @pytest.mark.slow
 def test_partitions_below_the_least_isr_end_a_walk_with_the_refused_writes():
     walk, _ = ended("broker", "kill n3 n4")
-    walk.assert_told("The controller picks a new leader", "are refused (NOT_ENOUGH_REPLICAS)", "partitions are down")
+    walk.assert_told("The controller picks a new leader", "are rejected (NOT_ENOUGH_REPLICAS)", "partitions are down")
     assert not any("Every partition has a leader" in each for each in walk.texts)
     assert walk.follower.steps[-1].tone == "waiting", "the other partitions work, so the tile has no cross"
 

@@ -316,7 +316,7 @@ def test_a_replica_that_is_passed_over_is_named_before_its_stand_in():
     dead = follow(session, "put x 1").followed().replicas[-1]
     session.do(f"kill {dead}")
     session.run_until(session.world.now + 2_000_000)
-    assert_told(follow(session, "put x 2"), f"does not ask {dead}, which it takes for down", "waits for W=2")
+    assert_told(follow(session, "put x 2"), f"does not ask {dead}, which it considers down", "waits for W=2")
 
 
 def test_a_joint_configuration_counts_its_old_and_its_new_members_apart():
@@ -370,13 +370,13 @@ def test_a_leader_that_hands_over_is_not_said_to_be_no_leader():
     session.do(f"isolate {leader}")
     session.do("transfer n1")
     session.run_until(session.world.now + 5_000)
-    assert_told(follow(session, "put x 5", "asks"), f"the leader, {leader}", f"{leader} has turned the write away")
+    assert_told(follow(session, "put x 5", "asks"), f"the leader, {leader}", f"{leader} has rejected the write")
 
 
 def test_the_first_retry_that_is_left_out_says_so():
     session = started("raft")
     session.do("kill all")
-    assert sum("left out" in each.text for each in follow(session, "put x 5", "gives up").steps) == 1
+    assert sum("omitted" in each.text for each in follow(session, "put x 5", "gives up").steps) == 1
 
 
 def test_a_leader_shows_no_old_count_while_the_client_waits():

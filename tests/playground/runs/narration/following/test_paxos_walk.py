@@ -74,7 +74,7 @@ def _chosen(run, leader, nodes, slot):
 
 
 CLAIMS = {
-    rf"{NODES} hears? no leader .*PrePrepare": lambda run, nodes: all(
+    rf"{NODES} hears? nothing from a leader .*PrePrepare": lambda run, nodes: all(
         run.sent(each, PrePrepare) for each in names(nodes)
     ),
     r"begins ballot (\d+\.(n\d)), with one Prepare for slot (\d+)": lambda run, ballot, node, slot: any(

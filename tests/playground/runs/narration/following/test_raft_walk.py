@@ -75,7 +75,7 @@ def test_an_old_leaders_log_is_cut_back_to_what_it_shares_with_the_new_one():
     session = started("raft", **BASIC)
     old = session.leader("raft")
     walk = Walk(session).do(f"isolate {old}").run()
-    assert f"{old} still takes itself for the leader" in walk.texts[-1]
+    assert f"{old} still considers itself the leader" in walk.texts[-1]
     walk.run(1_000_000, stops_at_end=False).do("heal").run()
     walk.assert_told("Healed", f"{old} sees the later term 2", "deletes its conflicting entries", "matchIndex")
 

@@ -48,7 +48,7 @@ def test_an_endless_duel_has_a_last_step():
     session = Session(replace(started("synod", backoff=False).spec, quiet=True), 1)
     session.do("slow * -- * 40ms")
     walk = Walk(session).do("propose red at n1 on c1", "propose blue at n2 on c2").run(until="still trying")
-    walk.assert_told("gives up 1.n1", "left out", "refuse Accept", "n1 and n2 are still trying")
+    walk.assert_told("gives up 1.n1", "omitted", "refuse Accept", "n1 and n2 are still trying")
 
 
 def _read(server):
@@ -108,7 +108,7 @@ CLAIMS = {
     rf"2b: {NODES} had .* accepts? (\w+) in (\S+),": _accepted,
     rf"{NODES} had promised the higher ballot (\S+), so \w+ refuses? (\w+) (\S+)": _refused,
     rf"{NODES} learns? that (\w+) is chosen: .* ballot (\S+) from 3": _learned,
-    r"(n\d) hears of the higher ballot (\S+), so it gives up (\S+)": lambda run, node, higher, own: any(
+    r"(n\d) learns of the higher ballot (\S+), so it gives up (\S+)": lambda run, node, higher, own: any(
         higher in (str(getattr(each.got, "promised", "")), str(getattr(each.got, "ballot", "")))
         and str(each.before.view.ballot) == own
         for each in run.of(node)

@@ -111,20 +111,20 @@ def heartbeats(walk, controller, broker, within):
 # ---------------------------------------------------------------- the controller
 
 
-@CLAIMS.of(r"(\w+) hears no active controller, so it asks the other voters of the metadata log for votes\.")
+@CLAIMS.of(r"(\w+) hears from no active controller, so it asks the other metadata log voters for votes\.")
 def _campaigns(walk, node):
     assert any("Vote" in type(each.message).__name__ for _, each in walk.sent(node, MetadataQuorum))
     assert not walk.state(node).controller
 
 
-@CLAIMS.of(r"A majority has voted for (\w+) \(Raft\), so it is the active controller of epoch (\d+), and starts .+")
+@CLAIMS.of(r"A majority has voted for (\w+) \(Raft\), so it is the active controller of epoch (\d+), and restarts .+")
 def _activates(walk, node, epoch):
     state = walk.state(node)
     assert state.active.epoch == int(epoch) in [each["term"] for each in walk.noted(node, raft.WIN, EVER)]
     assert {*state.active.contact.values()} <= {state.now}
 
 
-@CLAIMS.of(r"(\w+) no longer hears a majority of the voters, so it steps down as the active controller\.")
+@CLAIMS.of(r"(\w+) no longer hears from a majority of the voters, so it steps down as the active controller\.")
 def _resigns(walk, node):
     assert walk.noted(node, raft.CHECK_QUORUM)
     assert not walk.state(node).active.epoch
@@ -200,7 +200,7 @@ def _offline(walk, which):
 # ---------------------------------------------------------------- the replicas
 
 
-@CLAIMS.of(r"(\w+) reads its election in the metadata log, so it leads (\S+) from offset (\d+) on, .+ epoch (\d+)\.")
+@CLAIMS.of(r"(\w+) sees its election in the metadata log, so it leads (\S+) from offset (\d+) on, .+ epoch (\d+)\.")
 def _leads(walk, node, name, offset, epoch):
     replica = walk.state(node).leading(*partitions(name))
     assert (replica.leader_epoch, replica.leading.epoch_start_offset) == (int(epoch), int(offset))
@@ -255,7 +255,7 @@ def _in_sync(walk, brokers):
     assert all(names(brokers) & {*each.replicas} <= {*each.in_sync_replicas} for each in walk.image.partitions.values())
 
 
-@CLAIMS.of(r"The ISR of (.+) is now below min\.insync\.replicas, so writes with acks=all are refused\.")
+@CLAIMS.of(r"The ISR of (.+) is now below min\.insync\.replicas, so writes with acks=all are rejected\.")
 def _too_few(walk, which):
     small = [key for key, each in walk.image.partitions.items() if len(each.in_sync_replicas) < 2]
     assert small
@@ -330,7 +330,7 @@ def _resumes(walk, node, name, offset):
     assert partitions(name)[0] in [each.partition for each in walk.client(node).consumer.consumed_view()]
 
 
-@CLAIMS.of(r"(\w+)'s OffsetCommit is from \w+ (-?\d+), .+ is over, so (\w+) refuses it \((\w+)\)\.")
+@CLAIMS.of(r"(\w+)'s OffsetCommit is from \w+ (-?\d+), .+ is over, so (\w+) rejects it \((\w+)\)\.")
 def _refuses(walk, client, generation, node, error):
     assert dict(walk.got(node, OffsetCommitRequest))[client].generation == int(generation)
     assert dict(walk.sent(node, OffsetCommitResponse))[client].error.name == error
@@ -427,7 +427,7 @@ def _concludes(walk, out, short, calm):
     assert not calm or walk.group.state in ("Stable", "Empty")
 
 
-@CLAIMS.of(r"Writes with acks=all to (.+) are refused \(NOT_ENOUGH_REPLICAS\): (.+) (?:is|are) out of sync\.")
+@CLAIMS.of(r"Writes with acks=all to (.+) are rejected \(NOT_ENOUGH_REPLICAS\): (.+) (?:is|are) out of sync\.")
 def _refuses(walk, which, lacking):
     records = walk.image.partitions.values()
     short = [each for each in records if len(each.in_sync_replicas) < 2 and walk.talk(each.leader, each.leader)]

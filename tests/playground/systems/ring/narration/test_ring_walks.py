@@ -66,7 +66,7 @@ def _probe(walk, node, target, waited, helpers):
     assert sequence not in [each.sequence for _, each in walk.got(node, Ack, EVER)]
 
 
-@CLAIMS.of(r"(\w+)'s Ack arrives (?:late|through (\w+)), so (\w+) takes it for alive\.")
+@CLAIMS.of(r"(\w+)'s Ack arrives (?:late|through (\w+)), so (\w+) considers it alive\.")
 def _relayed(walk, peer, helper, node):
     assert (helper or peer, peer) in [(source, each.node) for source, each in walk.got(node, Ack)]
     assert walk.state(node).is_alive(peer)
@@ -120,7 +120,7 @@ def _kept_while_full(walk, targets):
     assert all(walk.world.node(name).disk.full for name in names(targets))
 
 
-@CLAIMS.of(r"(\w+) takes (\w+), a replica of (\w+), for down, so it (keeps .+|asks .+)")
+@CLAIMS.of(r"(\w+) believes that (\w+), a replica of (\w+), is down, so it (keeps .+|asks .+)")
 def _down(walk, node, owner, key, action):
     assert not walk.state(node).is_alive(owner)
     _hint(walk, node, owner, key, action)
@@ -133,7 +133,7 @@ def _hint(walk, node, owner, key, action):
     assert is_sent or (keeper == node and walk.state(node).hints.get(owner, key))
 
 
-@CLAIMS.of(r"(\w+) keeps (\d+) hints? for (\w+) and takes it for alive, so the hinted handoff begins \(Store\)\.")
+@CLAIMS.of(r"(\w+) keeps (\d+) hints? for (\w+) and considers it alive, so the hinted handoff begins \(Store\)\.")
 def _handoff(walk, node, count, target):
     state = walk.state(node)
     assert len(state.hints.of(target)) == int(count)
@@ -141,7 +141,9 @@ def _handoff(walk, node, count, target):
     assert target in [to for to, _ in walk.sent(node, Store)]
 
 
-@CLAIMS.of(r"(.+) ha(?:s|ve) confirmed every hint from the nodes within reach \(Stored\), so these have deleted them\.")
+@CLAIMS.of(
+    r"(.+) ha(?:s|ve) confirmed every hint from the nodes within reach \(Stored\), so those nodes have deleted them\."
+)
 def _delivered(walk, targets):
     for target in names(targets):
         assert target in [source for source, _ in walk.got(None, Stored, EVER)]
@@ -172,20 +174,20 @@ def _asked(walk, node, verb, peer):
     assert {to for to, _ in walk.sent(node, Prepare)} == {*walk.state(node).ring.names}
 
 
-@CLAIMS.of(r"(\w+) has taken (\w+) for dead for 3 s, and a majority agrees, so \1 proposes a ring without \2.*")
+@CLAIMS.of(r"(\w+) has considered (\w+) dead for 3 s, and a majority agrees, so \1 proposes a ring without \2.*")
 def _evicts(walk, node, peer):
     agreeing = {source for source, each in walk.got(node, DeadNodes, 500_000) if peer in each.nodes}
     assert 2 * len(agreeing) > len(walk.state(node).ring.names)
     assert {"peer": peer} not in walk.noted(node, rules.ALIVE, 3_000_000)
 
 
-@CLAIMS.of(r"A majority takes (\w+) for alive again, so \1 proposes a ring with itself in it.*")
+@CLAIMS.of(r"A majority considers (\w+) alive again, so \1 proposes a ring with itself in it.*")
 def _rejoins(walk, node):
     agreeing = {source for source, each in walk.got(node, DeadNodes, 500_000) if node not in each.nodes}
     assert 2 * len(agreeing) > len(walk.state(node).ring.names)
 
 
-@CLAIMS.of(r"(\w+) learns from (\w+) \(RingIs\) that it was taken for dead, and lost its place\.")
+@CLAIMS.of(r"(\w+) learns from (\w+) \(RingIs\) that it was declared dead and removed\.")
 def _evicted(walk, node, source):
     assert any(node in names_of(each.ring.evicted) for name, each in walk.got(node, RingIs) if name == source)
 
@@ -228,7 +230,7 @@ def _ends(walk, has_copied, announcer, epoch, owners):
         assert held >= {*gains(before.members, state.ring.members, state.settings)}
 
 
-@CLAIMS.of(DECISION + r", which (removes (.+) by force|takes the change back), .+")
+@CLAIMS.of(DECISION + r", which (removes (.+) by force|cancels the change), .+")
 def _undone(walk, announcer, epoch, _, expelled):
     state, before = decided(walk, announcer, epoch)
     assert names(expelled) <= {*state.ring.expelled} if expelled else state.ring.members == before.members
@@ -317,7 +319,7 @@ CLAIMS |= {
     r".+ but not back in the ring yet\.": some(lambda walk, each: each.name in names_of(ring(walk).evicted)),
     r"Not every member has heard of .+": some(lambda walk, each: each.ring != ring(walk)),
     r"Some nodes have not heard yet .+": some(lambda walk, each: not all(map(each.is_alive, states(walk)))),
-    r"\w+ still waits for an Ack from \w+\.": some(lambda _, each: each.membership.probes),
+    r"\w+ is still waiting for an Ack from \w+\.": some(lambda _, each: each.membership.probes),
 }
 
 
@@ -357,7 +359,7 @@ def test_a_dead_node_is_suspected_and_removed_and_joins_again_when_it_is_back():
     )
     walk.assert_told("as a hint", "hints for it go to the new owners")
     walk.do("restart n3").run()
-    walk.assert_told("Restarted", "lost its place", "with itself in it", "n3 joins", "RangesHeld", "deleted")
+    walk.assert_told("Restarted", "declared dead and removed", "with itself in it", "n3 joins", "RangesHeld", "deleted")
     assert walk.follower.is_over
 
 
@@ -365,7 +367,7 @@ def test_hints_wait_for_their_node_and_are_handed_over_when_it_is_back():
     walk = checked(remove_dead_after=0).do("kill n3").run(until="until it can be reached")
     assert any(each.text.endswith("hints") for each in walk.follower.followed().remarks)
     walk.do("restart n3").run()
-    walk.assert_told("as a hint", "Restarted", "no longer takes it for dead", "handoff", "confirmed every hint")
+    walk.assert_told("as a hint", "Restarted", "no longer considers it dead", "handoff", "confirmed every hint")
 
 
 def test_without_hints_anti_entropy_brings_a_node_up_to_date():
