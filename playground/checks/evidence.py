@@ -19,6 +19,15 @@ REQUEST = "request"
 LEADER = "leader"
 PEER_MESSAGE = "peer-message"
 
+SEEN_LABELS = {
+    "checks of progress": "progress checks",
+    "comparisons of stores": "store comparisons",
+    "signs of progress": "progress signals",
+    "lines taken for a holder's heartbeat": "lock holder heartbeats",
+    "messages between servers": "messages delivered between servers",
+}
+"""Display labels for some `Seen` names. The names themselves appear in JSON and must not change."""
+
 MOST_REMARKS = 5
 """Of one sum. A program can make up new ones without end."""
 
@@ -61,7 +70,8 @@ class Seen(Record, frozen=True):
     """Set if a pass needs it to have worked at least once, in any of the runs."""
 
     def __str__(self) -> str:
-        return f"{self.name} {self.times:,}{f' of {self.tried:,}' if self.tried else ''}"
+        attempts = f" of {self.tried:,}" if self.tried else ""
+        return f"{SEEN_LABELS.get(self.name, self.name)} ({self.times:,}{attempts})"
 
 
 def answered(request: str, succeeded: int, made: int) -> Seen:
@@ -149,7 +159,7 @@ class Evidence(Record, frozen=True):
     def fault_lines(self) -> list[str]:
         if not self.injected:
             return ["faults injected: none"]
-        counts = ", ".join(f"{kind} {times:,}" for kind, times in self.injected.items())
+        counts = ", ".join(f"{kind} ({times:,})" for kind, times in self.injected.items())
         return [f"faults injected: {counts}", *([f"never injected: {', '.join(self.never)}"] if self.never else [])]
 
     def lines(self) -> list[str]:
@@ -165,7 +175,11 @@ class Evidence(Record, frozen=True):
         """A line for the requests by type, and one for everything else that has worked."""
         requests = [str(seen) for seen in self.seen if seen.kind == REQUEST]
         others = [str(seen) for seen in self.seen if seen.kind != REQUEST and seen.times]
-        return [f"{label}: {', '.join(parts)}" for label, parts in (("answered", requests), ("seen", others)) if parts]
+        return [
+            f"{label}: {', '.join(parts)}"
+            for label, parts in (("successful requests", requests), ("observed", others))
+            if parts
+        ]
 
     def facts(self) -> dict[str, Any]:
         """For JSON."""

@@ -57,9 +57,11 @@ def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "
     if finding.weakness:  # Its cause is known, and may lie far from the moment at which a client was harmed.
         origin = finding.leads[-1]
         finding = Finding(origin.text, origin.at, (origin.node,), lasting=True)
-        occasion = f"where the failure of `{check.name}` has its cause"
+        occasion = f"when the `{check.name}` failure originated"
     log = replayed(recording, recording.until if finding.lasting or finding.at is None else finding.at, given)
     events = explanation(log.lines, finding, check.service, limit)
+    if not events:
+        return []
     at = "the end" if finding.at is None else f"{finding.at / 1e6:.3f} s"
     side = "around" if finding.lasting and finding.at is not None else "before"
     heading = f"what happened {side} {at}, {occasion} (--events prints all events):"

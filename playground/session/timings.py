@@ -45,8 +45,8 @@ def timings_in_words(spec: Spec) -> Iterator[str]:
         (own, real) = _failover_times(service)
         noticed = f"an unresponsive server is detected after {write_duration(own)}"
         if own < real:
-            remedy = "use --real-timings"
-            yield f"Timings are shorter than {product}'s: {noticed}, not {write_duration(real)}; {remedy}."
+            remedy = "For realistic timings, use --real-timings"
+            yield f"Timings are shorter than {product}'s: {noticed} instead of {write_duration(real)}. {remedy}."
         else:
             changed = [name for name, value in timings.settings.items() if getattr(service.settings, name) != value]
             exceptions = f" except for {', '.join(changed)}" if changed else ""

@@ -34,11 +34,13 @@ def _total(read: Operation) -> int | Fraction:
 def _wrong_balances(read: Operation, terms: Terms) -> Iterator[Proof]:
     for account, balance in _balances(read).items():
         if terms.accounts and account not in terms.accounts:
-            yield Proof.of("unexpected-key", f"a read has the account {short(account)}, which does not exist", read)
+            yield Proof.of("unexpected-key", f"a read returned account {short(account)}, which does not exist", read)
         elif balance is None:
-            yield Proof.of("nil-balance", f"a read has no balance for account {short(account)}", read)
+            yield Proof.of("nil-balance", f"a read returned no balance for account {short(account)}", read)
         elif balance < 0 and not terms.allow_negative_balances:
-            yield Proof.of("negative-value", f"a read has the balance {balance} in account {short(account)}", read)
+            yield Proof.of(
+                "negative-value", f"a read returned a balance of {balance} for account {short(account)}", read
+            )
 
 
 def check_bank(operations: list[Operation], terms: Terms) -> HistoryResult:
@@ -54,7 +56,7 @@ def check_bank(operations: list[Operation], terms: Terms) -> HistoryResult:
     for read, found in zip(terms.in_time(reads), totals, strict=True):
         proofs += _wrong_balances(read, terms)
         if found != total:
-            clause = f"the balances of a read come to {written(found)}, and the total is {written(total)}"
+            clause = f"the balances in a read sum to {written(found)}, but the total should be {written(total)}"
             proofs.append(Proof.of("wrong-total", clause, read, *usual))
     result = from_proofs(proofs)
     if result.holds and not is_stated:

@@ -79,12 +79,12 @@ def _wrong_reads(
         elif is_final and not _is_a_sum(
             value - total, [each for each in begun[:possible] if end_of(each) > read.began]
         ):
-            what = "no choice of the adds gives that"
+            what = "no combination of the adds produces that value"
         else:
             continue
         adds = ended[max(0, certain - SHOWN) : certain] + begun[max(0, possible - SHOWN) : possible]
         proof = Proof.of("wrong-count", f"a read returned {written(value)}, but {what}", read, *adds)
-        others = f"{possible - certain:,} more may have counted"
+        others = f"{possible - certain:,} more may have taken effect"
         reason = f"{counted(certain, 'add')} had brought it to {written(total)}, and {others}."
         excerpt = " Only the latest are shown." if len(proof.operations) <= possible else ""
         yield msgspec.structs.replace(proof, reasons=(reason + excerpt,))

@@ -185,7 +185,7 @@ class _Logs:
         for each in self._all(self.polled):
             senders = self.senders.get(each.name, [])
             if not senders:
-                yield self._proof("unexpected", f"{each} was polled and never sent", each)
+                yield self._proof("unexpected", f"{each} was polled but never sent", each)
             elif self._outcome(each) == "ok" and all(self._outcome(send) == "fail" for send in senders):
                 yield self._proof("aborted-read", f"{each} was polled, but its send failed (G1a)", each, senders[0])
             elif all(send.place == each.place for send in senders):
@@ -204,7 +204,7 @@ class _Logs:
                 continue
             last = furthest.get(each.key)
             if last is not None and each.offset is not None and each.offset <= (last.offset or 0):
-                clause = f"{each} was written at offset {each.offset}, but polls up to offset {last.offset} lack it"
+                clause = f"{each} was written at offset {each.offset}, but polls up to offset {last.offset} missed it"
                 lost.append(self._proof("lost-write", clause, each, last))
             elif self._outcome(each) == "ok":
                 unseen.append(each)
@@ -221,7 +221,7 @@ class _Logs:
             link(graph, first, then, REALTIME)
         for anomaly, kinds, clause in (
             ("G1c", WR, "each of these transactions polled a record that another of them had not yet committed"),
-            ("G1c-realtime", WR | REALTIME, "a record was polled before it can have been sent"),
+            ("G1c-realtime", WR | REALTIME, "a record was polled before it could have been sent"),
         ):
             if places := next(cycles(graph, kinds, WR), None):
                 edges = [graph[at][to] & WR for at, to in zip(places, places[1:] + places[:1], strict=True)]
@@ -317,7 +317,7 @@ def check_kafka(operations: list[Operation], terms: Terms) -> HistoryResult:
     lost, unseen = logs.missing()
     notes = []
     if _reads_to_the_end(polls):
-        clause = "{} was acknowledged, and no poll ever returned it"
+        clause = "{} was acknowledged, but no poll ever returned it"
         lost += (Proof.of("unseen", clause.format(each), operations[each.place], polls[-1]) for each in unseen)
     elif unseen:
         notes.append(f"Never polled: {counted(len(unseen), 'acknowledged record')}.")

@@ -50,7 +50,7 @@ class _Traffic:
 
 def _lost(enqueues: list[Operation], drains: list[Operation]) -> Iterator[Proof]:
     for each in enqueues:
-        yield Proof.of("lost", f"{short(atom(each.argument))} was enqueued and never came out", *drains[-1:], each)
+        yield Proof.of("lost", f"{short(atom(each.argument))} was enqueued but never dequeued", *drains[-1:], each)
 
 
 def check_queue(operations: list[Operation], terms: Terms, total: bool = False) -> HistoryResult:
@@ -131,7 +131,7 @@ def _overtaken(operations: list[Operation], traffic: _Traffic, queue: _Fifo) -> 
         first = atom(ahead.argument)
         evidence = ahead, *traffic.deliveries.get(first, ())[:1]
         if f == "enqueue" and each.outcome != "fail" and queue.leaves[value][1] < stays_until:
-            sentence = f"{short(atom(each.argument))} was enqueued after {short(first)}, and came out before it"
+            sentence = f"{short(atom(each.argument))} was enqueued after {short(first)} but dequeued before it"
             yield Proof.of("reordered", sentence, traffic.deliveries[atom(each.argument)][0], each, *evidence)
         elif f == "dequeue" and value is None and end_of(each) < stays_until:
             yield Proof.of(

@@ -48,12 +48,12 @@ class _Set:
             content = Counter(_content(read))
             if not may_repeat and content.total() > len(content):
                 value, count = content.most_common(1)[0]
-                yield Proof.of("duplicate", f"a read has {short(value)} {count} times", read)
+                yield Proof.of("duplicate", f"a read returned {short(value)} {count} times", read)
             for value in sorted(content.keys() - seen, key=repr):
                 seen.add(value)
                 add = self.adds.get(value)
                 if add is None or add.outcome == "fail" or end_of(read) < add.began:
-                    sentence = f"a read has {short(value)}, which had not been added"
+                    sentence = f"a read returned {short(value)}, which had not been added"
                     yield Proof.of("unexpected", sentence, read, add or read)
                 else:
                     self._learn(value, read)
@@ -67,7 +67,9 @@ class _Set:
                 due.add(waiting.pop())
             for value in sorted(due.difference(_content(read)), key=lambda value: self.adds[value].began):
                 due.remove(value)
-                sentence = f"{short(value)} was in the set by line {self.known[value].ended}, and {which} lacks it"
+                sentence = (
+                    f"{short(value)} was in the set by line {self.known[value].ended} but was missing from {which}"
+                )
                 yield Proof.of(anomaly, sentence, read, self.adds[value], self.known[value])
 
 
@@ -98,7 +100,7 @@ def check_ids(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model unique-ids."""
     first: dict[Atom, Operation] = {}
     return from_proofs(
-        Proof.of("duplicate", f"the id {short(each.result)} was given out twice", each, earlier)
+        Proof.of("duplicate", f"the id {short(each.result)} was issued twice", each, earlier)
         for each in terms.in_time(operations)
         if each.outcome == "ok" and (earlier := first.setdefault(atom(each.result), each)) is not each
     )
@@ -113,4 +115,4 @@ def check_echo(operations: list[Operation], terms: Terms) -> HistoryResult:
         return bool(answer == sent or (isinstance(answer, dict) and answer.get("echo") == sent))
 
     wrong = (each for each in terms.in_time(operations) if each.outcome == "ok" and not is_echo(each))
-    return from_proofs(Proof.of("wrong-echo", "the answer is not what was sent", each) for each in wrong)
+    return from_proofs(Proof.of("wrong-echo", "the response does not match the request", each) for each in wrong)

@@ -29,7 +29,7 @@ OF_CONDUCT = {
     "ends": "termination",
 }
 OF_DATA = {
-    "echo": "correct echoes",
+    "echo": "correct echo responses",
     "unique-ids": "unique ids",
     "broadcast": "no lost broadcasts",
     "g-set": "no lost elements",

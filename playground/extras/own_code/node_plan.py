@@ -135,7 +135,7 @@ def _with_faults(plan: Plan, stated: Mapping[str, str], seen: NodeObservations, 
 
 def _crashes(other_faults: str) -> Choice:
     flag = f"--with faults={other_faults}"
-    return Choice("faults", "the code saves state", "it must survive restarts", flag, suspect_in="restart")
+    return Choice("faults", "the code saves state", "it is also tested with restarts", flag, suspect_in="restart")
 
 
 def _varied(fixed: Mapping[str, str], workload: str, saves: bool) -> dict[str, str]:

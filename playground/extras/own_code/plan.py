@@ -42,7 +42,10 @@ class Choice(Struct, frozen=True):
 
     @property
     def sentence(self) -> str:
-        return f"{Remark(self.topic, f'{self.reason}, so {self.what}').sentence} To override: {self.flag}"
+        explanation = Remark(self.topic, f"{self.reason}, so {self.what}").sentence
+        # An option gets no full stop, which would be copied with it.
+        remedy = f"use {self.flag}" if self.flag.startswith("-") else f"{self.flag}."
+        return f"{explanation} To change this, {remedy}"
 
     def facts(self) -> dict[str, str | bool]:
         """For JSON."""

@@ -81,7 +81,9 @@ def result_rows(
             yield Row("")
         yield from failure_rows(examination, failure, options.verbose)
         if isinstance(failure.trace, Counterexample) and failure.trace.other_faults:
-            yield Row(f"To test without these faults: {again} --with faults={failure.trace.other_faults}")
+            yield Row(
+                f"To test without the faults that triggered it: {again} --with faults={failure.trace.other_faults}"
+            )
         yield from file_rows(examination, failure, path)
         if experiment.is_of_programs and isinstance(failure.trace, Found):
             yield from _hint_rows(failure.trace, options.restart is not None, again)
@@ -120,7 +122,7 @@ def _step_rows(
     size = f"{counted(trace.steps, 'step')} on {counted(trace.servers, 'server')}"
     lines = trace.unfolded if unfolded else trace.story
     more = "" if lines == trace.unfolded else " (-v shows every step)"
-    check = f"{trace.check} check (only in a thread or task)" if is_survived else f"{trace.check} check"
+    check = f"{trace.check} check (in a thread or task)" if is_survived else f"{trace.check} check"
     yield Row(f"✗ {visible(examination.experiment.name)} failed the {check} in {size}{more}", "failure")
     yield from map(Row, lines)
     yield from (
@@ -181,7 +183,7 @@ def _survival_rows(examination: Examination, again: str) -> Iterator[Row]:
     else:
         data = "This test did not verify that the data is correct."
     yield Row(f"Only a thread or task crashed; the program kept running. {data}")
-    yield Row(f"To check everything else: {again} --allow no-crash", "faint")
+    yield Row(f"To ignore crashes and run the other checks: {again} --allow no-crash", "faint")
 
 
 def _remark_rows(evidence: Evidence) -> list[Row]:
@@ -207,7 +209,7 @@ def verdict_rows(examination: Examination, verbose: bool = False, printed: int =
     if decision.outcome == "pass":
         covered = coverage.in_words(examination.checked, evidence)
         if examination.is_short_of_seeds:
-            covered += f"; the time limit expired after {counted(examination.sweep.tried, 'seed')}"
+            covered += f". The time limit expired after {counted(examination.sweep.tried, 'seed')}"
         narrowing = (choice.sentence for choice in examination.experiment.plan.choices if choice.narrows)
         risk = "".join(f" {remark.sentence}" for remark in evidence.remarks if remark.kind == THIN)
         lines = (*narrowing, f"No checks failed in {tried}.{risk}", *_real_time_lines(examination))
@@ -245,8 +247,9 @@ def _real_time_lines(examination: Examination) -> Iterator[str]:
 def _count_lines(examination: Examination, verbose: bool) -> Iterator[str]:
     evidence = examination.evidence
     yield from _hoped_lines(examination)
-    yield from coverage.fault_lines(examination.experiment, evidence, verbose)
-    yield from evidence.seen_lines() or evidence.work_lines()
+    lines = coverage.fault_lines(examination.experiment, evidence, verbose)
+    lines += evidence.seen_lines() or evidence.work_lines()
+    yield from (line[0].upper() + line[1:] for line in lines)
 
 
 def _hoped_lines(examination: Examination) -> list[str]:

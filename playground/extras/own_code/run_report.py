@@ -108,13 +108,15 @@ def _loss_rows(failure: FailedRun) -> Iterator[Row]:
         service = check.service.replace("_", "-")
         yield Row("")
         if check.holds is False:
-            yield Row(f"{service} lost acknowledged writes, which its settings allow:", "heading")
+            yield Row(f"The {service} service lost acknowledged writes, which its settings allow:", "heading")
             yield from (
                 Row(f"  {_seconds(finding.at or 0)}  {visible(finding.sentence)}") for finding in check.findings[:3]
             )
             yield Row("  To report only bugs in the programs, omit --lossy.", "faint")
         else:
-            yield Row(f"{service} lost no acknowledged writes, so the cause is in the programs or a library.")
+            yield Row(
+                f"The {service} service lost no acknowledged writes, so the cause is in the programs or a library."
+            )
 
 
 def _proof_rows(failure: FailedRun) -> Iterator[Row]:

@@ -37,4 +37,4 @@ def how_to_look(path: str, node: str, is_scenario: bool = False) -> str:
     """A line with a command. A recording needs no code."""
     if is_scenario or path.lower().endswith(".toml"):
         return f"To run it: playground run {as_argument(path)} --node {as_argument(node)}"
-    return f"To watch it step by step: playground open {as_argument(path)}"
+    return f"To step through the trace: playground open {as_argument(path)}"

@@ -409,7 +409,7 @@ class Examination:
             risk = (
                 f"a bug that affects 1 run in {1 / RARE:.0f} would be missed with {(1 - RARE) ** seeds:.0%} probability"
             )
-            yield Remark(THIN, f"coverage is low: {risk}", "try --seeds 50")
+            yield Remark(THIN, f"coverage is low, so {risk}", "try --seeds 50")
         has_elections = setup.promises.get("consensus") or setup.promises.get("leader")
         if setup.is_cluster and has_elections and not evidence.saves:
             yield FORGETFUL

@@ -163,7 +163,7 @@ def test_a_pass_names_what_was_and_was_not_injected(capsys):
     code, report = swept("s.toml", CLUSTER + chaos, "--seeds", "2", "--profile", "uniform")
     tried, printed = report["tried"], capsys.readouterr().out
     assert (code, [*tried["faults"]], tried["succeeded"] > 0) == (0, ["pause"], True)
-    assert f"faults injected: pause {tried['faults']['pause']}\n  never injected: kill, power-loss," in printed
+    assert f"faults injected: pause ({tried['faults']['pause']})\n  never injected: kill, power-loss," in printed
 
 
 @pytest.mark.slow
@@ -222,7 +222,7 @@ def test_a_search_goes_past_one_bug_to_the_next(capsys, monkeypatch):
         return _main(["test", "two.py", "--jobs", "1", "--seeds", "12", *options]), capsys.readouterr().out
 
     code, report = tested("--keep-going")
-    assert (code, "for 2 causes" in report, Path("two-failure-2.toml").exists()) == (1, True, True)
+    assert (code, "with 2 causes" in report, Path("two-failure-2.toml").exists()) == (1, True, True)
     code, report = tested("--known", "KeyError")
     assert (code, "has failed: AssertionError" in report, "has failed: KeyError" in report) == (1, True, False)
     code, report = tested("--known", "KeyError", "--known", "line 8")

@@ -34,10 +34,10 @@ FAIR_TRIAL = 5
 """After so many reads of keys that were written, one of them must have found a value. Likewise for writes."""
 
 MEANINGS = {
-    "echo": "Each reply has the text of its request.",
-    "unique-ids": "All ids differ.",
-    "broadcast": "The final reads have every acknowledged message.",
-    "g-set": "The final reads have every acknowledged element.",
+    "echo": "Each reply matches its request.",
+    "unique-ids": "All ids are unique.",
+    "broadcast": "The final reads include every acknowledged message.",
+    "g-set": "The final reads include every acknowledged element.",
     "g-counter": "The final reads agree with the sum of the additions.",
     "pn-counter": "The final reads agree with the sum of the additions and subtractions.",
     "kafka": "Sends and polls agree on the message at each offset.",

@@ -237,7 +237,7 @@ class Logs:
                 self._committed[place][1].lead(f"committed {self._entry(entries, place)}"),
             )
             sentence = (
-                f"{step.node} became leader of term {term} without the committed entry at index {self._index(place)}"
+                f"{step.node} became leader in term {term} without the committed entry at index {self._index(place)}"
             )
             yield COMPLETE_LEADER, Finding(sentence, step.at, (step.node,), leads=leads)
 

@@ -60,7 +60,7 @@ def checking_output(plan: Plan, seen: ProgramObservations) -> Plan:
     )
     example = brief(next(iter(outputs.values()))[-1].path, 100)
     reason = "the dry run wrote the records to files"
-    what = f"every processed record must survive in an output file, such as {example}"
+    what = f"every processed record must be stored durably in an output file, such as {example}"
     flag = f"--output-file GLOB, or --allow {DURABLE_OUTPUT}"
     choice = Choice(TOPIC, reason, what, flag, is_announced=True, suspect_in="restart", checks=(DURABLE_OUTPUT,))
     return plan.choosing(choice)

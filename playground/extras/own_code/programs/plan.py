@@ -198,7 +198,7 @@ def _with_duration(plan: Plan, seen: ProgramObservations) -> Plan:
     took = max(seen.ended.values()) - setup.start
     if not seen.has_crashed:
         reason = f"the dry run finished within {took / SECOND:.1f} s"
-        what = f"every run requires {listed(sorted(seen.ended))} to exit"
+        what = f"the test expects {listed(sorted(seen.ended))} to exit in every run"
         plan = plan.choosing(Choice("ends", reason, what, "--allow eventually", is_announced=True))
     ends = [*dict.fromkeys((*setup.promises.get("ends", ()), *seen.ended))]
     plan = plan.demanding(ends=ends, run_time=write_duration(took))

@@ -186,7 +186,10 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     def in_words(self) -> str:
         """What is tested, for a heading."""
         servers = [f"{self.servers[0]} on each server"] if len(self.servers) == 1 else self.servers
-        return ", ".join((*self.programs, *servers))
+        lines = self.programs
+        if len(self.lines) > 1:  # Quotes show where each command line ends. A single one also names files.
+            lines = tuple(f"'{line}'" if " " in line else line for line in lines)
+        return ", ".join((*lines, *servers))
 
     @property
     def start(self) -> int:

@@ -106,10 +106,12 @@ FRAGILE, ACKS_1 = ("fragile.py", "--seeds", 6), ("acks1.py", "--seed", 7)
             advice((*RAFT, *WRITES, "--seeds", 2), 1, "survive a restart, add ", 0, "passed", "--spare"),
             advice(("ticks.py", "--seeds", 1), 0, "; try ", 0, "in 50 seeds", "--seeds"),
             advice(("ticks.py", "--time", "1ms"), 3, "more time: ", 0, "passed", "--time"),
-            advice(("producer_fixed.py", "--seeds", 1), 0, "not 9s; use ", 0, "Kafka's own", "--real-timings"),
-            advice(("consumer_fixed.py", "--seeds", 1), 0, "restarted. To override: ", 0, "no crash", "--no-restart"),
+            advice(("producer_fixed.py", "--seeds", 1), 0, "timings, use ", 0, "Kafka's own", "--real-timings"),
+            advice(
+                ("consumer_fixed.py", "--seeds", 1), 0, "restarted. To change this, use ", 0, "no crash", "--no-restart"
+            ),
             advice(("app.py", "--seeds", 1), 3, "reports success, add ", 0, "no lost record", "--processed"),
-            advice((*RAFT, "--seeds", 1), 0, "were tested. To override: ", 1, "same-commits", "--write"),
+            advice((*RAFT, "--seeds", 1), 0, "were tested. To change this, use ", 1, "same-commits", "--write"),
         ],
     ),
 )

@@ -60,7 +60,7 @@ def flag_after(told, words):
     ("body", "flags", "words"),
     cases(
         slow=[
-            (REGISTER, (), "it may be meant for a single server, but it is tested on several. To override: "),
+            (REGISTER, (), "it may be meant for a single server, but it is tested on several. To change this, use "),
             (REGISTER + BROKEN_CAS, ("--nodes", "1"), "or a register without cas, add "),
         ]
     ),
@@ -80,7 +80,7 @@ ONLY_A_SIMULATION = ("once.py", "--with", "faults=partition,time=1s", "--steps",
 @pytest.mark.parametrize(
     ("arguments", "words", "effort", "codes"),
     cases(
-        slow=[(("once.py", "--with", "faults=lose+reorder,time=1s", *BRIEFLY), "without these faults:", (), (1, 0))],
+        slow=[(("once.py", "--with", "faults=lose+reorder,time=1s", *BRIEFLY), "that triggered it:", (), (1, 0))],
         long=[
             (ONLY_A_SIMULATION, "To reproduce it:", (), (1, 1)),
             (STALE, "to reproduce:", ("--steps", "1", "--seeds", "20"), (0, 1)),

@@ -197,5 +197,5 @@ def test_runs_in_real_time_have_overlapping_requests_and_outlast_the_time_limit(
 
 @pytest.mark.slow
 def test_a_failure_that_recurs_suggests_the_same_milder_faults(command):
-    first, again = (command(*STORE)[1].partition("To test without these faults")[2].splitlines()[0] for _ in range(2))
+    first, again = (command(*STORE)[1].partition("To test without the faults")[2].splitlines()[0] for _ in range(2))
     assert first == again

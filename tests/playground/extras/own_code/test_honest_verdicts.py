@@ -235,7 +235,7 @@ BRIEFLY = ("--workload", "echo", "--nodes", "1", "--steps", "60", "--seeds", "1"
 def test_the_end_of_a_thread_is_told_with_what_became_of_the_data(command, suffix, holds):
     code, report, _ = command(f"noisy_echo.py{suffix}", *BRIEFLY)
     assert code == 1
-    assert ("The data checks passed: correct echoes" in report) == holds
+    assert ("The data checks passed: correct echo responses" in report) == holds
 
 
 @pytest.mark.parametrize(

@@ -94,7 +94,7 @@ def test_a_maelstrom_program_that_computes_for_long_when_it_starts_gets_real_tim
     with listening(heard.append):
         spec = hosting.with_node(own_nodes.scenario("echo").spec, "node.py")
     assert hosting.is_real_time(spec)
-    assert "when it starts. So it runs in real time" in heard[-1]
+    assert "when it starts. It therefore runs in real time" in heard[-1]
 
 
 @pytest.mark.parametrize(
@@ -116,8 +116,8 @@ def test_a_loop_that_only_the_search_reaches_gets_a_second_look(monkeypatch, wor
     programs.skip_shrinking(monkeypatch)
     Path("ids.py").write_text(COMPUTE + IDS.format(work))
     ran = playground("test", "ids.py", "--steps", 20, "--seeds", 1, "--jobs", 1)
-    assert (ran.code, "it is tried again" in ran.err) == (code, True), ran.both
-    assert ("It was only a long computation" in ran.err) == (code == 0)
+    assert (ran.code, "Possible infinite loop" in ran.err) == (code, True), ran.both
+    assert ("was only a long computation" in ran.err) == (code == 0)
 
 
 def test_a_loop_that_exceeds_the_usual_limit_only_once_is_a_long_computation():
@@ -127,7 +127,7 @@ def test_a_loop_that_exceeds_the_usual_limit_only_once_is_a_long_computation():
         ran = playground("test", "ids.py", "--steps", 20, "--seeds", 1, "--jobs", 1)
     finally:
         vars(builtins).pop("was_slow", None)
-    assert (ran.code, "It was only a long computation" in ran.err) == (0, True), ran.both
+    assert (ran.code, "was only a long computation" in ran.err) == (0, True), ran.both
 
 
 def test_a_wrong_long_limit_is_refused_in_one_sentence(monkeypatch):

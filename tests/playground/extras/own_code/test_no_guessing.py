@@ -73,9 +73,16 @@ def test_a_store_that_is_slow_to_start_is_not_taken_for_the_exercise_that_a_help
 
 
 @pytest.mark.slow
+def test_a_failure_without_events_has_no_empty_heading(command):
+    code, report = command(CLASS + "    def on_echo(self, m): pass\n")
+    assert (code, "failed the availability check" in report) == (1, True)
+    assert "what happened" not in report
+
+
+@pytest.mark.slow
 def test_a_failure_on_several_servers_gives_the_flag_for_one(command):
     code, report = command(CLASS + COUNTER, name="single_leader.py")
-    assert (code, "To override: --nodes 1" in report) == (1, True)
+    assert (code, "To change this, use --nodes 1" in report) == (1, True)
     assert command(CLASS + COUNTER, "--nodes", "1")[0] == 0
 
 
@@ -83,7 +90,7 @@ def test_a_failure_on_several_servers_gives_the_flag_for_one(command):
 @pytest.mark.parametrize("name", ["single.py", "counter_3a.py"])
 def test_a_solution_of_an_exercise_for_one_server_passes_and_says_so(command, name):
     code, report = command(CLASS + COUNTER, name=name)
-    assert (code, "so it is tested on one server. To override: --nodes 3" in report) == (0, True)
+    assert (code, "so it is tested on one server. To change this, use --nodes 3" in report) == (0, True)
 
 
 @pytest.mark.slow
@@ -101,7 +108,7 @@ def test_a_pass_names_what_was_checked_and_what_narrowed_the_test(command):
     code, report = command(CLASS + IDS, "--json", "facts.json", "--seeds", "100")
     assert code == 0
     assert "passed: progress, unique ids and no crashes.\n  The code must stay available, so only partitions" in report
-    assert "never injected" not in report
+    assert "Never injected" not in report
     facts = json.loads(Path("facts.json").read_text())
     assert (facts["seeds"], facts["checked"]) == (2, ["no-crash", "liveness", "unique-ids"])
 

@@ -127,7 +127,7 @@ def test_a_pattern_is_proposed_only_for_a_line_that_the_leader_alone_prints(line
 def test_a_correct_raft_passes_with_what_was_seen(command):
     code, report = command(*RAFTS, *CLIENT, "--seed", "2", seeds=1)
     assert code == 0, report
-    assert all(seen in report for seen in ("in the Raft object", "entries committed", "terms with a leader", "put "))
+    assert all(seen in report for seen in ("from the Raft object", "entries committed", "terms with a leader", "put "))
     assert len(report.splitlines()) <= 8
 
 
@@ -135,7 +135,7 @@ def test_a_correct_raft_passes_with_what_was_seen(command):
 def test_two_leaders_are_shown_with_their_lines_and_the_saved_run_fails_too(command):
     plant("self.vote in (None, peer) and ", "")
     code, report = command(*RAFTS, "--variables", "none")
-    assert (code, report.count('printed "Node'), "breaks one-leader" in report) == (1, 2, True), report
+    assert (code, report.count('printed "Node'), "failed the one-leader check" in report) == (1, 2, True), report
     assert _main(["run", "raft-failure.toml"]) == 1
 
 
@@ -148,23 +148,23 @@ BUGS = {
         self.waiting[len(self.log)] = address\n""",
         CLIENT,
         1,
-        "breaks linearizable",
+        "failed the linearizable check",
     ),
-    "saves nothing": ('with open("new", "w") as file:', "for file in ():", CLIENT, 1, "came back without any memory"),
+    "saves nothing": ('with open("new", "w") as file:', "for file in ():", CLIENT, 1, "lost all state on restart"),
     "needs every vote": ("> len(PORTS) // 2", "== len(PORTS)", (), 1, "no program has become leader since"),
     "stands only once": (
         "elif time.monotonic() >",
         "elif not self.term and time.monotonic() >",
         (),
         1,
-        "breaks progress",
+        "failed the progress check",
     ),
     "loses its timer": (
         "self.term + 1, me, {me}",
         "self.term + 1, me, {me / (self.term < 2)}",
         (),
         1,
-        "a thread of raft.py",
+        "a thread in raft.py",
     ),
     "never elects": ('self.send(peer, "vote")', "pass", (), 3, "no server ever became leader"),
     "never connected": (
@@ -172,7 +172,7 @@ BUGS = {
         '("localhost", PORTS[peer] + 10)',
         (),
         3,
-        "No program listens at 127.0.0.1:701",
+        "No program listens on 127.0.0.1:701",
     ),
     "mute": ('sock.sendto(json.dumps({"kind"', '(json.dumps({"kind"', (), 3, "never sent each other a message"),
     "never answers a write": (

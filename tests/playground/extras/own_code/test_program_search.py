@@ -46,14 +46,14 @@ def command(capsys):
 
 
 def faults_in(report):
-    return int(re.search(r"It takes (\d+) fault", report)[1])
+    return int(re.search(r"reproduces with (\d+) fault", report)[1])
 
 
 @pytest.mark.slow
 def test_a_missing_fsync_is_found_and_the_saved_failure_passes_once_it_is_corrected(command, folder):
     code, report = command("outbox.py")
     assert (code, faults_in(report)) == (1, 1)
-    assert "breaks at-least-once" in report
+    assert "failed the at-least-once check" in report
     assert "power-loss outbox" in report
     assert _main(["run", "outbox-failure.toml"]) == 1
     scenario = load("outbox-failure.toml")  # The general shrinker keeps the programs and their cluster too.
@@ -70,7 +70,7 @@ def test_a_script_is_played_to_its_last_line_however_late_that_fails(command, fo
     (folder / "late.py").write_text("import json, time\ntime.sleep(20)\njson.loads('')\n")
     code, report = command("late.py")
     assert code == 1
-    assert "It fails without any fault." in report
+    assert "The failure occurs without any faults." in report
     assert 'late.py", line 3' in report
     assert "decoder.py" not in report
 
@@ -80,8 +80,8 @@ def test_a_sometimes_that_no_seed_reaches_is_undecided(command, folder):
     (folder / "ticks.py").write_text(FOREVER)
     code, report = command("ticks.py", "--seeds", 2, "--sometimes", "tick", "--sometimes", "tock")
     assert code == 3
-    assert 'sometimes "tick" was true in no run' not in report
-    assert 'sometimes "tock" was true in no run' in report
+    assert 'sometimes "tick" was never true in any run' not in report
+    assert 'sometimes "tock" was never true in any run' in report
 
 
 @pytest.mark.slow
@@ -112,14 +112,14 @@ time.sleep(1)
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        ((), "name the code to test"),
-        (("outbx.py",), 'there is no script "outbx.py"; did you mean "outbox.py"?'),
-        (("outbox.py 'open",), "is no command line"),
+        ((), "specify the code to test"),
+        (("outbx.py",), 'cannot find the script "outbx.py"; did you mean "outbox.py"?'),
+        (("outbox.py 'open",), "invalid command line"),
         (("outbox.py", "--service", "kafak"), 'did you mean "kafka"?'),
         (("outbox.py", "--processed", "("), "is not a regular expression"),
-        (("outbox.py", "--processed", "shiped"), 'no line matches the pattern of processed, "shiped"'),
-        (("ticks.py", "--exactly-once"), "nothing says when a record is processed"),
-        (("outbox.py", "--record", "order"), "a record needs {id}"),
+        (("outbox.py", "--processed", "shiped"), 'no output matched the --processed pattern "shiped"'),
+        (("ticks.py", "--exactly-once"), "needs to know when a record is processed"),
+        (("outbox.py", "--record", "order"), "it must contain {id}"),
         (("outbox.py", "--input", "orders"), "--service kafka"),
         (("outbox.py", "--allow", "no-crush"), 'did you mean "no-crash"?'),
         (("outbox.py", "--spare", "inbox"), 'did you mean "outbox"?'),
@@ -232,7 +232,7 @@ def test_plain_tests_run_as_programs(folder):
 def test_the_default_faults_find_the_bug_of_each_example(command, arguments, check):
     code, report = command(*arguments, "--seeds", SEEDS)  # The usual number, but without the limit of real time.
     assert code == 1
-    assert f"breaks {check}" in report
+    assert f"failed the {check} check" in report
     assert faults_in(report) <= 3
 
 

@@ -163,7 +163,11 @@ def test_programs_that_get_no_work_get_no_faults_and_no_tick(command, arguments,
 @pytest.mark.slow
 def test_a_pass_without_writes_says_how_to_send_some(command):
     code, report = command("elect.py 0", "elect.py 1", "elect.py 2")
-    assert (code, "only elections were tested" in report, report.count("To override: --write")) == (0, True, 1), report
+    assert (code, "only elections were tested" in report, report.count("To change this, use --write")) == (
+        0,
+        True,
+        1,
+    ), report
 
 
 @pytest.mark.slow

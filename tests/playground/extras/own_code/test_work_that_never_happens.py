@@ -218,7 +218,7 @@ def test_leaders_without_terms_are_counted_in_the_end(command, servers, code):
 def test_a_headline_counts_the_seeds_if_the_time_has_left_few(command, monkeypatch):
     monkeypatch.setattr(options, "SWEEP_TIME", 0)
     monkeypatch.setattr(options, "LEAST_SEEDS", 2)
-    assert command(HELLO, effort="")[1].endswith("the time limit expired after 2 seeds.")
+    assert command(HELLO, effort="")[1].endswith("The time limit expired after 2 seeds.")
 
 
 @pytest.mark.slow

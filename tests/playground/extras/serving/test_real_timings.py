@@ -123,7 +123,8 @@ def test_a_recovery_may_outlast_the_timeouts_of_the_simulated_clients() -> None:
 
 def test_a_run_says_which_timings_it_has() -> None:
     assert list(timings_in_words(served("broker", "raft").spec)) == [
-        "Timings are shorter than Kafka's: an unresponsive server is detected after 900ms, not 9s; use --real-timings."
+        "Timings are shorter than Kafka's: an unresponsive server is detected after 900ms instead of 9s. "
+        "For realistic timings, use --real-timings."
     ]
     assert list(timings_in_words(served("keeper", settings=["keeper.init_limit=5"], real_timings=True).spec)) == [
         "Timings match ZooKeeper's defaults (--real-timings) except for init_limit: "
@@ -150,7 +151,7 @@ def test_a_session_that_kafka_would_refuse_gets_a_warning(timeout: int, warnings
     brokers = Brokers()
     assert brokers.coordinator().ask("JoinGroup", **joining(session_timeout=timeout)).error_code.name == "none"
     found = brokers.run.result().warnings
-    assert [each.partition(", and Kafka would refuse")[0] for each in found] == [
+    assert [each.partition(", but Kafka rejects")[0] for each in found] == [
         "test has a session timeout of 5.999s"
     ] * warnings
 
@@ -167,7 +168,7 @@ def test_a_session_that_zookeeper_would_prolong_gets_a_warning() -> None:
 def test_a_served_run_can_allow_a_check_and_names_both_ways_out() -> None:
     scenario = served("broker")
     assert allowing(scenario, ["duplicate"]).expect.may_fail == ("duplicate",)
-    with pytest.raises(BadInput, match=r'no check "duplicates" .*did you mean "duplicate"'):
+    with pytest.raises(BadInput, match=r'unknown check "duplicates"; did you mean "duplicate"'):
         allowing(scenario, ["duplicates"])
     failed = CheckResult("duplicate", "fail", "", service="broker")
     (line,) = ways_out((failed,), scenario.spec, lambda name: f"--allow {name}")

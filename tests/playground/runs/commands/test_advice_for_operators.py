@@ -40,7 +40,7 @@ def refusal(script):
 )
 @pytest.mark.slow
 def test_a_suggestion_keeps_the_verb_and_runs(typed, meant):
-    assert refusal(typed).endswith(f"did you mean: {meant}")
+    assert refusal(typed).endswith((f"; did you mean: {meant}", f" Did you mean: {meant}"))
     assert played(read(f"{meant}; wait 100ms")).result().outcome == "pass"
 
 

@@ -159,7 +159,7 @@ def test_a_loop_is_not_taken_apart():
     ],
 )
 def test_advice_does_the_same(line, advice):
-    assert refusal(line).lower().endswith(f"did you mean: {advice}")
+    assert refusal(line).endswith((f"; did you mean: {advice}", f" Did you mean: {advice}"))
 
 
 @pytest.mark.slow
@@ -173,7 +173,7 @@ def test_advice_does_the_same(line, advice):
     ],
 )
 def test_without_such_a_line_the_advice_is_the_commands_of_the_topic(line, topic):
-    assert f'examples: "{topic}' in refusal(line).lower()
+    assert any(f'{label}: "{topic}' in refusal(line) for label in ("Example", "Examples"))
 
 
 def test_a_comma_in_an_amount_is_named():

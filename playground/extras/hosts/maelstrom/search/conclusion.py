@@ -96,7 +96,7 @@ class Conclusion:
             when = "After the faults" if self._trace.is_left_out(step.at) else f"Step {began}"
             return Fact(f"{when}: {asked} was sent but never received a response.", began, began, step.node)
         ended = self._trace.last_number(whole.ended_at)
-        steps = f"Step {began}" if began == ended else f"Steps {began} to {ended}"
+        steps = f"Step {began}" if began == ended else f"Steps {began}-{ended}"
         if self._trace.is_left_out(whole.ended_at):
             steps = "At the end" if self._trace.is_left_out(step.at) else f"From step {began} on"
         text = f"{steps}: {asked} returned {self._trace.result(whole)}."

@@ -39,7 +39,7 @@ class Needs(Record, frozen=True):
     """Without the `faults`, which are fields of `Tolerance`, the steps do not fail in this way."""
 
     faults: tuple[str, ...] = ()
-    sentence: str = "The failure requires no faults."
+    sentence: str = "The failure occurs without any faults."
 
 
 def needs_of(failed: Cluster, steps: list[Step], attempt: Attempt) -> Needs:
@@ -62,7 +62,7 @@ def needs_of(failed: Cluster, steps: list[Step], attempt: Attempt) -> Needs:
         reasons.append(_in_words(least, run, partial(failure_under, Tolerance.only(least))))
         left = Tolerance.only(left.faults - least)
         run = failure_under(left) if left.faults else None
-    return Needs(tuple(needed), f"With these steps, the failure requires {', or else '.join(reasons)}.")
+    return Needs(tuple(needed), f"In this trace, the failure requires {', or else '.join(reasons)}.")
 
 
 def without_slow_services(failed: Cluster, steps: list[Step], attempt: Attempt) -> Cluster | None:

@@ -21,7 +21,7 @@ class Claim(NamedTuple):
     @property
     def lead(self) -> Lead:
         node, at, line, _ = self.report
-        return self.report.lead if line else Lead(at, node, f"became leader of term {self.term}")
+        return self.report.lead if line else Lead(at, node, f"became leader in term {self.term}")
 
     @property
     def rank(self) -> tuple[int, str]:

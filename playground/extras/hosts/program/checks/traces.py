@@ -17,7 +17,7 @@ NEARBY = (*ITSELF, "10.0.0.", "10.1.0.", "255.")
 IDLE = Remark(
     "idle",
     "the programs wrote no files, sent no messages and printed no normal output",
-    "check that each script starts its work when it is run",
+    "check that each script calls its entry point",
 )
 APART = Remark("apart", "the programs never sent each other a message", "check each program's list of peers")
 
@@ -83,7 +83,7 @@ def _remarks(node: str, life: Activity) -> Iterator[Remark]:
     for failure in life.crashes[:1]:
         yield Remark("crash", f"the program on {node} crashed: {brief(failure, LONGEST_FAILURE)}")
     for raised in life.raised[:1]:
-        owner = " of a library" if raised.what in ("thread", "task") and not raised.is_own else ""
-        yield Remark("lost-thread", f"a {raised.what}{owner} died on {node}: {brief(raised.failure, LONGEST_FAILURE)}")
+        owner = "library " if raised.what in ("thread", "task") and not raised.is_own else ""
+        yield Remark("lost-thread", f"a {owner}{raised.what} died on {node}: {brief(raised.failure, LONGEST_FAILURE)}")
     if _logged(life):
         yield Remark("traceback", f"{node} logged a traceback: {brief(life.tracebacks.first, LONGEST_FAILURE)}")

@@ -230,14 +230,14 @@ def test_the_search_finds_a_program_that_relies_on_their_order_and_the_simulator
     node = written(IN_TURN.replace("VIA", via))
     failure = search_node(planned(node, "echo", "faults=reorder"), 2_000).failure
     assert failure.check == "consistency"
-    assert "overtakes" in failure.told.needs
+    assert "a reordered message" in failure.told.needs
 
 
 @pytest.mark.parametrize(
     ("effort", "headline"),
     cases(
-        slow=[(("--steps", "2000", "--seeds", "1", "--jobs", "1"), "✗ blind_counter.py fails consistency")],
-        long=[(("--real-time", "--seeds", "8"), "breaks consistency")],
+        slow=[(("--steps", "2000", "--seeds", "1", "--jobs", "1"), "✗ blind_counter.py failed the consistency check")],
+        long=[(("--real-time", "--seeds", "8"), "failed the consistency check:")],
     ),
 )
 def test_a_write_to_a_service_that_is_overtaken_is_found_by_default(capsys, monkeypatch, effort, headline):

@@ -43,7 +43,7 @@ def test_no_check_blames_an_example_for_faults(workload: str) -> None:
     ("workload", "base", "body", "words"),
     [
         ("echo", "Echo", ON_ECHO + "self.reply(m, echo=None)", "wrong-echo"),
-        ("unique-ids", "Node", "def on_generate(self, m): self.reply(m, id=2**100 + m['msg_id'])", "given out twice"),
+        ("unique-ids", "Node", "def on_generate(self, m): self.reply(m, id=2**100 + m['msg_id'])", "issued twice"),
         ("broadcast", "GrowOnlySet", "def on_gossip(self, m): pass", "lost"),
         ("g-set", "GrowOnlySet", "def everything(self): return [{}, *super().everything()]", "unexpected"),
         ("g-counter", "Counter", "def everything(self): return set(super().everything())", "wrong-count"),
@@ -54,7 +54,7 @@ def test_no_check_blames_an_example_for_faults(workload: str) -> None:
         ("txn-list-append", "Transactions", ALONE, "incompatible-order"),
         ("txn-rw-register", "Transactions", ALONE, "G"),
         ("lock", "Lock", "def on_acquire(self, m): self.reply(m, token=int(self.now * 1e6))", "held it"),
-        ("lock", "Lock", "def commit(self, m, **_): self.reply(m, token=1)", "after token 1"),
+        ("lock", "Lock", "def commit(self, m, **_): self.reply(m, token=1)", "token 1 had already been issued"),
         ("lock", "Lock", "def on_release(self, m): self.reply(m)", "while the lock was free"),
     ],
 )
@@ -71,7 +71,7 @@ def test_a_weaker_consistency_allows_more() -> None:
     ("body", "check", "words"),
     [
         ("m['text']", "no-crash", "n0: raised KeyError: 'text' (mine.py, line 3)"),
-        ("print('\\x1b[2Jbye'); raise SystemExit", "no-crash", "its last words:\n    \\x1b[2Jbye"),
+        ("print('\\x1b[2Jbye'); raise SystemExit", "no-crash", "last output:\n    \\x1b[2Jbye"),
         ("self.on_echo(m)", "no-crash", "RecursionError"),
         ("self.reply(m, echo=self)", "no-crash", "TypeError"),
         ("self.send('linkv', 'read')", "protocol", 'there is no node "linkv"; did you mean "lin-kv"?'),
@@ -83,7 +83,7 @@ def test_a_weaker_consistency_allows_more() -> None:
         ("self.send(m['src'], 'echo_ok')", "protocol", '"in_reply_to"'),
         ("self.fail(m, 'busy')", "protocol", 'a number in "code"'),
         ("self.fail(m, 11, 'busy')", "availability", "error 11 (temporarily-unavailable): busy"),
-        ("m['msg_id'] == 3 or super().on_echo(m)", "availability", "and 100% must"),
+        ("m['msg_id'] == 3 or super().on_echo(m)", "availability", "(100% required)"),
     ],
 )
 def test_a_mistake_is_a_failed_check_that_names_it(body: str, check: str, words: str) -> None:

@@ -156,7 +156,7 @@ def test_the_messages_of_a_service_are_steps_that_the_recording_has_at_the_same_
     failure, seen = found(COUNTER), []
     steps = failure.told.steps
     assert [step.message_type for step in steps if step.node == "services"] == [*["read"] * 2, *["write"] * 2, "read"]
-    assert (failure.told.needs, failure.other_faults) == ("The failure requires no faults.", "")
+    assert (failure.told.needs, failure.other_faults) == ("The failure occurs without any faults.", "")
     replay(failure.recording, observers=(seen.append,))
     turns = {(turn.at, turn.node) for turn in seen if hasattr(turn, "effects")}
     assert {(step.at, step.node) for step in steps if step.node} <= turns
@@ -180,7 +180,7 @@ def test_a_late_crash_is_the_last_step_and_has_its_traceback():
 )
 def test_a_failure_names_its_fault_and_the_search_passes_without_it(source, needs, others):
     failure = found(source, faults="partition+duplicate+delay")
-    assert failure.told.needs.startswith(f"With these steps, the failure requires {needs}")
+    assert failure.told.needs.startswith(f"In this trace, the failure requires {needs}")
     assert failure.other_faults == others
     assert found(source, faults=others) is None
 
@@ -201,7 +201,7 @@ def test_gossip_that_repeats_itself_quickly_is_not_endless():
 def test_a_deadlock_fails_although_a_client_could_end_it_by_giving_up():
     assert found(LOCK, 5_000, (2,)) is None
     failure = found(LOCK.replace('"stamp"] < self.stamp', '"stamp"][0] < self.stamp[0]'), 20_000, (2,))
-    assert (failure.check, failure.told.needs) == ("liveness", "The failure requires no faults.")
+    assert (failure.check, failure.told.needs) == ("liveness", "The failure occurs without any faults.")
 
 
 def test_a_full_simulation_shows_the_replies_that_contradict_each_other_and_nothing_later():
