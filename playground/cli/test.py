@@ -90,7 +90,8 @@ SECTIONS = {
 @click.option(
     "--time",
     metavar="TIME",
-    help="Wall-clock time limit for the search, such as 5min (default: 28s, or up to 4min if runs are slow).",
+    help="Wall-clock time limit for the search, such as 5min (default: 28s, or up to 4min if runs are slow). "
+    "A seed with outstanding work gets up to 2min more.",
 )
 @click.option(
     "--jobs",

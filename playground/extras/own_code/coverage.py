@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from playground.checks.evidence import LEADER, Evidence
 from playground.extras.hosts.maelstrom.consistency import CONSISTENCY
@@ -16,6 +16,7 @@ from playground.extras.hosts.program.no_crash import NO_CRASH
 from playground.extras.hosts.variables.safety import OF_LOGS
 from playground.extras.own_code.preparation import Experiment
 from playground.io.wording import listed
+from playground.runs.chaos.profiles import profile_of
 from playground.session.own_code import is_hosted
 
 OF_CONDUCT = {
@@ -107,6 +108,18 @@ def in_words(keys: list[str], evidence: Evidence) -> str:
     if keys == [NO_CRASH]:
         return f"{properties}. Nothing else was checked"
     return f"{properties}; no data was checked"
+
+
+def untried_faults(experiment: Experiment, seeds: Sequence[int]) -> list[str]:
+    """Describe the targeted faults that the programs call for, but that none of these seeds injects."""
+    chaos = experiment.scenario.chaos
+    if chaos is None:
+        return []
+    profile = profile_of(chaos)
+    periods = {"lease expiry": profile.lease_every}
+    if experiment.plan.setup.has_consumers:
+        periods["a crash just after a commit"] = profile.commit_every
+    return [fault for fault, period in periods.items() if period and all(seed % period for seed in seeds)]
 
 
 def fault_lines(experiment: Experiment, evidence: Evidence, verbose: bool) -> list[str]:

@@ -390,6 +390,8 @@ class Examination:
             return
         fact = f"seed {given_up.seed} was aborted after {span(given_up.seconds)}, when the time limit expired"
         yield Remark(GIVEN_UP, fact, _how_to_finish(given_up.seed))
+        if untried := coverage.untried_faults(self.experiment, self.limits.seeds[: self.sweep.tried]):
+            yield self.limits.lack_of_time(f"the time limit expired before any seed tested {' or '.join(untried)}")
 
     def _overdue_seed(self) -> Evidence:
         """Forbid a pass if a seed that was likely to fail had to be abandoned."""

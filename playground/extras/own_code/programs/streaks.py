@@ -111,7 +111,7 @@ class Streaks:
         words = re.sub(r"\d+", "N", brief(in_words(LENGTHS.sub(b"", payload), {}), 60))
         what = f'messages like "{words}"' if payload else "connection attempts"
         how = f"{sender} continuously sends {what} to {receiver}"
-        return Remark(MESSAGE_FLOOD, f"a message storm started at {streak.first_at / 1000000.0:.1f} s: {how}", LOOK_FOR)
+        return Remark(MESSAGE_FLOOD, f"a message storm started at {streak.first_at / 1e6:.1f} s: {how}", LOOK_FOR)
 
 
 def _sent_in(turn: Turn) -> Iterator[tuple[str, bytes]]:

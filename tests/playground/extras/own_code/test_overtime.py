@@ -8,6 +8,7 @@ from time import monotonic
 
 import pytest
 
+from playground.extras.own_code.coverage import untried_faults
 from playground.extras.own_code.options import Options, limits_of
 from playground.extras.own_code.overtime import BacklogFile
 from playground.extras.own_code.plan import Plan
@@ -41,6 +42,15 @@ LIMIT = 1_000
 IN_OVERTIME = LIMIT + 100
 """Later than the time for confirming a failure would end without an extension."""
 TOO_LATE = LIMIT + 1_000
+
+
+@pytest.mark.parametrize(("last_seed", "untried"), [(2, 2), (4, 1), (5, 0)])
+def test_a_short_search_names_the_targeted_faults_that_it_did_not_reach(tmp_path, monkeypatch, last_seed, untried):
+    monkeypatch.chdir(tmp_path)
+    Path("app.py").write_text(WORKER)
+    scenario = read_scenario(SCENARIO, "s", "s.toml").with_profile("leases")
+    experiment = Experiment("app.py", Plan().with_setup(has_consumers=True), scenario)
+    assert len(untried_faults(experiment, range(1, last_seed + 1))) == untried
 
 
 @pytest.mark.slow

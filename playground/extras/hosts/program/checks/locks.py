@@ -57,7 +57,7 @@ class Locks:
             lock = new.lock_in_words
             token = f' with the same token "{brief(new.token)}"' if new.token and old.token else ""
             sentence = (
-                f"{taker.node} acquired {lock}, which {holder.node} had held{token} since {holder.at / 1000000.0:.3f} s"
+                f"{taker.node} acquired {lock}, which {holder.node} had held{token} since {holder.at / 1e6:.3f} s"
             )
             nodes = tuple(dict.fromkeys((taker.node, holder.node)))
             self._findings.add(ONE_HOLDER, sentence, nodes, leads=(taker.lead, holder.lead))
@@ -129,8 +129,6 @@ class Rivals:
     def _report(self, overlap: Overlap) -> None:
         holder = overlap.first.report
         taker = overlap.second.report
-        taking = (
-            f"a thread or task of {taker.node} acquired {overlap.first.lock_in_words} at {taker.at / 1000000.0:.3f} s"
-        )
+        taking = f"a thread or task of {taker.node} acquired {overlap.first.lock_in_words} at {taker.at / 1e6:.3f} s"
         sentence = f"{taking}, which another had held since {holder.at / 1e6:.3f} s"
         self._findings.add(ONE_HOLDER, sentence, (taker.node,), leads=(taker.lead, holder.lead))

@@ -51,8 +51,7 @@ class Records:
             self.repeats += 1
             if self._exactly_once:
                 sentence = (
-                    f'"{brief(record)}" was processed again; {first.node} first '
-                    f"processed it at {first.at / 1000000.0:.3f} s"
+                    f'"{brief(record)}" was processed again; {first.node} first processed it at {first.at / 1e6:.3f} s'
                 )
                 nodes = tuple(dict.fromkeys((report.node, first.node)))
                 self._findings.add(AT_MOST_ONCE, sentence, nodes, leads=(report.lead, first.lead))
