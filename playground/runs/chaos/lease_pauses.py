@@ -24,9 +24,9 @@ LONGEST_LEASE = 180 * SECOND
 MOST_PAUSES = 4
 TIME_BUDGET = 45 * SECOND
 """No further pause starts once the expired leases add up to this."""
-FIRST_WAIT = 30 * SECOND
-"""How long to wait for the first lock holder. The dry run lasts as long."""
-LATER_WAIT = 5 * SECOND
+HOLDER_WAIT = 30 * SECOND
+"""How long to wait for a program to acquire a lock. The dry run lasts as long."""
+POINT_WAIT = 5 * SECOND
 """How long to wait for a holder to reach a point that has not been tried."""
 TAKEOVER_MARGIN = 60 * SECOND
 """How long after the expiry a rival may take to notice it. It may be sleeping, or retrying a blocking request."""
@@ -79,9 +79,11 @@ class Point(NamedTuple):
 def contended_leases(tables: Iterable[LeaseTable]) -> list[str]:
     """Return the names of the leases that the clients of several gateways have requested."""
     counts = Counter[str]()
+    expiring = set[str]()
     for table in tables:
         counts.update(table.requested.keys())
-    return [name for name, count in counts.items() if count > 1]
+        expiring.update(name for name, duration in table.requested.items() if duration)
+    return [name for name, count in counts.items() if count > 1 and name in expiring]
 
 
 class LeasePauses:
@@ -99,20 +101,18 @@ class LeasePauses:
     def lines(self, is_targeted: bool) -> Generator[Line, None, bool]:
         """Inject the pauses, and return whether there were any.
 
-        A run that `is_targeted` tries the most likely points first: while the holder sleeps or computes, and then
+        A run that `is_targeted` tries the most likely points first: while the holder sleeps or computes, and
         at each of its writes. Other runs choose points at random, so that they reach any part of a long section.
         """
         injector = self._injector
         yield from injector.wait(injector.chaos.start - injector.now)
-        yield from injector.wait_until(lambda: self._leases() or not self._running(), FIRST_WAIT, POLL)
         if is_targeted:
-            yield from self._pause_at(lambda point: not point.is_pending, most=1)
-            yield from self._pause_at(lambda point: point.is_pending and not READS.search(point.request))
+            yield from self._pause_at(lambda point: not (point.is_pending and READS.search(point.request)))
         yield from self._pause_at(lambda point: self._random.between(0, 2) == 0)
         return bool(self._tried)
 
-    def _pause_at(self, accepts: Callable[[Point], bool], most: int = MOST_PAUSES) -> Lines:
-        while len(self._tried) < most and self._budget > 0:
+    def _pause_at(self, accepts: Callable[[Point], bool]) -> Lines:
+        while len(self._tried) < MOST_PAUSES and self._budget > 0:
             lease = yield from self._wait_for_a_point(accepts)
             if lease is None:
                 return
@@ -122,7 +122,8 @@ class LeasePauses:
     def _wait_for_a_point(self, accepts: Callable[[Point], bool]) -> Generator[Line, None, Lease | None]:
         """Wait until a holder reaches an untried point that `accepts` selects, and return its lease."""
         injector = self._injector
-        end = injector.now + LATER_WAIT
+        yield from injector.wait_until(lambda: self._leases() or not self._running(), HOLDER_WAIT, POLL)
+        end = injector.now + POINT_WAIT
         previous: dict[str, Point | None] = {}
         while injector.now < end:
             holders = {lease.node: lease for lease in self._leases()}

@@ -118,7 +118,8 @@ def _unpacked(packed: bytes) -> tuple[Scenario, dict[str, str]]:
     scenario, wanted, variables = pickle.loads(packed)
     if identity(scenario) != wanted:
         where = f"the worker on {gethostname()}, in {os.getcwd()},"
-        raise BadInput(f"{where} does not have the same programs for {scenario.typed}; copy their folder there")
+        name = scenario.typed or "this test"
+        raise BadInput(f"{where} does not have the same programs for {name}; copy their folder there")
     return scenario, variables
 
 

@@ -51,6 +51,10 @@ class Journal:
         self._written = self._written_back = len(self._changes)
         self.restored = len(self._changes)
         """How many of the first changes only restore the files that survived."""
+        self.read_files: set[int] = set()
+        """The files that the program has opened for reading. Only the checks use this."""
+        self.writebacks: set[int] = set()
+        """The positions of the syncs that the kernel has made by itself."""
         self._has_past = stored is not None or lost is not None
 
     def recover(self) -> list[Effect]:
@@ -75,8 +79,10 @@ class Journal:
     def write_back(self) -> Append:
         """Sync all files, as the kernel does by itself after a while."""
         recent = self._changes[self._written_back :]
+        first = len(self._changes)
         self._changes += dict.fromkeys(Flushed(each.file) for each in recent if isinstance(each, Wrote | Resized))
         self._written_back = len(self._changes)
+        self.writebacks.update(range(first, self._written_back))
         return self.write(sync=True)
 
     def write(self, sync: bool) -> Append:

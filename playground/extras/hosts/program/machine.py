@@ -335,10 +335,8 @@ class ProgramMachine(WallClock):
                 self.activity.imported.append(library)
             case calls.StoodIn(library):
                 self.activity.stand_ins.append(library)
-            case calls.Opened(writes=True):
-                self.activity.written_at[call.file] = call.place
-                if call.is_log:
-                    self.activity.log_files.add(call.file)
+            case calls.Opened():
+                self._note_opening(call)
             case calls.StillInUse(port):
                 self._network.note_pitfall(pitfalls.time_wait(self._launch.node, port))
             case calls.Timeout():
@@ -347,6 +345,14 @@ class ProgramMachine(WallClock):
                 self.activity.breakpoints.append(passed_over(place, shlex.join(self._launch.arguments)))
             case _:
                 self._tell(call)
+
+    def _note_opening(self, call: calls.Opened) -> None:
+        if call.reads:
+            self._journal.read_files.add(call.file)
+        if call.writes:
+            self.activity.written_at[call.file] = call.place
+        if call.is_log:
+            self.activity.log_files.add(call.file)
 
     def _tell(self, call: calls.Call) -> None:
         """Take a call that gets a note."""

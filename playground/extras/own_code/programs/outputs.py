@@ -24,6 +24,9 @@ from playground.io.escaping import as_argument, brief
 TOPIC = "output"
 FEWEST_RECORDS = 3
 """Fewer ids in a file could be a coincidence."""
+SMALLEST_RECORD = 4
+"""A file with fewer bytes per record is a checkpoint."""
+WORD = re.compile(rb"[A-Za-z]{3,}")
 LARGEST_BURST = max(BURSTS)
 ACKNOWLEDGEMENT = re.compile(rb"\r\n(LREM|SREM|ZREM|HDEL|XACK|XDEL)\r\n", re.IGNORECASE)
 """Redis commands that name a job only to remove it from a queue."""
@@ -58,7 +61,8 @@ def checking_output(plan: Plan, seen: ProgramObservations) -> Plan:
         rotates_output=any(_deleted(files, handled[node]) for node, files in outputs.items()),
         silent_output=not processed,
     )
-    example = brief(next(iter(outputs.values()))[-1].path, 100)
+    largest = max(next(iter(outputs.values())), key=lambda file: len(file.content))
+    example = brief(largest.path, 100)
     reason = "the dry run wrote the records to files"
     what = f"every processed record must be stored durably in an output file, such as {example}"
     flag = f"--output-file GLOB, or --allow {DURABLE_OUTPUT}"
@@ -106,7 +110,7 @@ def _guess_output(files: list[OutputFile], records: list[str], io: NodeIo) -> li
     """Select the files that are one node's output, from those that have contained record ids."""
     records = list(dict.fromkeys(records))
     files = [file for file in files if file.is_synced or not _is_log(file, records, io)]
-    if not any(file.is_synced for file in files) and _is_forwarded(records, io):
+    if not any(file.is_synced for file in files) and _is_stored_elsewhere(records, io):
         return []
     written = [record for record in records if any(file.has_contained(record) for file in files)]
     # The last batch may still be in memory, and partitions may be consumed out of order. Other gaps mean a filter.
@@ -119,12 +123,20 @@ def _guess_output(files: list[OutputFile], records: list[str], io: NodeIo) -> li
 
 def _is_log(file: OutputFile, records: list[str], io: NodeIo) -> bool:
     """Return whether a logging library wrote the file, or it is a `.log` file of messages instead of payloads."""
-    has_payload = any(mentions(file.written, f'"{record}"') for record in records)
-    return file.number in io.log_files or (file.matches(["*.log", "*.log.*", "log.txt"]) and not has_payload)
+    if file.number in io.log_files:
+        return True
+    if not file.matches(["*.log", "*.log.*", "log.txt"]):
+        return False
+    has_json = any(mentions(file.written, f'"{record}"') for record in records)
+    received = b"\n".join(io.received)
+    has_own_words = any(word not in received for word in set(WORD.findall(file.written)))
+    return has_own_words and not has_json
 
 
-def _is_forwarded(records: list[str], io: NodeIo) -> bool:
-    """Return whether the program sent most records on to a server, which then holds the real output."""
+def _is_stored_elsewhere(records: list[str], io: NodeIo) -> bool:
+    """Return whether the real output may be on a server, or in a synced file whose format hides the ids."""
+    if any(file.is_synced and len(file.content) > SMALLEST_RECORD * len(records) for file in io.files):
+        return True
     sent = b"\n".join(data for data in io.sent if not ACKNOWLEDGEMENT.search(data))
     forwarded = [record for record in records if mentions(sent, record)]
     return 2 * len(forwarded) > len(records)

@@ -6,6 +6,7 @@
 | `SETNX key token`, and then `EXPIRE key n` | the expiry |
 | `SETNX key deadline`, and `GETSET key deadline` to take over | until that Unix time |
 | a script that writes, with a key and a number as arguments | that number |
+| a script that writes, with a literal expiry in its source | the expiry |
 
 These are heuristics. They only decide when a program is paused, so a wrong guess cannot fail a correct program.
 """
@@ -14,12 +15,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from hashlib import sha1
 from itertools import pairwise
 
 from algorithms.units import MS, SECOND
-from playground.extras.serving.leases import Leases
+from playground.extras.serving.leases import MOST_NAMES, Leases
 
 UNITS = {b"EX": SECOND, b"PX": MS, b"EXPIRE": SECOND, b"PEXPIRE": MS}
+LITERAL_EXPIRY = re.compile(rb"""['"](EX|PX|P?EXPIRE)['"], ?(?:[\w\[\]]+, ?)?['"]?([0-9]+)""", re.IGNORECASE)
 MOST_SECONDS = 300
 """A script's argument has no unit. A larger number than this is assumed to be milliseconds."""
 LATEST_DEADLINE = 3_600 * SECOND
@@ -35,6 +38,8 @@ class LockRecipes:
         self._leases = leases
         self._created = ""
         """The last key that was created exclusively without an expiry. An `EXPIRE` turns it into a lease."""
+        self._script_expiries: dict[bytes, int] = {}
+        """The literal expiry of each script that has one, by its SHA-1."""
 
     def observe(self, words: Sequence[bytes], reply: bytes, now: int, epoch: int, has_written: bool = False) -> None:
         """Process a command and its reply. `epoch` is the Unix time of virtual time 0 (us)."""
@@ -56,7 +61,18 @@ class LockRecipes:
             self._created = ""
             self._leases.acquire(key, _expiry([verb, words[2]]), now)
         elif verb in (b"EVAL", b"EVALSHA"):
-            self._run_script(words[2:], has_written, now)
+            expiry = self._load_script(words[1]) if verb == b"EVAL" else self._script_expiries.get(words[1], 0)
+            self._run_script(words[2:], expiry, has_written, now)
+        elif verb == b"SCRIPT":
+            self._load_script(words[2])
+
+    def _load_script(self, source: bytes) -> int:
+        """Remember and return the literal expiry in a script (us), or 0."""
+        found = LITERAL_EXPIRY.search(source)
+        expiry = _expiry([found[1].upper(), found[2]]) if found else 0
+        if expiry and len(self._script_expiries) < MOST_NAMES:
+            self._script_expiries[sha1(source, usedforsecurity=False).hexdigest().encode()] = expiry
+        return expiry
 
     def _create(self, key: str, duration: int, is_granted: bool, now: int) -> None:
         if not is_granted:
@@ -66,17 +82,18 @@ class LockRecipes:
         else:
             self._created = key
 
-    def _run_script(self, arguments: Sequence[bytes], has_written: bool, now: int) -> None:
+    def _run_script(self, arguments: Sequence[bytes], expiry: int, has_written: bool, now: int) -> None:
         """Libraries disagree on a script's return value, so only a write shows that it succeeded."""
         key_count = int(_number(arguments[0]))
         if not 0 < key_count < len(arguments):
             return
         key = _name(arguments[1])
         durations = [_guess_duration(word) for word in arguments[1 + key_count :]]
-        duration = max(durations, default=0)
+        duration = expiry or max(durations, default=0)
         known = self._leases.requested.get(key) or duration
         if not duration or duration != known:  # A release may have a number too, such as the expiry of a signal.
             self._leases.release(key)
+            self._leases.request(key, known)  # It may also be an acquisition whose script another client has loaded.
         elif has_written:
             self._leases.acquire(key, duration, now)
         else:

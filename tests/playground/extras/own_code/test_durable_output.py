@@ -79,12 +79,26 @@ def test_a_committed_record_survives_exactly_when_posix_guarantees_it(mode, then
     assert next(filter(None, failures), []) == (["durable-output"] if is_lost else [])
 
 
+def test_a_program_may_truncate_a_file_that_it_has_read():
+    archive = "import os\nif os.path.exists('out'): open('out').read()"
+    Path("app.py").write_text(archive + ONE_RECORD.format(mode="w", then=f"{SYNC}; {COMMIT}"))
+    assert failed_checks(Run.of(read_scenario(SCENARIO.format(fault="kill"), "s", "s.toml")).play().result()) == []
+
+
+def test_new_records_do_not_excuse_a_missing_one():
+    traffic = "while True: job = time.time(); print('sent', job); print('done', job); time.sleep(0.5)"
+    Path("app.py").write_text(ONE_RECORD.format(mode="a", then=COMMIT).replace("time.sleep(1e6)", traffic))
+    text = SCENARIO.format(fault="kill") + "acknowledged = 'sent (\\S+)'"
+    assert failed_checks(Run.of(read_scenario(text, "s", "s.toml")).play().result()) == ["durable-output"]
+
+
 CONSUMER = """
-import asyncio, json, logging, os
+import asyncio, gzip, json, logging, os
 from pathlib import Path
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 logging.basicConfig(filename="messages")
 out = open("out", "a")
+packed = gzip.open("out.gz", "at")
 batch = []
 
 async def main():
@@ -105,9 +119,11 @@ LOG = "logging.warning(name)"
 IN_BATCHES = f"batch.append(name)\nif len(batch) < 7: continue\nprint(*batch, file=out); {SYNC}; batch.clear()"
 
 
-def experiment_for(work, **options):
+def experiment_for(work, duration="2s", **options):
     Path("app.py").write_text(CONSUMER.format(work=indent(work, " " * 12)))
-    return prepare(Options(programs=("app.py",), input=("in",), duration="2s", patience="12s", **options), "programs")
+    return prepare(
+        Options(programs=("app.py",), input=("in",), duration=duration, patience="12s", **options), "programs"
+    )
 
 
 @pytest.mark.slow
@@ -115,6 +131,8 @@ def experiment_for(work, **options):
     ("work", "is_lost"),
     [
         pytest.param(f"{WRITE}; {LOG}; {DONE}", True, id="buffered"),
+        pytest.param(f"print(name, file=packed); {DONE}", True, id="buffered-gzip"),
+        pytest.param(f"print(name, file=packed, flush=True); os.fsync(packed); {WRITE}", False, id="synced-gzip"),
         pytest.param(WRITE, True, id="buffered-and-silent"),
         pytest.param(f"{DONE}\n{IN_BATCHES}", False, id="batches"),
         pytest.param(IN_BATCHES, False, id="silent-batches"),
@@ -133,6 +151,8 @@ def test_a_power_loss_after_a_commit_shows_whether_the_output_was_on_disk(work, 
     "work",
     [
         pytest.param(LOG, id="log"),
+        pytest.param("print('handled', name, file=open('app.log', 'a'))", id="log-without-a-library"),
+        pytest.param(f"print(name.encode().hex(), file=packed, flush=True); os.fsync(packed); {WRITE}", id="trace"),
         pytest.param("Path('last').write_text(name)", id="checkpoint"),
         pytest.param("batch.append(name); Path('recent').write_text(str(batch[-10:]))", id="recent-records"),
         pytest.param("Path(name).write_text(name); os.remove(name)", id="spool"),
@@ -144,6 +164,12 @@ def test_a_file_that_is_not_the_output_is_reported_as_unchecked(work):
     plan = experiment_for(f"{work}\n{DONE}").plan
     assert "durable-output" not in plan.checks
     assert [choice.narrows for choice in plan.choices if choice.topic == "output"] == [True]
+
+
+@pytest.mark.slow
+def test_a_log_does_not_become_the_output_because_the_kernel_syncs_it():
+    Path("messages").write_text("from an earlier run\n")
+    assert "durable-output" not in experiment_for(f"{LOG}; {DONE}", duration="36s").plan.checks
 
 
 @pytest.mark.slow

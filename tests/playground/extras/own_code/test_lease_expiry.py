@@ -29,6 +29,7 @@ NIL = b"$-1\r\n"
         ([("SETNX k t", ONE), ("EXPIRE k 3", ONE)], 3),
         ([(f"SETNX k {UNIX_TIME + 4}", ONE)], 4),
         ([("EVALSHA sha 1 k t 8000", NIL)], 8),
+        ([("EVAL redis.call('set',KEYS[1],ARGV[1],'PX',1500) 1 k t", ONE)], 1.5),
         ([("SET k t NX PX 2500", NIL)], None),
         ([("SET k t NX", OK)], None),
         ([("SET k t EX 7", OK)], None),
@@ -84,6 +85,12 @@ for _ in range(20):
         sell()
         db.delete("lock")
     time.sleep(0.5)
+""",
+    "rarely": """
+for _ in range(8):
+    with db.lock("lock", timeout=2):
+        sell()
+    time.sleep(12)
 """,
     "redis-lock": """
 for _ in range(20):

@@ -309,7 +309,10 @@ class PromiseChecker:
             case "processed":
                 subject = self._names.get(subject, subject)
                 is_oldest = next(iter(self.records.waiting), None) == subject
-                if is_oldest or self._is_backlog(subject, at) or self._is_redone(subject):
+                is_backlog = self._is_backlog(subject, at)
+                if is_backlog:  # A record that is delivered again may be queued behind this one.
+                    self._output.recovered_at = at
+                if is_oldest or is_backlog or self._is_redone(subject):
                     self._caught_up_at = at
                 self._processed_at[subject] = at
                 self.records.process(subject, report)
@@ -494,7 +497,7 @@ class PromiseChecker:
     def _time_waited(self, debt: Debt) -> int:
         """Return how long the debt has been open without any fault or progress (us)."""
         since = max(debt.since, self._faults.changed_at)
-        if debt.check in OF_LOST_RECORDS:
+        if debt.check == AT_LEAST_ONCE:
             since = max(since, self._caught_up_at)
         if debt.check == DURABLE_OUTPUT:
             since = max(since, self._output.recovered_at)

@@ -41,7 +41,7 @@ class DurableOutput:
         """The orphans that were in no file when `_checked_changes` changes had been made."""
         self._checked_changes = -1
         self.recovered_at = 0
-        """When an orphan was last handled again (us). A slow consumer gets more time while this advances."""
+        """When an orphan or an old record was last handled (us). A slow consumer gets time while this advances."""
 
     @property
     def has_orphans(self) -> bool:

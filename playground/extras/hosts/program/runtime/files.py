@@ -5,6 +5,7 @@ from __future__ import annotations
 import _pyio
 import builtins
 import errno
+import gc
 import io
 import mmap
 import os
@@ -244,12 +245,22 @@ def _drain(question: Drain) -> Drained:
     """Flush the open files, and return the writes. No thread is running, so nothing here may wait."""
     first = len(SCHEDULER.calls)
     with without_switches():
-        for stream in list(_opened.values()):
-            with suppress(OSError, ValueError):
+        for stream in (*_gzip_streams(), *_opened.values()):
+            with suppress(AttributeError, OSError, ValueError):  # A closed `GzipFile` raises the first.
                 description = TABLE.get(stream.fileno())
                 if isinstance(description, OpenFile) and not description.is_synchronous:
                     stream.flush()
     return Drained(tuple(call for call in SCHEDULER.calls[first:] if isinstance(call, Store)))
+
+
+def _gzip_streams() -> list[Any]:
+    """Return the program's gzip files and their text wrappers, which have buffers of their own."""
+    kind = getattr(sys.modules.get("gzip"), "GzipFile", None)
+    if kind is None:
+        return []
+    objects = gc.get_objects()
+    wrappers = [found for found in objects if type(found) is io.TextIOWrapper and type(found.buffer) is kind]
+    return wrappers + [found for found in objects if type(found) is kind]
 
 
 def _file(description: Description) -> OpenFile:
