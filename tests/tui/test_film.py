@@ -77,7 +77,7 @@ async def test_space_and_back_move_the_mark_and_the_film_ends_on_the_facts(conte
             return app.query_one("Part").plain
 
         assert "3 servers start" in marked(await after("<"))
-        assert "gets read" in marked(await after("space", "space"))
+        assert "receives read" in marked(await after("space", "space"))
         first = await after("<")
         assert "gets write 101" in marked(first)
         assert "<b>stored</b>" in first

@@ -15,7 +15,7 @@ from typing import NamedTuple, Protocol, cast
 from algorithms.units import MS, SECOND
 from playground.runs.chaos.choices import Choices
 from playground.runs.chaos.fault_kinds import named
-from playground.runs.chaos.injector import Injector, Lines
+from playground.runs.chaos.injector import Injector, Lines, Outcome
 from playground.runs.steps.line import Line
 from playground.session.language.values import OnNodes
 
@@ -98,7 +98,7 @@ class LeasePauses:
         self._pending_at: dict[str, int] = {}
         """When each holder was last seen to wait for a reply."""
 
-    def lines(self, is_targeted: bool) -> Generator[Line, None, bool]:
+    def lines(self, is_targeted: bool) -> Outcome:
         """Inject the pauses, and return whether there were any.
 
         A run that `is_targeted` tries the most likely points first: while the holder sleeps or computes, and
@@ -141,24 +141,33 @@ class LeasePauses:
     def _pause(self, lease: Lease) -> Lines:
         injector = self._injector
         paused_at = injector.now
-        if any(gateway.has_pending for gateway in self._gateways(lease.node)):
+        has_request = any(gateway.has_pending for gateway in self._gateways(lease.node))
+        if has_request:
             # A program reacts to a reply in zero virtual time, so no pause fits between a check and the next write.
             # Delaying that write in flight has the same effect.
             yield from injector.hold(lease.node, (lease.node,), injector.spec.nodes)
         yield from injector.start(lease.node, OnNodes("pause", named([lease.node])))
         yield from injector.wait(lease.duration)
-        is_taken = yield from injector.wait_until(lambda: self._is_taken(lease, paused_at), TAKEOVER_MARGIN, SLOW_POLL)
-        if not is_taken:
+        if not (yield from self._let_a_rival_work(lease, paused_at)):
             self._budget = 0
-        yield from injector.wait(self._random.milliseconds(200, 2_000))  # The new holder does its work.
+        elif has_request and all(other.node == lease.node for other in self._leases()):
+            # After a single turn of the rival, the delayed write may store the same value, and do no visible damage.
+            yield from self._let_a_rival_work(lease, injector.now)
         yield from injector.end([lease.node])
         yield from injector.wait(self._random.milliseconds(500, 1_500))  # The old holder acts on its stale state.
 
-    def _is_taken(self, lease: Lease, paused_at: int) -> bool:
-        """Return whether a rival has acquired a lease since the pause started, or no rival is left."""
+    def _let_a_rival_work(self, lease: Lease, since: int) -> Outcome:
+        """Wait until a rival has acquired a lease after `since` and has had time to use it. Return whether one has."""
+        injector = self._injector
+        is_taken = yield from injector.wait_until(lambda: self._is_taken(lease, since), TAKEOVER_MARGIN, SLOW_POLL)
+        yield from injector.wait(self._random.milliseconds(200, 2_000))
+        return is_taken
+
+    def _is_taken(self, lease: Lease, since: int) -> bool:
+        """Return whether a rival has acquired a lease after `since`, or no rival is left."""
         rivals = [node for node in self._running() if node != lease.node]
         for node in rivals:
-            if any(gateway.leases.acquired_at > paused_at for gateway in self._gateways(node)):
+            if any(gateway.leases.acquired_at > since for gateway in self._gateways(node)):
                 return True
         return not rivals
 

@@ -93,7 +93,7 @@ def _questions() -> str:
     """The table of questions. Those for figures are only named, because their own page defines them."""
     figures = ", ".join(f"`{each.form}`" for each in QUESTIONS if each.name in BY_QUESTION)
     others = language("function", (each for each in QUESTIONS if each.name not in BY_QUESTION))
-    return f"These questions give the [figures](figures.md) of the run so far: {figures}.\n\n{others}"
+    return f"These functions give the [metrics](figures.md) of the run so far: {figures}.\n\n{others}"
 
 
 def reserved_words() -> str:

@@ -56,7 +56,7 @@ def test_a_logged_traceback_is_counted_and_shown_and_acknowledges_no_record():
     result = played(source + TICKS, settings=r"acknowledged = 'sent (\S+)'").result()
     (evidence,) = (check.seen for check in result.checks if check.seen and check.seen.remarks)
     assert result.verdict == "pass"
-    assert "logged tracebacks 1" in map(str, evidence.seen)
+    assert ("logged tracebacks", 1) in [(seen.name, seen.times) for seen in evidence.seen]
     assert evidence.remarks[0].fact == "app logged a traceback: KeyError: 'x' (app.py, line 3)"
 
 

@@ -129,7 +129,7 @@ def test_a_script_that_writes_a_key_named_like_a_shorthand_still_runs(name):
         (BROKER, "add 6 consumers", "for 5 more consumers, not 6"),
         (BROKER, "remove 3 consumers", "cannot remove 3 consumers"),
         (BROKER, "remove 5 nodes", "would leave none"),
-        (BROKER, "add 195 partitions", "200 at most"),
+        (BROKER, "add 195 partitions", "the limit is 200"),
         (BROKER, "add 3 partitions order", 'unknown topic "order"'),
         (f"{BROKER}\nset topics=2", "add 3 partitions", 'as in "add 3 partitions orders"'),
         (f"{BROKER}\nset broker.client.c2.group_id=audit", "kill coordinator", "specify one, as in coordinator(audit)"),
