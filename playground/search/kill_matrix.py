@@ -52,7 +52,7 @@ def summary(hunts: Sequence[HuntResult]) -> str:
     what = "bugs caught" if len({each.name for each in found}) == len(found) else "searches found their bug"
     share = f", {soon} within {FEW_SEEDS} seeds" if soon < len(caught) else ""
     median = f"; {medians(found)}" if found[1:] and medians(found) else ""
-    return f"{len(caught)} of {len(found)} {what}{share}, in {took:.0f} s of processor time{median}"
+    return f"{len(caught)} of {len(found)} {what}{share}, in {took:.0f} s of CPU time{median}"
 
 
 def row(hunts: Sequence[HuntResult], width: int) -> str:

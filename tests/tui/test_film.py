@@ -79,7 +79,7 @@ async def test_space_and_back_move_the_mark_and_the_film_ends_on_the_facts(conte
         assert "3 servers start" in marked(await after("<"))
         assert "receives read" in marked(await after("space", "space"))
         first = await after("<")
-        assert "gets write 101" in marked(first)
+        assert "receives write 101" in marked(first)
         assert "<b>stored</b>" in first
         ending = (await after("space", "space", "space")).partition("what is wrong")[2]
         assert ("write 101" in ending, "no value" in ending, "been 101" in ending) == (True, True, True)

@@ -79,7 +79,7 @@ def totals_text(summary: Summary) -> str:
     if runs >= 30 and all(each.passed == each.runs for each in summary.totals) and not has_doubts:
         lines.append(f"with 95% confidence, fewer than 1 in {int(1 / (1 - 0.05 ** (1 / runs))):,} such runs fail")
     took = f"{counted(runs, 'run')} in {span(summary.wall_seconds)} on {summary.workers}"
-    return "\n".join([*lines, f"{summary.state}: {took}, using {span(cpu)} of processor time"])
+    return "\n".join([*lines, f"{summary.state}: {took}, using {span(cpu)} of CPU time"])
 
 
 def _total_lines(total: Total) -> Iterator[str]:

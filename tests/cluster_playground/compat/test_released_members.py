@@ -9,7 +9,7 @@ from helpers.members import attributes_of, breakage
 from lark import Token
 from msgspec.structs import astuple, replace
 
-from playground import Scenario, Spec
+from playground import Cluster, Scenario, Spec
 from playground.runs.chaos.drawing import as_stated
 from playground.runs.chaos.profiles import Chaos
 from playground.session.language.words import Words
@@ -64,14 +64,27 @@ BREAKS = {
 """What to patch, its replacement or None to delete it, and the pinned name that must report the break."""
 
 
+@pytest.fixture
+def patch():
+    """Like `monkeypatch`, but also restores the order of the methods, which the generated API page follows."""
+    methods = {kind: [name for name in vars(kind) if not name.startswith("_")] for kind in (Cluster, Scenario)}
+    with pytest.MonkeyPatch.context() as patched:
+        yield patched
+    for kind, names in methods.items():
+        for name in names:
+            member = vars(kind)[name]
+            delattr(kind, name)
+            setattr(kind, name, member)
+
+
 @pytest.mark.parametrize(("target", "replacement", "name"), BREAKS.values(), ids=BREAKS)
-def test_a_planted_break_is_caught(target, replacement, name, monkeypatch, request):
+def test_a_planted_break_is_caught(target, replacement, name, patch, request):
     (line,) = (line for line in RELEASES["0795f34c8"] if line.partition("(")[0] == name)
     assert breakage(line) is None
     if replacement is None:
-        monkeypatch.delattr(target)
+        patch.delattr(target)
     else:
-        monkeypatch.setattr(target, replacement)
+        patch.setattr(target, replacement)
     attributes_of.cache_clear()
     request.addfinalizer(attributes_of.cache_clear)
     assert breakage(line)
