@@ -159,9 +159,16 @@ class Table:
         return bool(self._value(key, bool, "true or false", default))
 
     def texts(self, key: str, default: tuple[str, ...] | None = None) -> tuple[str, ...]:
-        found = self._value(key, list | tuple, 'a list of strings such as ["a", "b"]', default)  # type: ignore[arg-type]
-        if not all(isinstance(each, str) for each in found):
-            raise self.wrong(key, f'"{key}" must be a list of strings such as ["a", "b"]')
+        """Read a list of strings. The error for a single word shows that word in a list."""
+        given = self.values.get(key)
+        expected = "a list of strings"
+        if isinstance(given, str) and re.fullmatch(r"[A-Za-z][\w.=-]{0,40}", given):
+            expected += f' such as ["{given}"]'
+        else:
+            expected += f' such as ["{default[0]}"]' if default else ' such as ["a", "b"]'
+        found = self._value(key, list | tuple, expected, default)  # type: ignore[arg-type]
+        if not all(isinstance(item, str) for item in found):
+            raise self.wrong(key, f'"{key}" must be {expected}')
         return tuple(found)
 
     def one_of(self, key: str, known: Iterable[str], default: str | None = None) -> str:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import reduce
 
@@ -21,20 +21,21 @@ from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unknown_names import declared_names
 from playground.runs.steps.follow import without_follow
 from playground.session.language import Names, parse_step
-from playground.session.language.table import FIGURES, language, question_for
+from playground.session.language.table import FIGURES, STEPS, language, question_for
 from playground.session.session import Session
 from playground.session.spec import Spec
+from playground.session.variation import is_other_name_of_setting, is_setting
 
 EXAMPLES = (
     (
         r"(expect|assert|check|verify|ensure)\b",
         ("expect leader(raft)", "expect health(ring) == ok", "expect outage(raft) < 1s"),
     ),
-    (r"wait \D|until|await", ("wait until leader(raft) within 5s", "wait until health() == ok within 10s")),
+    (r"wait (until|for)\b|until|await", ("wait until leader(raft) within 5s", "wait until health() == ok within 10s")),
     (r"follow", ("follow kill leader", "follow put x 1")),
     (r"repeat|loop|for\b", ("every 2s for 10s kill random for 1s", "rolling restart")),
 )
-"""By how a line begins. Other lines get the examples of their topic, or else `FIRST_LINES`."""
+"""By how a line begins. Other lines get the examples of their command or topic."""
 FIRST_LINES = ("kill leader", "wait 2s", "partition n1 n2 | n3 n4 n5")
 MOST_EXAMPLES = 3
 CLIENT_WORDS = {r"(?:consumer|reader)(?:\(\w*\))?": "consumer", r"(?:producer|client|app)": "client"}
@@ -67,7 +68,7 @@ BARE_WORDS = {
 
 
 def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
-    """The message of `mistake`, with what the line may mean or else with examples."""
+    """The message of `mistake`, with what the line may mean or, for a syntax error, with examples."""
 
     def works(line: str) -> bool:
         with suppress(BadInput):
@@ -83,9 +84,10 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
         problem = f'{refusal.place}unknown function "{refusal.word}"'
     if line.startswith(("//", ";", "--")):
         return f"{refusal.place}comments start with #"
-    dotted = re.fullmatch(r"(?:set )?(nodes|\w+\.[\w.]+)[\s=:]+(\S+)", line)
-    if setting := f"{dotted[1]}={dotted[2]}" if dotted else setting_in(line, spec):
-        return f'{problem}; settings go before the steps, as in "set {setting}"'
+    if setting := _setting_meant(line, spec):
+        name = setting.partition("=")[0]
+        header_line = _quoted(f"set {setting}")
+        return f'{refusal.place}to configure "{name}", write {header_line} before the first step'
     usual_load, load = about_load(line, spec)
     if usual_load:
         return f"{refusal.place}{usual_load}" + (f"; did you mean: {load}" if works(load) else "")
@@ -97,25 +99,65 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
     if (intent := intent_of(situation, line)) and intent in ON_REBALANCING:
         offers = dict.fromkeys(filter(works, _offers(situation, line, intent)))
         return _with_examples(f"{refusal.place}{intent.why}", list(offers))
-    meanings = (each for each in _meanings(situation, line, refusal, names) if keeps_meaning(line, each, names.nodes))
+    meanings = (meant for meant in _meanings(situation, line, refusal, names) if _is_plausible(line, meant, names))
     if meant := next(filter(works, meanings), None):
-        return _with_hint(problem, f"did you mean: {meant}")
-    examples = dict.fromkeys(filter(works, (*_related(line, names), *_examples(line.lower()))))
-    lines = [*examples] or [*filter(works, FIRST_LINES)]
-    with_same_verb = [example for example in lines if example.split()[:1] == line.split()[:1]]
-    if refusal.is_unknown("node") and refusal.meant_word:  # Otherwise the message already lists the nodes.
+        return problem if f'"{meant}"' in problem else _with_hint(problem, f"did you mean: {meant}")
+    return _without_suggestion(line, problem, refusal, names, works)
+
+
+def _without_suggestion(line: str, problem: str, refusal: Problem, names: Names, works: Callable[[str], bool]) -> str:
+    """Complete the error for a line that has no likely correction."""
+    if refusal.is_unknown("node") and refusal.word == "for":
+        return f'{refusal.place}"for" requires a duration, as in "for 2s"'
+    if refusal.is_unknown("node") and "; " not in refusal.fact:  # Otherwise the message already lists the nodes.
         problem += valid_values(names.nodes, "nodes")
-    return _with_examples(problem, (with_same_verb or lines)[:MOST_EXAMPLES])
+    if not _needs_examples(line, refusal, names):
+        return problem
+    examples = list(dict.fromkeys(filter(works, (*_related(line, names), *_examples(line.lower(), names)))))
+    if not examples and (refusal.is_unknown("command") or not line[:1].isalpha()):
+        steps = " or ".join(f'"{step}"' for step in list(filter(works, FIRST_LINES))[:2])
+        return f"{refusal.place}{refusal.fact.partition('; ')[0]}; expected a step such as {steps}"
+    return _with_examples(problem, examples[:MOST_EXAMPLES])
+
+
+def _setting_meant(line: str, spec: Spec) -> str:
+    """Return `NAME=VALUE` if the line is a setting without the `set` syntax, or else an empty string."""
+    if found := re.fullmatch(r"(?:set )?([A-Za-z][\w.]*)[\s=:]+(\S+)", line):
+        name, value = found.groups()
+        is_command = _examples_of(name) and "=" not in line and not value.isdigit()
+        if not is_command and ("." in name or is_other_name_of_setting(spec, name) or is_setting(spec, name, value)):
+            return f"{name}={value}"
+    return setting_in(line, spec)
+
+
+def _is_plausible(line: str, meant: str, names: Names) -> bool:
+    """Check that a suggestion keeps the line's meaning and its node names, including names that the cluster lacks."""
+    mentioned = re.findall(r"\bn[1-9]\d*\b", line)
+    return keeps_meaning(line, meant, (*names.nodes, *mentioned))
+
+
+def _needs_examples(line: str, problem: Problem, names: Names) -> bool:
+    """Return whether the line has the wrong form. Examples do not help with an invalid name or value."""
+    if problem.kind in ("syntax", "unreadable") or problem.noun == "amount":
+        return True
+    if problem.is_unknown("command") or problem.is_unknown("function"):
+        return True
+    with suppress(BadInput):
+        return asks_nothing(parse_step(line, names=names), names)
+    return False
 
 
 def _with_examples(problem: str, examples: list[str]) -> str:
     """Append example lines to an error message as a new sentence."""
     if not examples:
         return problem
-    quoted = [f"'{example}'" if '"' in example else f'"{example}"' for example in examples]
     stop = "" if problem.endswith(("?", ".")) else "."
     label = "Example" if len(examples) == 1 else "Examples"
-    return f"{problem}{stop} {label}: {', '.join(quoted)}"
+    return f"{problem}{stop} {label}: {', '.join(map(_quoted, examples))}"
+
+
+def _quoted(line: str) -> str:
+    return f"'{line}'" if '"' in line else f'"{line}"'
 
 
 def _with_hint(problem: str, hint: str) -> str:
@@ -174,5 +216,29 @@ def _related(line: str, names: Names) -> list[str]:
     return [f"expect {example}" for example, score in scores.most_common(MOST_EXAMPLES - 1) if score]
 
 
-def _examples(line: str) -> tuple[str, ...]:
-    return next((examples for start, examples in EXAMPLES if re.match(start, line)), ()) or tuple(topic(line))
+def _examples(line: str, names: Names) -> list[str]:
+    """Select examples of the line's command or, if it has none, of the commands that it mentions."""
+    for start, examples in EXAMPLES:
+        if re.match(start, line):
+            return list(examples)
+
+    words = re.sub(r"^(?:(?:at|after) \d\S*|[\w-]+:) +", "", line).split()
+    if not words:
+        return []
+    on_topic = topic(" ".join(words))
+    with_same_verb = [example for example in on_topic if example.split()[0] == words[0]]
+    if with_same_verb:
+        with_same_keywords = [example for example in with_same_verb if _keywords(example)[1:2] == words[-1:]]
+        return with_same_keywords or with_same_verb
+    is_about_link = sum(word in names.nodes for word in words) > 1
+    if is_about_link and on_topic:
+        return on_topic
+    return _examples_of(words[0]) or [example for example in on_topic if set(_keywords(example)[:1]) <= set(words)]
+
+
+def _keywords(example: str) -> list[str]:
+    return re.findall(r"\b[a-z]+\b", example)
+
+
+def _examples_of(verb: str) -> list[str]:
+    return [form.example for form in (*language().commands, *STEPS) if form.verb == verb]

@@ -101,21 +101,25 @@ def from_the_table(typed: str, nodes: Collection[str]) -> Iterator[str]:
         spaced = selector.verb.replace("-", "[ _-]")
         if (line := re.sub(rf"\b{spaced}\b(?!\()", selector.example, typed)) != typed:
             yield line
+    if re.match(r"(at|after|when|whenever|wait)\b", typed):  # A bare fault would lose the step's timing.
+        return
+    # A word in a command's help is weak evidence, so an amount must support it.
+    least_score = 1 if _AMOUNT.search(typed) else OF_THE_VERB
     period, lasts = (re.search(rf"\b{word} ({_TIME})", typed) for word in ("every", "for"))
     rest = re.sub(rf"\b(every|for) {_TIME}", "", typed)
-    if (fault := _closest_fault(rest, nodes)) and period and lasts:
+    if (fault := _closest_fault(rest, nodes, least_score)) and period and lasts:
         half = write_duration(read_duration(period[1]) // 2)  # Without an end, only its first turn would matter.
         yield f"{period[0]} {lasts[0]} {fault} for {half}"
-    elif fault and not period:
+    elif fault and not period and (lasts or "for" not in typed.split()):
         yield f"{fault} {lasts[0]}" if lasts else fault
 
 
-def _closest_fault(typed: str, nodes: Collection[str]) -> str:
+def _closest_fault(typed: str, nodes: Collection[str], least_score: int) -> str:
     """The fault that takes just the amounts of the line and fits its words best; empty if several fit as well."""
     words = _words(typed)
     filled = ((_filled(each.usage, typed, nodes), _score(each.form, words)) for each in DESCRIPTIONS if each.grammar)
     scores = {line: score for line, score in filled if line and score and keeps_meaning(typed, line, nodes)}
-    best = [line for line, score in scores.items() if score == max(scores.values())]
+    best = [line for line, score in scores.items() if score == max(least_score, *scores.values())]
     return best[0] if len(best) == 1 else ""
 
 

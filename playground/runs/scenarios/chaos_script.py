@@ -294,7 +294,7 @@ def _read_header(texts: list[NumberedText], first_step_line: int, where: str) ->
 def _misplaced_header_line(keyword: str, name: str, place: str, first_step_line: int) -> BadInput:
     message = f'{place}: "{keyword}" applies to the whole run, so move it above line {first_step_line}'
     if step := _STEPS_FOR_SETTINGS.get(name):
-        message += f'. To change it during the run, use a step such as "{step}".'
+        message += f'. To change the {name} during the run, use a step such as "{step}".'
     elif keyword == "set":
         message += '. To write a key instead, use "put x 1".'
     return BadInput(message)

@@ -294,7 +294,8 @@ def _unreadable(rest: str) -> Problem:
     quantity = re.match(r"[+-]?\d[\w.%]*", rest)
     if quantity:
         return Problem(
-            f'invalid number or unit "{brief(quantity[0])}"; expected a value such as 3, 1.5s, 200ms, 20% or 64kB'
+            f'invalid number or unit "{brief(quantity[0])}"; expected a value such as 3, 1.5s, 200ms, 20% or 64kB',
+            noun="amount",
         )
     if rest.startswith('"'):
         return Problem("the closing quotation mark is missing")
@@ -354,6 +355,8 @@ def _lacks_unit(token: Token, expected: set[str]) -> str:
         return ""
     if forms[0] == UNITS["PERCENT"]:  # 0.3 may mean 30%, so 0.3% is not suggested.
         return f"expected a percentage, not {brief(token)}"
+    if token.startswith("-") and "DURATION" in expected and "SIGNED_DURATION" not in expected:
+        return f"expected a non-negative duration such as 200ms, not {brief(token)}"
     return f"{brief(token)} needs a unit ({forms[0].format(brief(token))})"
 
 
@@ -368,7 +371,9 @@ def _wrong_flag(token: Token, before: Token | None, expected: set[str], text: st
         return ""
     if values := here.get(found[0], ()):
         return f"{found[0]} needs a value, such as {values[0]}"
-    hint = nearest(found[0], here) or valid_values(here, "flags")
+    # The dashes and one shared letter would make `--r` look similar to `--quorum`.
+    candidates = [flag for flag in here if len(flag) > len("--r") or found[0].startswith(flag)]
+    hint = nearest(found[0], candidates) or valid_values(here, "flags")
     return f"unknown flag {found[0]}{hint}"
 
 
@@ -429,6 +434,10 @@ def _listed(expected: set[str]) -> str:
     verbs = [word for word in fixed if any(word == each.verb for each in language().commands)]
     words = [f'"{word}"' for word in fixed if word not in verbs or len(verbs) < MANY]
     described = WORDS | {name: text for own in all_forms().values() for name, text in own.terminals.items()}
+    if "FLOAT" in expected:  # "A number" includes integers.
+        expected = expected - {"INTEGER"}
+    if "PATH" in expected:
+        expected = expected - {"ZNODE"}
     open_ = [described[each] for each in sorted(expected) if each in described]
     every = open_ + words + (["a command"] if len(verbs) >= MANY else [])
     every += ["the end of the line"] if "$END" in expected else []

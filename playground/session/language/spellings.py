@@ -381,7 +381,7 @@ GUESSES = (
     Spelling(rf"{_BEGINS}(?:node ?)?(\d{{1,3}}){_ENDS}", r"n\1", r"^\s*(?!put|cas|append|produce|set|create)"),
     Spelling(r"(?<=partition\s)[^|]+$", _groups, r",|\sand\s"),
     Spelling(r"$", " within 5s", r"^\s*wait until\s.*\("),
-    Spelling(rf"\bfor(?=\s+{_TIME})", "within", r"^\s*wait until\s"),
+    Spelling(rf"\bfor(?=\s+{_TIME})", "within", r"^\s*wait until\s.*[a-z].*\sfor\s"),
     Spelling(rf"^\s*every\s+{_TIME}", r"\g<0> for 60s"),
     # Only suggested, because `get` takes a path without quotes for the keeper's.
     Spelling(rf"{_BEGINS}/\S*", _whole_as_text, r"\b(put|cas|append)\s", is_the_mistake=True),

@@ -129,9 +129,35 @@ def test_a_mistake_gives_its_line_and_what_it_may_mean(typed, meant):
 @pytest.mark.slow
 @pytest.mark.parametrize("typed", ["echo hello", "remove node", "expect peace", "repeat 3 times:"])
 def test_any_other_mistake_gives_lines_that_work(typed):
-    offered = re.findall(r'"([^"]+)"', re.split("[Ee]xamples: ", mistake(typed))[1])
+    offered = re.findall(r'"([^"]+)"', re.split("Examples: |a step such as ", mistake(typed))[1])
     assert offered
     assert sum(line.number > 0 for line in script("\n".join(offered)).lines) == len(offered)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("typed", "ending"),
+    [
+        ("let n1 = leader", "choose another name"),
+        ("raft: produce orders k v", "shut down"),
+        ("heal n9", "c6, c7"),
+        ("wait -3 for 300ms", "expected a non-negative duration such as 200ms, not -3"),
+        ("traffic 25", 'write "set traffic=25" before the first step'),
+        ("capacity=100", 'write "set capacity=100" before the first step'),
+        ("disk n1 slow", 'Example: "disk n2 slow 50ms"'),
+        ("at 2s disk n1 slow", 'Example: "disk n2 slow 50ms"'),
+        ("drift n1 5%", 'Example: "drift n2 +500ppm"'),
+        ("snapshot n1", 'expected a step such as "kill leader" or "wait 2s"'),
+        ("load low", 'expected a number. Example: "load 3"'),
+        ("put x 1 --quorum 2", "valid flags: --n, --w, --r"),
+        ("kill n1 for ever", '"for" requires a duration, as in "for 2s"'),
+        ("limit n1 -> n2 10Mbps", 'Example: "limit n1 -> n2 10kB/s queue 64kB"'),
+        ("heal\nset traffic=5", 'To change the traffic during the run, use a step such as "load 3".'),
+        ("set services=raft\nheal", """such as ["raft"], not 'raft'"""),
+    ],
+)
+def test_an_error_ends_with_relevant_advice_or_none(typed, ending):
+    assert mistake(typed).endswith(ending)
 
 
 def test_play_adds_the_random_faults_that_run_does(monkeypatch):
