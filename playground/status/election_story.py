@@ -205,7 +205,7 @@ class ElectionNarrator(Narrator):
     def _tell_first_round(self, state: ElectionState, turn: Turn) -> None:
         name = turn.node
         own = state.everyone[turn.node]
-        calls = "seeks an election" if own.role == ASKING else "starts an election"
+        calls = "starts a pre-vote" if own.role == ASKING else "starts an election"
         if not self._leader_told[0] and own.aim <= 1:
             self.say(f"{name} starts the first election.", (name,), Health.DEGRADED)
         elif type(turn.event) is TimerFired:

@@ -32,7 +32,7 @@ from tui.screens.answers import Answers
 from tui.screens.comparison import Pair
 
 FAULTS = ("kill {}", "pause {}", "isolate {}", "mute {}", "slow {} -- * 80ms", "restart {}", "shut down {} --whole")
-CUT = "the chain of causes starts before"
+CUT = "The chain of causes starts before"
 
 
 @pytest.fixture(autouse=True)

@@ -322,7 +322,7 @@ async def test_why_says_that_a_role_is_older_than_the_last_action_or_comes_from_
         leader = main.run.session.leader("raft")
         follower = max({*main.run.session.spec.nodes} - {leader})
         typed(main, f"kill {follower}", "go 1100ms", f"restart {follower}", "go 1200ms")
-        for node, words in ((leader, f"{leader}'s role in Raft has not changed"), (follower, f"{follower} boots")):
+        for node, words in ((leader, f'{leader} has had the role "leader" in Raft'), (follower, f"{follower} boots")):
             main.selection.select(node)
             await pilot.press("w")
             assert words in pilot.app.screen.canvas.plain

@@ -110,7 +110,7 @@ class Inquiry:
         has_roles = inspection.roles and any(inspection.current_role(world, service, it) for it in session.spec.nodes)
         held = past_of(session).roles.get((node, service))
         change = latest_change(self._controls.run.log.lines, service, node)
-        acted_at, since_action = self._last_action()
+        acted_at, last_action = self._last_action()
         title = title_of(session.spec, service)
 
         state = ""
@@ -127,13 +127,14 @@ class Inquiry:
 
         if change is not None:
             change = change._replace(follows_last_fault=change.line.at >= acted_at)
-            unchanged = "" if change.follows_last_fault else f"Nothing major has changed in {title} {since_action}."
+            no_change = f"Nothing major has changed in {title} since {last_action}."
+            unchanged = "" if change.follows_last_fault else no_change
             heading = " ".join(filter(None, (state, unchanged, change.words(title))))
             return lambda answers: _with_heading(heading, answers.event(change.line))
         if has_roles and held is not None and held.role and held.since < acted_at:
             role = held.role.replace("_", "-")
-            heading = f"{state} {node}'s role in {title} has not changed {since_action}."
-            heading += f" It has been {role} since {held.since / 1e6:.3f} s."
+            heading = f'{state} {node} has had the role "{role}" in {title} since {held.since / 1e6:.3f} s.'
+            heading += f" That was before {last_action}."
             return lambda answers: _with_heading(heading, answers.why(f"role({node}, {service})"))
         if has_roles:
             return lambda answers: answers.why(f"role({node}, {service})")
@@ -141,11 +142,11 @@ class Inquiry:
         return lambda answers: _with_heading(heading, answers.why(node))
 
     def _last_action(self) -> tuple[int, str]:
-        """The instant of the last row of the table of costs, and a clause that names it; 0 if there is no row."""
+        """The instant of the last row of the table of costs, and a phrase that names it; 0 if there is no row."""
         rows = self._controls.view.still().costs()
         if not rows:
             return 0, ""
-        return rows[-1].time.start, f"since the last action ({rows[-1].names[0]})"
+        return rows[-1].time.start, f'the last action, "{rows[-1].names[0]}"'
 
     def action_diagram(self) -> None:
         """Open the sequence diagram for the selected cell of the table of costs, or else of the selected service."""

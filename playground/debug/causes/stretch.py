@@ -68,8 +68,8 @@ class Question(NamedTuple):
         if (needed or suspects) and added_turns <= spare_turns:
             return self.answer(wanted, spare_turns - added_turns)
         is_cut = needed or any(each.is_cut for each in found.reasons)
-        limit = "the chain of causes starts before" if is_cut else "not traced before"
-        limit = f"({limit} {start.at / 1e6:.1f} s)"
+        limit = "The chain of causes starts before" if is_cut else "Causes were not traced before"
+        limit = f"({limit} {start.at / 1e6:.1f} s.)"
         heading = f"{found.heading} {limit}".lstrip()
         return found._replace(heading=heading, further_back=partial(self.answer, earlier), cut=limit if is_cut else "")
 

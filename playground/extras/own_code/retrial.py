@@ -182,7 +182,7 @@ class Retrial:
         subject = f"the {'saved' if self.is_alone else 'earlier'} {self.recipe.check} failure"
         runs = counted(self._replays + self._seeds, "run")
         if self.outcome == "still-fails":
-            return f"the code still fails: {subject} {'has returned' if self.was_gone else 'was reproduced'}"
+            return f"{subject} {'has returned' if self.was_gone else 'still occurs'}"
         if self.outcome == "gone":
             how = (
                 "the recorded steps pass, even with varied timings"

@@ -184,7 +184,8 @@ def _transfer(move: Move, time: range) -> str:
     subject = f"{planned:,} of {move.total:,} {move.kind.noun}"
     if move.is_open:
         verb = "is" if planned == 1 else "are"
-        return f"{subject} {verb} being moved{way}, with {move.moved:,} transferred so far"
+        arrived = f"{move.moved:,} {'has' if move.moved == 1 else 'have'} arrived"
+        return f"{subject} {verb} reassigned{way}, and {arrived} so far"
     text = f"{subject} {'moves' if planned == 1 else 'move'}{way} {_when(move, time)}"
     return f"{text}, but {move.pending:,} must still be copied" if move.pending else text
 

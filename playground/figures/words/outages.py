@@ -143,10 +143,12 @@ def cause_ending(cause: str, interval: str, *, is_next: bool = False) -> str:
 
     `interval` is empty if the cause held throughout. `is_next` means that an earlier cause precedes this one.
     """
-    label = "Next cause" if is_next else "Cause"
+    if is_next:
+        when = f"Then, {interval}" if interval else "After that"
+        return f". {when}, it is because {visible(cause)}"
     if interval:
-        return f". {label} ({interval}): {visible(cause)}"
-    return f". {label}: {visible(cause)}" if is_next else f": {visible(cause)}"
+        return f". {interval.capitalize()}, this is because {visible(cause)}"
+    return f": {visible(cause)}"
 
 
 def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | None) -> str:
@@ -164,7 +166,7 @@ def _why(period: Period, time: range, known: Sequence[Cause], above: Cause | Non
             when.append(f"until {instant(phase.until)}")
         interval = " ".join(when)
         if above is not None and not text and phase.cause.is_like(above):
-            text = cause_ending("same as above", interval) if interval else SAME_CAUSE
+            text = f". {interval.capitalize()}, the cause is the same as above" if interval else SAME_CAUSE
         else:
             text += cause_ending(in_words(phase.cause), interval, is_next=bool(text))
         reached = phase.until

@@ -363,7 +363,11 @@ def _outage_details(service: str, figures: ServiceFigures) -> Iterator[str]:
     if figures.peak and figures.peak.shards:
         full = value_of(figures, "longest_full_outage")
         shards = few_listed(figures.peak.shards, MOST_SHARDS)
-        yield f"{service}: the longest outage affected {shards} (longest full outage: {full})"
+        yield f"{service}: the longest outage affected {shards}"
+        if figures.longest_full_outage:
+            yield f"{service}: the longest period in which no requests at all were served lasted {full}"
+        elif figures.longest_full_outage == 0:
+            yield f"{service}: no outage affected the whole service"
     if figures.error:
         yield f'{service}: the most frequent error was "{figures.error}"'
 

@@ -385,7 +385,7 @@ class _ReportPrinter:
             self._print_wrapped(f"{mark} {closing_words(result, self._verbose)}", colour)
 
         if blame := blame_command(result):
-            self._print_unbroken(f"impact per fault: {blame}")
+            self._print_unbroken(f"To see the impact of each fault: {blame}")
         if not advice:
             advice = next_command(result)
         if advice:

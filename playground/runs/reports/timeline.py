@@ -53,6 +53,8 @@ MOST_PERIODS = 4
 """The most sentences in one step on the outages of a service, or on the cluster's own events. The rest is summed up."""
 MOST_NAMED = 3
 """How many faults a heading names, where it has too many to name all."""
+STOPPING_COMMANDS = ("kill ", "power-loss ", "shut down ")
+"""Prefixes of the commands that take a node down."""
 MOST_ASIDES = 40
 """The most asides in a brief report. Of more, only the first and the last ones are shown.
 
@@ -457,7 +459,7 @@ def _heading(step: Step, run_end: int) -> str:
 
     repaired_at = {repair.since for repair in step.repairs}
     timed_out = [fault for fault in step.ended if fault.until not in repaired_at]
-    actions = [(fault.until, f"end of {visible(fault.command)}") for fault in timed_out]
+    actions = [(fault.until, _fault_ending(fault, step)) for fault in timed_out]
     actions += [(repair.since, visible(repair.command)) for repair in step.repairs]
     for fault in step.faults:
         text = _as_typed(fault)
@@ -470,6 +472,15 @@ def _heading(step: Step, run_end: int) -> str:
         unnamed = len(faults) - MOST_NAMED
         faults = [*faults[:MOST_NAMED], f"{unnamed:,} more faults"]
     return "; ".join(faults)
+
+
+def _fault_ending(fault: FaultSpan, step: Step) -> str:
+    """Describe the end of a timed fault. Stopped nodes restart then, unless another fault keeps them down."""
+    stops = [other for other in (*step.earlier, *step.faults) if other.command.startswith(STOPPING_COMMANDS)]
+    still_down = {node for other in stops if other.until > fault.until for node in other.targets}
+    restarts = fault.command.startswith(STOPPING_COMMANDS) and still_down.isdisjoint(fault.targets)
+    event = "restart after" if restarts else "end of"
+    return f'{event} "{visible(fault.command)}"'
 
 
 def _as_typed(fault: FaultSpan) -> str:

@@ -203,10 +203,10 @@ ELECTIONS = {
     "<n> (has not heard from a leader( for <t>)?|times out) and starts an election": lambda f, name, _: (
         f.has_timed_out(name) and not is_asking(f, name)
     ),
-    "<n> (has not heard from a leader( for <t>)?|times out) and seeks an election": lambda f, name, _: (
+    "<n> (has not heard from a leader( for <t>)?|times out) and starts a pre-vote": lambda f, name, _: (
         f.has_timed_out(name) and is_asking(f, name)
     ),
-    "<n> seeks an election": is_asking,
+    "<n> starts a pre-vote": is_asking,
     "<n> starts (an|the first) election|<n> retries in {term} <#>": lambda f, one, other, _: f.has_sent(one or other),
     "There is no leader yet, so <n> retries in {term} <#>": lambda f, name, _: f.is_leaderless and f.has_sent(name),
     "The {votes} in {term} <#> are split, so <n> retries in {term} <#>": lambda f, old, name, new: (

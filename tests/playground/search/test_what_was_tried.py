@@ -224,7 +224,7 @@ def test_a_search_goes_past_one_bug_to_the_next(capsys, monkeypatch):
     code, report = tested("--keep-going")
     assert (code, "with 2 causes" in report, Path("two-failure-2.toml").exists()) == (1, True, True)
     code, report = tested("--known", "KeyError")
-    assert (code, "has failed: AssertionError" in report, "has failed: KeyError" in report) == (1, True, False)
+    assert (code, "crashed with AssertionError" in report, "crashed with KeyError" in report) == (1, True, False)
     code, report = tested("--known", "KeyError", "--known", "line 8")
     assert (code, report.count("known, and counted as passed")) == (0, 2)
 

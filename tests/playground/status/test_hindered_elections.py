@@ -47,7 +47,7 @@ def test_full_disks_stay_the_cause_after_the_leader_has_stepped_down():
 def test_the_time_in_which_a_server_led_is_no_silence():
     hunt = after("deafen n3", then=700)
     hunt.do("kill n1 n2", "restart n4 n5", "heal", "fire election on n3", then=5 * MS)
-    assert "n3 has not heard from a leader and seeks an election." in story(hunt)
+    assert "n3 has not heard from a leader and starts a pre-vote." in story(hunt)
 
 
 def test_votes_that_no_disk_has_saved_are_not_split():

@@ -58,7 +58,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     assert_told(
         told["raft"],
         f"The leader {old} is down, so writes are blocked.",
-        r"n\d has not heard from a leader for (1[5-9]|2\d)\d ms and seeks an election.",
+        r"n\d has not heard from a leader for (1[5-9]|2\d)\d ms and starts a pre-vote.",
         f"{session.leader('raft')} wins term 2 with 3 of 5 votes.",
     )
     assert_told(

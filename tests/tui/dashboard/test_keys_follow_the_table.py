@@ -49,9 +49,9 @@ async def test_why_begins_by_saying_that_a_new_consumer_has_changed_nothing_for_
             app.main.selection.select(node)
             await press(pilot, "w")
             heading = app.screen.answer.heading
-            assert heading.startswith(
-                f"{node}'s role in Raft has not changed since the last action (added the consumer"
-            )
+            assert heading.startswith(f"{node} has had the role ")
+            assert " in Raft since " in heading
+            assert 'That was before the last action, "added consumer' in heading
             await press(pilot, "escape")
 
 

@@ -65,6 +65,8 @@ class NoCrash:
         if isinstance(view, ProgramView) and view.failure and self._reported.get(node) != life:
             self._reported[node] = life
             sentence = f"{view.program} has failed: {view.failure}"
+            if exception_of(view.failure) and _names_file(view.failure, view.program):
+                sentence = f"the program crashed with {view.failure}"
             _add_crash(self._findings, node, sentence, view.failure)
 
     def _examine_threads(self, node: str, activity: Activity) -> None:
@@ -73,7 +75,8 @@ class NoCrash:
         for raised in activity.raised[taken:]:
             if raised.is_own and not (raised.is_network and self._is_supervised):
                 program = getattr(self._world.view(node, self._service), "program", "")
-                sentence = f"a {raised.what} in {program} died: {raised.failure}"
+                where = "" if _names_file(raised.failure, program) else f" in {program}"
+                sentence = f"a {raised.what}{where} crashed with {raised.failure}"
                 book = self._minor if raised.is_network else self._findings
                 _add_crash(book, node, sentence, raised.failure, is_minor=raised.is_network, is_survived=True)
 
@@ -83,6 +86,11 @@ class NoCrash:
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         book = self._findings if self._findings.count(NO_CRASH) else self._minor
         return (book.result(NO_CRASH, "no program ends with an exception"),)
+
+
+def _names_file(failure: str, file: str) -> bool:
+    """Return whether the description of a failure already gives a line of this file as its location."""
+    return f"({file}, line " in failure
 
 
 def _add_crash(

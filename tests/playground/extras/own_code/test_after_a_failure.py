@@ -75,7 +75,8 @@ def test_a_failure_recurs_until_it_is_fixed_and_when_the_fix_is_undone(command, 
         exit_code, said = command(*code, *more, "--json", "result.json")
         facts = json.loads(Path("result.json").read_text())
         assert ("no longer occurs" in said) == (facts["earlier_failure"] == "gone")
-        assert ("still fails" in said) == (facts["earlier_failure"] == "still-fails")
+        has_recurred = "failure still occurs" in said or "failure has returned" in said
+        assert has_recurred == (facts["earlier_failure"] == "still-fails")
         return exit_code, facts["earlier_failure"], "searched" if facts["steps"] or facts["seeds"] else "at once"
 
     skip_shrinking(monkeypatch)
@@ -171,7 +172,7 @@ def test_a_crash_is_reported_if_nothing_is_worse_and_is_the_same_on_another_line
     edit(COUNTER, "import sys\n", DYING_THREAD)
     assert "✗ counter.py failed the no-crash check" in command(*COUNTER)[1]
     edit(COUNTER, "import json\n", "import json\n\n\n")
-    assert "still fails" in command(*COUNTER)[1]
+    assert "failure still occurs" in command(*COUNTER)[1]
 
 
 @pytest.mark.parametrize("is_fresh", cases(slow=[False], long=[True]))

@@ -205,7 +205,7 @@ def test_several_servers_each_run_their_own_program(command):
     Path("ticks.py").write_text(TICKS)
     Path("fails.py").write_text("raise SystemExit(3)")
     code, report = command("--server", "fails.py", "--server", "ticks.py", seeds=1)
-    assert (code, "fails.py has failed" in report, "n2  tick" in report) == (1, True, True), report
+    assert (code, "crashed with SystemExit: 3 (fails.py" in report, "n2  tick" in report) == (1, True, True), report
     assert command("ticks.py", "--processed", "a", "--processed", "b")[1].count("only the last pattern") == 1
 
 

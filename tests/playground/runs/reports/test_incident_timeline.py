@@ -186,14 +186,16 @@ def test_a_cause_that_came_later_than_the_stoppage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
     (writes,) = result.figures["raft"].stayed_down
     assert (writes.since, writes.cause_since) == (SECOND, 3 * SECOND)
-    assert "from 1.0 s to the end of the run. Cause (from 3.0 s): " in stoppage_words(writes, result.figures["raft"])
+    assert "from 1.0 s to the end of the run. From 3.0 s, this is because " in stoppage_words(
+        writes, result.figures["raft"]
+    )
 
 
 def test_a_cause_that_came_later_than_the_outage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
     (period,) = result.figures["raft"].periods
     begun_before = replace(period, since=SECOND // 2)
-    assert "from 0.5 s to the end of the run. Cause (from 1.0 s): " in of_period(
+    assert "from 0.5 s to the end of the run. From 1.0 s, this is because " in of_period(
         begun_before, "", range(SECOND, 3 * SECOND)
     )
 
@@ -215,8 +217,14 @@ def test_failed_requests_stand_with_their_outage_and_a_harmless_fault_takes_one_
     figures = result.figures["raft"]
     assert kill.lines[-1][1] == f'{figures.failed} requests fail ("{figures.error}").'
     assert (skew.first_line, skew.lines) == ("skew n5 +1ms → no new outage", [])
-    assert end.heading == "end of kill n1 n2 n3"
+    assert end.heading == 'restart after "kill n1 n2 n3"'
     assert "is elected" in end.lines[-1][1]
+
+
+def test_the_end_of_a_kill_is_not_called_a_restart_while_another_fault_keeps_the_node_down():
+    _, result = script("at 1s kill n1 n2 n3 for 1s\nat 1.5s power-loss n1 n2 n3 for 1500ms\nwait 1s", RAFT)
+    headings = [entry.heading for entry in timeline_of_run(result, True).entries]
+    assert [heading for heading in headings if "restart" in heading] == ['restart after "power-loss n1 n2 n3"']
 
 
 def test_without_pre_vote_the_outage_stands_under_the_return_of_a_follower():

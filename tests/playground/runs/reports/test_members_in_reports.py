@@ -70,7 +70,7 @@ def test_a_removed_broker_is_said_to_keep_what_the_table_gives_it():
 
 def test_a_removal_whose_move_has_not_ended_names_the_node_that_leaves():
     (entry,) = entries(script("remove node n1\nwait 300ms", RING)[1])
-    assert " replicas are being moved from n1 to " in sentences(entry, "ring")
+    assert " replicas are reassigned from n1 to " in sentences(entry, "ring")
 
 
 def test_the_step_that_leaves_a_voter_says_so_and_how_to_change_that():
@@ -117,7 +117,8 @@ def test_a_reassignment_that_a_fault_interrupts_has_one_count():
     _, result = script("add node\nwait 100ms\nkill n2\nwait 2s", BROKER)
     held = result.figures["broker"].spread.counts["n6"]
     assert held < 3
-    assert f"3 of 18 replicas are being moved to n6, with {held} transferred" in sentences(entries(result)[0], "broker")
+    text = sentences(entries(result)[0], "broker")
+    assert re.search(f"3 of 18 replicas are reassigned to n6, and {held} (has|have) arrived", text)
     assert f"{held} of the broker's 18 replicas moved" in flowing(result)
 
 
@@ -199,7 +200,7 @@ def arrivals_told(result, service):
     """How many copies or replicas the sentences say have got a new holder."""
     text = " ".join(sentences(entry, service) for entry in entries(result))
     ended = re.findall(r"(\d+) of \d+ (?:copies|replicas) moves? ", text)
-    under_way = re.findall(r"(\d+) transferred so far", text)
+    under_way = re.findall(r"(\d+) (?:has|have) arrived so far", text)
     summed_up = re.findall(r"moves, (\d+) replicas change", text)
     return sum(map(int, (*ended, *under_way, *summed_up)))
 

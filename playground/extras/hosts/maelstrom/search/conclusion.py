@@ -91,15 +91,15 @@ class Conclusion:
         step = self._asks[operation.invoked_at or 0]
         whole = next(candidate for candidate in self._operations if candidate.invoked_at == step.at)
         began = self._trace.number(step.at)
-        asked = f"{step.client}'s {self._trace.request(step)} request to {step.node}"
+        asked = f'{step.client} sent "{self._trace.request(step)}" to {step.node}'
         if whole.ended_at is None:
             when = "After the faults" if self._trace.is_left_out(step.at) else f"Step {began}"
-            return Fact(f"{when}: {asked} was sent but never received a response.", began, began, step.node)
+            return Fact(f"{when}: {asked} but never received a response.", began, began, step.node)
         ended = self._trace.last_number(whole.ended_at)
         steps = f"Step {began}" if began == ended else f"Steps {began}-{ended}"
         if self._trace.is_left_out(whole.ended_at):
             steps = "At the end" if self._trace.is_left_out(step.at) else f"From step {began} on"
-        text = f"{steps}: {asked} returned {self._trace.result(whole)}."
+        text = f"{steps}: {asked}, which returned {self._trace.result(whole)}."
         if whole.outcome == "fail":
             text += " This error guarantees that the request never takes effect."
         if self._trace.calm is not None and step.at > self._trace.calm.at:

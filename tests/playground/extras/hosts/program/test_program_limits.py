@@ -88,7 +88,7 @@ asyncio.run(main())
 @pytest.mark.parametrize("mistake", ["json.loads('oops')", "raise Corrupt", "{}['term']"])
 def test_a_kept_task_that_dies_fails_even_if_nothing_else_happens(mistake, then):
     (found,) = failures(scenario(KEPT.format(mistake, then)))
-    assert ".py died" in found
+    assert "a task crashed with" in found
     assert "(server.py, line 4)" in found
 
 
@@ -101,7 +101,7 @@ def test_a_kept_task_that_dies_fails_even_if_nothing_else_happens(mistake, then)
     ],
 )
 def test_a_handler_for_something_else_does_not_excuse_a_dead_task(then):
-    assert ".py died: Corrupt" in failures(scenario(KEPT.format("raise Corrupt", then)))[0]
+    assert "a task crashed with Corrupt" in failures(scenario(KEPT.format("raise Corrupt", then)))[0]
 
 
 @pytest.mark.slow

@@ -195,7 +195,8 @@ def test_an_alarm_interrupts_a_wait():
     ],
 )
 def test_a_failure_is_reported_with_its_line(server, failure):
-    assert failures(scenario(server, steps="wait 1s")) == [f"0.001 s, n1: server.py has failed: {failure}"]
+    opening = "server.py has failed:" if "os._exit" in server else "the program crashed with"
+    assert failures(scenario(server, steps="wait 1s")) == [f"0.001 s, n1: {opening} {failure}"]
 
 
 def test_a_kill_runs_no_cleanup():

@@ -207,7 +207,7 @@ def test_an_exception_fails_the_run_with_its_line() -> None:
     check = run(scenario("await trio.sleep(0.5)\n{}['key']")).checks[0]
     assert (check.verdict, check.detail) == (
         "fail",
-        "0.500 s, n1: server.py has failed: KeyError: 'key' (server.py, line 5)",
+        "0.500 s, n1: the program crashed with KeyError: 'key' (server.py, line 5)",
     )
 
 

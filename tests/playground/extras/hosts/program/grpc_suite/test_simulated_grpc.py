@@ -141,7 +141,7 @@ def test_a_server_that_the_program_drops_stops():
 @pytest.mark.slow
 def test_the_exception_of_a_handler_is_reported_but_an_abort_is_not():
     (failure,) = failures(scenario(SERVER.format("{}['term']"), f"{CLIENT}code(stub())"))
-    assert "a gRPC handler in server.py died: KeyError: 'term' (server.py, line 7)" in failure
+    assert "a gRPC handler crashed with KeyError: 'term' (server.py, line 7)" in failure
     assert (
         failures(scenario(SERVER.format("context.abort(grpc.StatusCode.ABORTED, '')"), f"{CLIENT}code(stub())")) == []
     )
