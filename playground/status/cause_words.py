@@ -54,7 +54,7 @@ CLAUSES = {
 }
 
 STATE_LABELS = {
-    CUT_OFF: "isolated",
+    CUT_OFF: "partitioned",
     PARTLY_CUT_OFF: "partially partitioned",
     RESTARTED: "recovering from a restart",
     CLOSED: "not accepting clients",
@@ -86,10 +86,8 @@ def in_words(cause: Cause | None) -> str:
     return f"{clause} ({cause.timeout})" if cause.timeout else clause
 
 
-def state_label(state: str, *, has_peers: bool) -> str:
-    """Format a node's state for a report. `has_peers` means that the names of unreachable nodes will follow."""
-    if state == CUT_OFF and has_peers:
-        return "partitioned"
+def state_label(state: str) -> str:
+    """Format a node's state for a report."""
     return STATE_LABELS.get(state, state)
 
 
@@ -100,7 +98,7 @@ def _states(missing: Iterable[Missing], joint: str = "") -> list[str]:
         alike.setdefault((each.state, each.peers), []).append(each.node)
     clauses = []
     for (state, peers), nodes in alike.items():
-        label = state_label(state, has_peers=bool(peers))
+        label = state_label(state)
         clause = f"{listed(nodes)}{joint} {'is' if len(nodes) == 1 else 'are'} {label}"
         preposition = "with" if state == OUT_OF_SYNC else "from"
         clauses.append(f"{clause} {preposition} {listed(peers)}" if peers else clause)

@@ -60,7 +60,8 @@ def election(now: Situation) -> Sight | None:
     leader = now.state.leader
     if not leader and now.state.status.episode:
         return Sight(
-            f"{now.title} has lost its leader. When a follower's timer runs out (election timeout), it asks for votes."
+            f"{now.title} has lost its leader. Without heartbeats, a follower times out (election timeout) "
+            "and asks for votes."
         )
     if not leader:
         return None

@@ -79,7 +79,7 @@ class DesignFinding(Record, frozen=True):
             here = f" In this run, {self.first_cause}." if self.first_cause else ""
             yield f"expected ({self.service}): {harm and f'{harm}; '}{self.explanation}.{here}"
         else:
-            yield f"The configuration of {self.service} allows this: {self.explanation}."
+            yield f"The design of {self.service} allows this: {self.explanation}."
             yield f"  To accept it, add under [expect]: may_fail = {json.dumps(self.checks)}"
         settings = (self.prevention, *self.further_preventions) if self.prevention else ()
         if settings and self.is_accepted:

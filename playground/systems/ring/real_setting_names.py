@@ -67,7 +67,7 @@ def _rate(text: str) -> int:
 
 def _megabits(text: str) -> int:
     if not re.fullmatch(r"[0-9]{1,9}", text):
-        raise BadInput(f'must be an integer, not "{brief(text)}"')
+        raise BadInput(f'must be a non-negative integer of up to 9 digits, not "{brief(text)}"')
     return int(text) * BYTES_OF_MEGABIT
 
 

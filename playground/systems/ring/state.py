@@ -193,7 +193,9 @@ class RingState(ServiceState):
         able = [{*side} - {*full} for side in self.sides]
         w = settings.w
         if (most := max(map(len, able), default=0)) < w:
-            sentence = f"A write needs {w} nodes, but only {most} {'is' if most == 1 else 'are'} running."
+            sentence = (
+                f"A write needs {w} nodes, but only {most} {'member is' if most == 1 else 'members are'} running."
+            )
             if full:
                 sentence = f"A write needs {counted(w, 'node')}; {self.servers.full_disks(full)}."
             elif self.is_split:
@@ -323,7 +325,7 @@ class RingState(ServiceState):
         for view in self._clients():
             if chunks := [each for each in view.outstanding if getattr(each.command, "key", "").startswith(FILES)]:
                 if any(each.tries > 1 for each in chunks):
-                    sentence = f"{view.name} is waiting for a chunk of its file."
+                    sentence = f"{view.name} is waiting for a file chunk."
                     return Status(Health.DEGRADED, f"{view.name} is stuck", sentence)
                 verb = "reads" if isinstance(chunks[0].command, Read) else "writes"
                 return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")

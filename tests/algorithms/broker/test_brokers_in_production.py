@@ -248,7 +248,7 @@ def production(folder, script, seed=1):
 def test_a_woken_consumer_reads_on_in_the_partitions_that_it_has_lost(tmp_path):
     run = production(tmp_path, "set broker.client.session_timeout=6s\npause c2 for 12s\nwait 1s")
     list(run.go_on())
-    assert "c2 read on before it learned" in str(run.result().figures["broker"])
+    assert "c2 kept consuming until it detected" in str(run.result().figures["broker"])
 
 
 @pytest.mark.slow

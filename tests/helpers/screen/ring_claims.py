@@ -125,7 +125,7 @@ RING = {
     ),
     "no members running|No member is running": lambda f: not f.ring_sides,
     "no write quorum|A write needs <#> nodes?": lacks_quorum,
-    "A write needs <#> nodes, but only <#> {is} running": lambda f, needed, count: (
+    "A write needs <#> nodes, but only <#> members? {is} running": lambda f, needed, count: (
         lacks_quorum(f, needed) and [count] == [len(each) for each in f.ring_sides]
     ),
     "some writes fail|Some key ranges do not have the <#> working replicas? a write needs": some_keys_lack_quorum,

@@ -13,7 +13,7 @@ from playground.systems.broker.state.lag_causes import LagCause, LagReason
     ("state", "peers", "clause"),
     [
         ("down", (), "n1 is down"),
-        ("cut off", (), "n1 is isolated"),
+        ("cut off", (), "n1 is partitioned"),
         ("cut off", ("n2", "n3"), "n1 is partitioned from n2 and n3"),
         ("still taken for dead", (), "n1 is still marked as down"),
     ],

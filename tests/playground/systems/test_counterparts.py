@@ -26,7 +26,7 @@ def failed(result: RunResult) -> list[str]:
 @pytest.mark.parametrize("service", ["raft", "paxos"])
 def test_without_their_own_channel_heartbeats_come_too_late(service: str) -> None:
     result = changed("heartbeats-on-their-own-channel", f"{service}.heartbeat_channel = true", "")
-    assert "for 6s (not after" in result.checks[-1].detail
+    assert "for 6s (false after" in result.checks[-1].detail
 
 
 @pytest.mark.parametrize("service", ["raft", "paxos", "keeper"])

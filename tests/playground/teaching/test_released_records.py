@@ -91,7 +91,7 @@ def test_nobody_is_accused_if_the_text_of_the_edition_is_not_known(graded, tmp_p
         result = graded(PREVOTE | {"lesson": "ours", "releases": releases}, str(tmp_path / "ours.md"))
         assert (result.verified, result.points, result.claimed, result.code) == (None, 3, 6, 3)
         assert "claims 6 of 9 points" in result.report()
-        assert "earn 3" in result.report()
+        assert "scores 3" in result.report()
 
 
 @pytest.mark.parametrize("is_on_screen", [False, True])

@@ -225,7 +225,7 @@ def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
         assert health_of(board.text("ring")) == "✓"
         assert "Writing: " in board.text("ring")
         board.do("partition c1 | A B C", then=1_500 * MS)
-        assert "! c1 is waiting for a chunk" in board.text("ring")
+        assert "! c1 is waiting for a file chunk" in board.text("ring")
 
 
 @pytest.mark.slow

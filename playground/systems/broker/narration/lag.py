@@ -21,7 +21,7 @@ CLAUSES = {
     LagReason.INITIAL_DELAY: "the group is delaying its initial rebalance so that more members can join",
     LagReason.REBALANCE: "the group is rebalancing",
     LagReason.UNKNOWN_PARTITION: "consumers discover a new partition only when they refresh their metadata",
-    LagReason.UNOWNED: "the partition is not assigned to any consumer",
+    LagReason.UNOWNED: "no consumer is reading the partition",
     LagReason.LEADER_OUT_OF_REACH: "{faults}, the leader",
     LagReason.OLD_LEADER: "{faults_and}{client} still treats {awaited} as the leader",
     LagReason.OLD_LEADER_GONE: "{faults_and}{client} still treats it as the leader",
@@ -65,7 +65,7 @@ def _fault_clause(fault: Absence | LinkGap) -> str:
     """Format a fault in the same terms as the cause of an outage."""
     if isinstance(fault, LinkGap):
         return fault.clause
-    label = state_label(fault.trouble, has_peers=bool(fault.cut_off_from))
+    label = state_label(fault.trouble)
     return fault._replace(trouble=label).clause
 
 

@@ -445,7 +445,7 @@ def _of_topic(topic: TopicFacts, now: int) -> str:
         f"{topic.topic}: {counted(topic.partitions, 'partition')}, replication factor {topic.replicas}; "
         f"{counted(topic.leader_changes, 'leader change')}, "
         f"highest leader epoch {topic.highest_leader_epoch}, "
-        f"leaderless for {write_duration(topic.offline_time // 1000 * 1000)} in total; "
+        f"leaderless for {write_duration(topic.offline_time // 1000 * 1000)} (summed over partitions); "
         f"{counted(topic.records, 'record')}, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
         f"{rate:,.1f} per second"
     )

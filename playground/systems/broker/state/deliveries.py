@@ -280,7 +280,7 @@ class GroupDeliveries:
         if node.paused:
             return f"{reader.name} was paused"
         if not self._servers.reached(reader.name, self._servers.names):
-            return f"{reader.name} was isolated"
+            return f"{reader.name} was partitioned"
         return self._why_uncommitted.get(reader.name, "a rebalance revoked the partitions")
 
     def _why_deleted(self, record: AcknowledgedRecord) -> str:

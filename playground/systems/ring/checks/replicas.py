@@ -146,7 +146,7 @@ class Convergence:
             return CheckResult(REPLICAS_CONVERGE, "unknown", detail)
         longest = self._longest / SECOND
         size = (
-            f"checked {counted(self._equal, 'time')} after a write or a cleared fault; replicas converged within "
+            f"checked {counted(self._equal, 'time')} after a write or the end of all faults; replicas converged within "
             f"{longest:.1f} s (limit: {limit}){_on_the_way(len(self._differing))}"
         )
         return CheckResult(REPLICAS_CONVERGE, "pass", size)

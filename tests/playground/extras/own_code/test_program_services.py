@@ -52,7 +52,7 @@ def test_a_lost_job_is_found_without_patterns_and_blamed_on_the_programs(command
     worker += "        time.sleep(0.09)\n        print('shipped', job[1].decode())\n"
     code, report = command("sender.py", "worker.py", sender=sender, worker=worker)
     assert (code, "failed the at-least-once check" in report) == (1, True)
-    assert "redis-server lost no acknowledged writes" in report
+    assert "redis-server service lost no acknowledged writes" in report
 
 
 @pytest.mark.slow

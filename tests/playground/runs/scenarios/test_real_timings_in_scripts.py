@@ -61,5 +61,5 @@ def test_a_dead_broker_is_fenced_after_kafkas_nine_seconds_less_the_age_of_its_l
 
 @pytest.mark.slow
 def test_a_report_without_them_says_that_its_timeouts_are_short_even_if_it_is_crowded():
-    assert "(short timeouts); for real" in report(script('set services=["raft"]\nkill leader')[1])
+    assert "(short timeouts); add" in report(script('set services=["raft"]\nkill leader')[1])
     assert "short timeouts" in report(script("use dashboard\nwait 1s\npartition n1 n2 | n3 n4 n5\nwait 2s")[1])

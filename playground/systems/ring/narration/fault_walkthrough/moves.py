@@ -133,7 +133,7 @@ class MoveSteps:
         if not moved.moves:
             return "but no key is stored in the ranges that change owners"
         targets = {name for _, name in moved.moves}
-        return f"so {moved.words()} of keys must move to {listed([name for name in world.names if name in targets])}"
+        return f"so {moved.words()} must move to {listed([name for name in world.names if name in targets])}"
 
     # ------------------------------------------------------------ the copies
 

@@ -89,7 +89,7 @@ def test_replicas_that_become_equal_in_time_are_good(stage) -> None:
     play.run(4)
     play.hold(homes[2], "k", play.held(homes[0], "k"))
     play.run(1)
-    detail = "checked 1 time after a write or a cleared fault; replicas converged within 4.1 s (limit: 10 s)"
+    detail = "checked 1 time after a write or the end of all faults; replicas converged within 4.1 s (limit: 10 s)"
     assert (play.verdict(CONVERGE).verdict, play.verdict(CONVERGE).detail) == ("pass", detail)
 
 
