@@ -224,7 +224,7 @@ def run(
     each_fault: bool = False,
     show_script: bool = False,
 ) -> int:
-    """Run a chaos script or scenario and report outages and checks.
+    """Run a chaos script or scenario and report the results.
 
     Example: playground run one-crash
 

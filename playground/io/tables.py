@@ -163,7 +163,7 @@ class Table:
         given = self.values.get(key)
         expected = "a list of strings"
         if isinstance(given, str) and re.fullmatch(r"[A-Za-z][\w.=-]{0,40}", given):
-            expected += f' such as ["{given}"]'
+            expected += f' (a single item is written ["{given}"])'
         else:
             expected += f' such as ["{default[0]}"]' if default else ' such as ["a", "b"]'
         found = self._value(key, list | tuple, expected, default)  # type: ignore[arg-type]

@@ -126,8 +126,8 @@ def _opening(experiment: Experiment, kind: Kind, declared: Mapping[str, str], op
     settings = {**declared, **plan.settings, **options.node_settings}
     settings |= {"faults": plan.search_faults} if plan.search_faults else {}
     changes = _written({key: value for key, value in settings.items() if key not in ("workload", "vary")})
-    purpose = "its own workload" if workload == "own" else f"the {workload} workload"
-    what = f"Testing {name} as {IN_WORDS[kind]} with {purpose} on {sizes} in {clock} time."
+    purpose = "custom workload" if workload == "own" else f"{workload} workload"
+    what = f"Testing {name} as {IN_WORDS[kind]} ({purpose}, {sizes}) in {clock} time."
     again = f"playground test {as_argument(name)} --workload {workload}"
     again += f" --with {as_argument(changes)}" if changes else ""
     again += "".join(f" --allow {as_argument(check)}" for check in options.allow)

@@ -143,11 +143,8 @@ def cause_ending(cause: str, interval: str, *, is_next: bool = False) -> str:
 
     `interval` is empty if the cause held throughout. `is_next` means that an earlier cause precedes this one.
     """
-    if is_next:
-        when = f"Then, {interval}" if interval else "After that"
-        return f". {when}, it is because {visible(cause)}"
-    if interval:
-        return f". {interval.capitalize()}, this is because {visible(cause)}"
+    if interval or is_next:
+        return f". Cause {interval or 'after that'}: {visible(cause)}"
     return f": {visible(cause)}"
 
 

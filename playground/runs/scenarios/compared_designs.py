@@ -54,7 +54,7 @@ def read_alternatives(texts: Iterable[str], where: str) -> tuple[Alternatives, .
             values.setdefault(key, {}).update(dict.fromkeys([piece] if piece else []))
     for key, own in values.items():
         if len(own) < 2:
-            raise BadInput(f"{where}: {brief(key)} needs two or more different values to compare, as in {EXAMPLE}")
+            raise BadInput(f'{where}: comparing "{brief(key)}" requires two or more different values, as in {EXAMPLE}')
     found = tuple(Alternatives(key, tuple(own)) for key, own in values.items())
     _refuse_too_many(found, where)
     return found

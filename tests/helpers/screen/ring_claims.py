@@ -143,7 +143,7 @@ RING = {
         not f.reach(name, targets) and all(f.hints([name], [each]) for each in targets)
     ),
     "The partition has healed|<ns> have reconnected": lambda f, names: all_know(f, names or f.ring.everyone),
-    "The partition has healed, and the nodes have replayed their hints": lambda f: (
+    "The partition has healed, and the hints have been replayed": lambda f: (
         all_know(f, f.ring.everyone) and not f.hints(targets=f.ring.everyone)
     ),
     "<ns> {is} <why> but not yet suspected": lambda f, names, why: (

@@ -138,7 +138,7 @@ def test_sides_that_a_single_link_joins_have_not_handed_over_their_hints():
     assert "has healed" not in story_of(hunt)
     assert "have reconnected" not in story_of(hunt)
     hunt.do("heal", then=2_000 * MS)
-    assert (hunt.wrong, "has healed, and the nodes have replayed" in story_of(hunt)) == ([], True)
+    assert (hunt.wrong, "has healed, and the hints have been replayed" in story_of(hunt)) == ([], True)
 
 
 @pytest.mark.slow

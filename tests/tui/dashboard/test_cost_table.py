@@ -77,7 +77,7 @@ def said_by_service(entry):
 def disagreements(seed):
     scenario = scenario_of(drawn_sequence(seed))
     result = played(scenario).result()
-    entries = [entry for entry in timeline_of_run(result, verbose=True).entries if entry.heading != "the start"]
+    entries = [entry for entry in timeline_of_run(result, verbose=True).entries if entry.heading != "start of the run"]
     with closing(Watched(run=presented(scenario, seed, Pace(UNLIMITED)))) as board:
         board.run.run_to(result.overview.until)
         table = table_of(board)

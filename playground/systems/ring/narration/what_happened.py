@@ -375,7 +375,7 @@ class RingNarrator(Narrator):
         if state.missing:
             return f"{listed(running, _MOST_LISTED)} have reconnected."
         if self._has_delivered:
-            return "The partition has healed, and the nodes have replayed their hints."
+            return "The partition has healed, and the hints have been replayed."
         return "The partition has healed."
 
     # ------------------------------------------------------------ hints

@@ -103,7 +103,7 @@ def test_a_request_that_never_succeeds_is_mentioned_even_if_no_check_demands_it(
 def test_a_failure_that_needs_a_fault_stands_alone_if_all_else_works(report):
     found = report(*counter(LOSS))
     assert ([failure["check"] for failure in found["failures"]], found["lesser_failures"]) == (["consistency"], [])
-    assert "the failure requires a restart." in found["said"]
+    assert "fails only with a restart." in found["said"]
 
 
 BLOCKING = """

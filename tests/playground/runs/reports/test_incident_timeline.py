@@ -186,16 +186,14 @@ def test_a_cause_that_came_later_than_the_stoppage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
     (writes,) = result.figures["raft"].stayed_down
     assert (writes.since, writes.cause_since) == (SECOND, 3 * SECOND)
-    assert "from 1.0 s to the end of the run. From 3.0 s, this is because " in stoppage_words(
-        writes, result.figures["raft"]
-    )
+    assert "from 1.0 s to the end of the run. Cause from 3.0 s: " in stoppage_words(writes, result.figures["raft"])
 
 
 def test_a_cause_that_came_later_than_the_outage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
     (period,) = result.figures["raft"].periods
     begun_before = replace(period, since=SECOND // 2)
-    assert "from 0.5 s to the end of the run. From 1.0 s, this is because " in of_period(
+    assert "from 0.5 s to the end of the run. Cause from 1.0 s: " in of_period(
         begun_before, "", range(SECOND, 3 * SECOND)
     )
 

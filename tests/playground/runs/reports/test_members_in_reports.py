@@ -211,7 +211,7 @@ def test_the_sentences_on_changes_of_members_agree_with_the_tables(seed):
     _, result = script(text, seed=seed)
     assert list(named_too_early(result)) == []
     assert flowing(result).count("raft: members") <= 1
-    assert flowing(result).count("Kafka does not ") <= 1
+    assert len(re.findall("Kafka does not (?:move|do so)", flowing(result))) <= 1
 
     for table in developments(result.figures):
         if not table.after.kind.is_data:

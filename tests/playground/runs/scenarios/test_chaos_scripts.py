@@ -153,7 +153,7 @@ def test_any_other_mistake_gives_lines_that_work(typed):
         ("kill n1 for ever", '"for" requires a duration, as in "for 2s"'),
         ("limit n1 -> n2 10Mbps", 'Example: "limit n1 -> n2 10kB/s queue 64kB"'),
         ("heal\nset traffic=5", 'To change the traffic during the run, use a step such as "load 3".'),
-        ("set services=raft\nheal", """such as ["raft"], not 'raft'"""),
+        ("set services=raft\nheal", """written ["raft"]), not 'raft'"""),
     ],
 )
 def test_an_error_ends_with_relevant_advice_or_none(typed, ending):

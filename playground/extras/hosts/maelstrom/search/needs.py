@@ -62,7 +62,7 @@ def needs_of(failed: Cluster, steps: list[Step], attempt: Attempt) -> Needs:
         reasons.append(_in_words(least, run, partial(failure_under, Tolerance.only(least))))
         left = Tolerance.only(left.faults - least)
         run = failure_under(left) if left.faults else None
-    return Needs(tuple(needed), f"In this trace, the failure requires {', or else '.join(reasons)}.")
+    return Needs(tuple(needed), f"This trace fails only with {', or else '.join(reasons)}.")
 
 
 def without_slow_services(failed: Cluster, steps: list[Step], attempt: Attempt) -> Cluster | None:

@@ -180,7 +180,7 @@ def test_a_late_crash_is_the_last_step_and_has_its_traceback():
 )
 def test_a_failure_names_its_fault_and_the_search_passes_without_it(source, needs, others):
     failure = found(source, faults="partition+duplicate+delay")
-    assert failure.told.needs.startswith(f"In this trace, the failure requires {needs}")
+    assert failure.told.needs.startswith(f"This trace fails only with {needs}")
     assert failure.other_faults == others
     assert found(source, faults=others) is None
 
