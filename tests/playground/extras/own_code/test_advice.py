@@ -106,7 +106,7 @@ FRAGILE, ACKS_1 = ("fragile.py", "--seeds", 6), ("acks1.py", "--seed", 7)
             advice((*RAFT, *WRITES, "--seeds", 2), 1, "survive a restart, add ", 0, "passed", "--spare"),
             advice(("ticks.py", "--seeds", 1), 0, "; try ", 0, "in 50 seeds", "--seeds"),
             advice(("ticks.py", "--time", "1ms"), 3, "more time: ", 0, "passed", "--time"),
-            advice(("producer_fixed.py", "--seeds", 1), 0, "timings, use ", 0, "Kafka's own", "--real-timings"),
+            advice(("producer_fixed.py", "--seeds", 1), 0, "timings, use ", 0, "Kafka's defaults", "--real-timings"),
             advice(
                 ("consumer_fixed.py", "--seeds", 1), 0, "restarted. To change this, use ", 0, "no crash", "--no-restart"
             ),

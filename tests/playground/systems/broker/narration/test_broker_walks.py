@@ -176,7 +176,9 @@ def _shuts_down(walk, node):
     assert all(each.leader != node for each in walk.image.partitions.values())
 
 
-@CLAIMS.of(r"(?:(.+), so (?:the controller|an unclean election)|The controller) (?:picks|hands|makes) ([^:]+): (.+)\.")
+@CLAIMS.of(
+    r"(?:(.+), so (?:the controller|an unclean election)|The controller) (?:picks|returns|makes) ([^:]+): (.+)\."
+)
 def _elects(walk, why, how, choices):
     why = why or ""
     for leader, name in re.findall(r"(\w+) for (\S+/\d+)", choices):
@@ -349,10 +351,12 @@ def _revokes(walk, node, which):
 # ---------------------------------------------------------------- the consumer protocol
 
 
-@CLAIMS.of(r"(?:The session of )?(\w+) (joins|says|has passed) .+, so coordinator (\w+) raises the epoch .+ to (\d+)\.")
+@CLAIMS.of(
+    r"(?:The session of )?(\w+) (joins|says|has expired) .+, so coordinator (\w+) raises the epoch .+ to (\d+)\."
+)
 def _raises(walk, client, verb, node, epoch):
     assert walk.own_group(node).generation >= int(epoch)
-    if verb != "has passed":
+    if verb != "has expired":
         assert dict(walk.got(node, ConsumerGroupHeartbeatRequest))[client].member_epoch == (
             0 if verb == "joins" else -1
         )
