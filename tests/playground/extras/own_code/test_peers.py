@@ -164,7 +164,7 @@ BUGS = {
         "self.term + 1, me, {me / (self.term < 2)}",
         (),
         1,
-        "a thread in raft.py",
+        "a thread crashed with ZeroDivisionError",
     ),
     "never elects": ('self.send(peer, "vote")', "pass", (), 3, "no server ever became leader"),
     "never connected": (
