@@ -54,11 +54,14 @@ def checking_output(plan: Plan, seen: ProgramObservations) -> Plan:
 
     commands = setup.program_nodes()
     writers = [commands.get(node) for node in outputs]
+    output_nodes = [node for node in seen.programs if commands.get(node) in writers]  # Includes standbys.
+    log_files = () if globs else _rotated_names(ignored, outputs.values())
+    rotates_output = any(_deleted(files, handled[node]) for node, files in outputs.items())
     plan = plan.demanding(
         output_files=globs or ("*",),
-        output_nodes=[node for node in seen.programs if commands.get(node) in writers],  # Includes standbys.
-        log_files=() if globs else _rotated_names(ignored, outputs.values()),
-        rotates_output=any(_deleted(files, handled[node]) for node, files in outputs.items()),
+        output_nodes=output_nodes,
+        log_files=log_files,
+        rotates_output=rotates_output,
         silent_output=not processed,
     )
     largest = max(next(iter(outputs.values())), key=lambda file: len(file.content))
@@ -112,7 +115,7 @@ def _guess_output(files: list[OutputFile], records: list[str], io: NodeIo) -> li
     files = [file for file in files if file.is_synced or not _is_log(file, records, io)]
     if not any(file.is_synced for file in files) and _is_stored_elsewhere(records, io):
         return []
-    written = [record for record in records if any(file.has_contained(record) for file in files)]
+    written = _written(files, records)
     # The last batch may still be in memory, and partitions may be consumed out of order. Other gaps mean a filter.
     earlier = records[: max(FEWEST_RECORDS, len(written) - LARGEST_BURST)]
     if len(written) < FEWEST_RECORDS or not set(earlier) <= set(written):
@@ -142,8 +145,12 @@ def _is_stored_elsewhere(records: list[str], io: NodeIo) -> bool:
     return 2 * len(forwarded) > len(records)
 
 
+def _written(files: list[OutputFile], records: list[str]) -> list[str]:
+    return [record for record in records if any(file.has_contained(record) for file in files)]
+
+
 def _deleted(files: list[OutputFile], records: list[str]) -> list[str]:
-    written = [record for record in records if any(file.has_contained(record) for file in files)]
+    written = _written(files, records)
     return [record for record in written if not any(file.contains(record) for file in files)]
 
 

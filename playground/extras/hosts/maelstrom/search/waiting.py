@@ -59,7 +59,8 @@ class Standstill:
         if recent:
             gets = f"{',' if timer else ' and'} receives {got or 'nothing'}"
             return f"It sends {_types(recent)} to {_targets(recent)}{gets}{timer}."
-        idle = f"It {f'receives {got} but sends nothing' if got else 'is waiting for a message'}{timer}."
+        activity = f"receives {got} but sends nothing" if got else "is waiting for a message"
+        idle = f"It {activity}{timer}."
         last = [packet for packet in sent if packet.sent_at == sent[-1].sent_at]
         if not last:
             return idle

@@ -573,7 +573,7 @@ class PromiseChecker:
                 f"{len(records.processed):,} processed",
             ]
         if records.repeats:
-            parts.append(f"{counted(records.repeats, 'duplicate')}")
+            parts.append(counted(records.repeats, "duplicate"))
         if self._locks.acquisitions:
             parts.append(f"a lock was acquired {counted(self._locks.acquisitions, 'time')}")
         return ", ".join(parts)
