@@ -59,13 +59,15 @@ class Inner:
     def ask(self, command: Record, now: int) -> tuple[list[Effect], Record | None]:
         """Pass it a command. Returns its effects, and the result if it answers at once."""
         effects = self.machine.handle(Asked(0, command), now)
-        answer = next((each.result for each in effects if isinstance(each, Answer)), None)
+        answer = next((effect.result for effect in effects if isinstance(effect, Answer)), None)
         return self._out(effects), answer
 
     def _part(self, saved: Saved) -> Saved:
-        cells = tuple(Cell(self._own(each.name), each.value) for each in saved.cells if self.owns(each.name))
+        cells = tuple(Cell(self._own(cell.name), cell.value) for cell in saved.cells if self.owns(cell.name))
         journals = tuple(
-            Journal(self._own(each.name), each.first, each.records) for each in saved.journals if self.owns(each.name)
+            Journal(self._own(journal.name), journal.first, journal.records)
+            for journal in saved.journals
+            if self.owns(journal.name)
         )
         return Saved(cells, journals)
 

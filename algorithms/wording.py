@@ -41,7 +41,7 @@ def filled(template: str, values: Mapping[str, object], subject: str = "", plura
 
 def value_names(template: str) -> list[str]:
     """The names of the values that the template shows."""
-    return [each["name"] for each in _SIGN.finditer(template) if each["name"]]
+    return [match["name"] for match in _SIGN.finditer(template) if match["name"]]
 
 
 def listed(names: Sequence[str]) -> str:
@@ -51,7 +51,7 @@ def listed(names: Sequence[str]) -> str:
 
 def _shown(value: object, spec: str) -> str:
     if type(value) is tuple:
-        return listed([str(each) for each in value]) or "nothing"
+        return listed([str(item) for item in value]) or "nothing"
     if isinstance(value, Enum):
         return str(value.value)
     return format(value, "" if isinstance(value, str) else spec)

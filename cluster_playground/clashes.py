@@ -57,7 +57,7 @@ def _foreign_file(spec: ModuleSpec | None) -> str:
         return ""
     root = os.path.dirname(os.path.dirname(spec.origin))
     is_package = spec.submodule_search_locations is not None
-    is_ours = is_package and all(os.path.isfile(os.path.join(root, each, "py.typed")) for each in PACKAGES)
+    is_ours = is_package and all(os.path.isfile(os.path.join(root, package, "py.typed")) for package in PACKAGES)
     return "" if is_ours else spec.origin
 
 
@@ -151,8 +151,8 @@ class _PlainFolders:
         parent = name.rpartition(".")[0]
         if parent not in PACKAGES:
             return None
-        folders = (os.path.join(os.path.abspath(each), parent) for each in sys.path if isinstance(each, str))
-        return PathFinder.find_spec(name, [each for each in folders if not os.path.exists(f"{each}/__init__.py")])
+        folders = (os.path.join(os.path.abspath(entry), parent) for entry in sys.path if isinstance(entry, str))
+        return PathFinder.find_spec(name, [folder for folder in folders if not os.path.exists(f"{folder}/__init__.py")])
 
 
 _PLAIN_FOLDERS = _PlainFolders()

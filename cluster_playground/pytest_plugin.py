@@ -57,8 +57,8 @@ def _keep_asserts(hook: object) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(_BeforeAnyio())
-    for each in MARKERS:
-        config.addinivalue_line("markers", each)
+    for marker in MARKERS:
+        config.addinivalue_line("markers", marker)
     if config.option.chaos_seeds is not None and config.option.chaos_seeds < 1:
         raise pytest.UsageError(f"--chaos-seeds takes a number above 0, not {config.option.chaos_seeds}")
     if config.option.chaos_schedule and config.option.chaos_seed is None:
@@ -126,7 +126,7 @@ def _simulated(item: pytest.Item) -> pytest.Mark | None:
     """The marker, unless the project has registered one of that name for itself."""
     marker = item.get_closest_marker("simulated")
     registered = item.config.getini("markers") if marker else ()
-    return None if any(re.match(r"\s*simulated\b", each) and each not in MARKERS for each in registered) else marker
+    return None if any(re.match(r"\s*simulated\b", line) and line not in MARKERS for line in registered) else marker
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:

@@ -56,10 +56,10 @@ def _all_classes() -> dict[int, type]:
     found: dict[int, type] = {}
     waiting: list[type] = [object]
     while waiting:
-        each = waiting.pop()
-        if object.__hash__(each) not in found:
-            found[object.__hash__(each)] = each
-            waiting += type.__subclasses__(each)
+        kind = waiting.pop()
+        if object.__hash__(kind) not in found:
+            found[object.__hash__(kind)] = kind
+            waiting += type.__subclasses__(kind)
     return found
 
 

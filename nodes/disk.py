@@ -106,7 +106,7 @@ class Image:
             for (service, name), journal in journals
             for place, record in enumerate(journal.records)
         ]
-        return [each for each in cells + entries if word in ("", each.service, each.place) or word in each.words]
+        return [entry for entry in cells + entries if word in ("", entry.service, entry.place) or word in entry.words]
 
     def saved(self, service: str) -> Saved:
         """The cells and journals of a service, sorted by name."""
@@ -324,8 +324,8 @@ class Disk:
         if self.unreadable:
             return "reading the disk failed"
         for bad in self.flipped:
-            there = (each.record for each in self.durable.records(bad.place) if each.service == bad.service)
-            if service in ("", bad.service) and any(each is bad.record for each in there):
+            there = (entry.record for entry in self.durable.records(bad.place) if entry.service == bad.service)
+            if service in ("", bad.service) and any(record is bad.record for record in there):
                 return f"the checksum of {bad.place} of {bad.service} is wrong"
         return ""
 

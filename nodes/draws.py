@@ -63,8 +63,8 @@ class Draws:
         self, named: Iterable[Draw], quiet: bool, contents: Mapping[str, Callable[[Record], Record | None]]
     ) -> None:
         self._named: dict[Occasion, dict[str, int]] = {}
-        for each in named:
-            self._named.setdefault(each.occasion, {})[each.verb] = each.amount
+        for draw in named:
+            self._named.setdefault(draw.occasion, {})[draw.verb] = draw.amount
         self._quiet = quiet
         self._contents = contents
         self._counts: dict[tuple[str, str, str, str], int] = {}

@@ -53,7 +53,7 @@ class LaterFields:
         keys = kind.__struct_encode_fields__
         # Records of several systems may have the same name.
         table = self._table() if self._table else _first_fields()
-        released = [each for each in table.get(str(tag), ()) if set(each) <= set(keys)]
+        released = [names for names in table.get(str(tag), ()) if set(names) <= set(keys)]
         first = max(released, key=len, default=keys)
         if len(first) == len(keys) or kind.__struct_config__.omit_defaults or not kind.__module__.startswith(PACKAGES):
             return
@@ -62,8 +62,8 @@ class LaterFields:
         tags = sorted({encode(name) + encode(key) for name, _, key, *_ in self._kinds})
         # `re` tries alternatives one by one. Grouped by the byte with their length, they take less than half the time.
         groups = (
-            re.escape(length) + b"(?:%b)" % b"|".join(re.escape(each[1:]) for each in alike)
-            for length, alike in groupby(tags, key=lambda each: each[:1])
+            re.escape(length) + b"(?:%b)" % b"|".join(re.escape(encoded_tag[1:]) for encoded_tag in alike)
+            for length, alike in groupby(tags, key=lambda encoded_tag: encoded_tag[:1])
         )
         self._tags = re.escape(encode("type")) + b"(?:%b)" % b"|".join(groups)
 
@@ -95,9 +95,9 @@ class LaterFields:
             for key, default in _later_defaults(*known).items() if known else ():
                 if default is None or encode(value[key]) == default:
                     del value[key]
-        for each in value.values() if type(value) is dict else value:
-            if type(each) in (dict, list):
-                self._strip(each)
+        for item in value.values() if type(value) is dict else value:
+            if type(item) in (dict, list):
+                self._strip(item)
 
 
 @cache
@@ -105,9 +105,9 @@ def _later_defaults(kind: type[Record], first: tuple[str, ...]) -> dict[str, byt
     """The encoded default of each later field, or None for any value. `fields` is slow, and most kinds never occur."""
     tag = kind.__struct_config__.tag
     return {
-        each.encode_name: None if (tag, each.name) in ALWAYS_LEFT_OUT else encode(_default(each))
-        for each in fields(kind)
-        if each.encode_name not in first and not each.required
+        field.encode_name: None if (tag, field.name) in ALWAYS_LEFT_OUT else encode(_default(field))
+        for field in fields(kind)
+        if field.encode_name not in first and not field.required
     }
 
 

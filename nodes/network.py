@@ -219,7 +219,7 @@ class Link:
     def _disturb_kind(self, kind: str, fault: LinkFault) -> None:
         link = self.kinds.get(kind) or Link(self.source, self.target, NO_TIME, f"{self._seed} {kind}", self.tcp)
         link.disturb(fault)
-        self.kinds = {name: each for name, each in self.kinds.items() if name != kind}
+        self.kinds = {name: link for name, link in self.kinds.items() if name != kind}
         if not link.plain or link.latency != NO_TIME:
             self.kinds[kind] = link
 
@@ -293,7 +293,7 @@ class Link:
     @property
     def has_touched_packets(self) -> bool:
         """Whether its present faults may have lost, delayed or doubled a packet yet."""
-        if self.has_lost or self.latency != self.usual or any(each.has_touched_packets for each in self.kinds.values()):
+        if self.has_lost or self.latency != self.usual or any(link.has_touched_packets for link in self.kinds.values()):
             return True
         touches_all = self.blocked or self.held or self.extra or self.limit or self.duplicate or self.reorder
         return bool(touches_all) and self.met_at >= 0
@@ -368,8 +368,8 @@ class Link:
         if isinstance(carried, str):
             return carried
         further = [link.carry(service, due, message, number) for due in carried]
-        lost = [each for each in further if isinstance(each, str)]
-        arrives = tuple(due for each in further if not isinstance(each, str) for due in each)
+        lost = [outcome for outcome in further if isinstance(outcome, str)]
+        arrives = tuple(due for outcome in further if not isinstance(outcome, str) for due in outcome)
         if self.tcp and arrives:
             self._lanes[service].last_due = max(self._lanes[service].last_due, arrives[0])
         return lost[0] if lost and not arrives else arrives

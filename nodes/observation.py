@@ -101,8 +101,8 @@ class Audience:
 
     def __init__(self, watches: tuple[Watch, ...] = ()) -> None:
         self.watches = watches
-        self.tap: Tap | None = next((each.tap for each in watches if each.tap), None)
-        self.of_losses = [each.observer for each in watches if each.service is None]
+        self.tap: Tap | None = next((watch.tap for watch in watches if watch.tap), None)
+        self.of_losses = [watch.observer for watch in watches if watch.service is None]
         self.of_turns: defaultdict[str, dict[str, list[Observer]]] = defaultdict(dict)
         """By service and node: what `choose` has found."""
 
@@ -111,5 +111,5 @@ class Audience:
 
     def choose(self, node: str, service: str) -> list[Observer]:
         """The observers that want the turns of this machine."""
-        found = self.of_turns[service][node] = [each.observer for each in self.watches if each.wants(node, service)]
+        found = self.of_turns[service][node] = [watch.observer for watch in self.watches if watch.wants(node, service)]
         return found

@@ -17,16 +17,16 @@ def is_reached(when: When, event: Event, effects: Sequence[Effect]) -> bool:
         case "receives":
             return isinstance(event, Received) and is_of_kind(event.message, when.what)
         case "sends":
-            return any(isinstance(each, Send) and is_of_kind(each.message, when.what) for each in effects)
+            return any(isinstance(effect, Send) and is_of_kind(effect.message, when.what) for effect in effects)
         case "saves":
-            return any(isinstance(each, Save | Append) and is_write(each, when.what) for each in effects)
+            return any(isinstance(effect, Save | Append) and is_write(effect, when.what) for effect in effects)
         case _:
             return False
 
 
 def is_synced(when: When, synced: Sequence[Write]) -> bool:
     """Whether the disk of the node has finished a write that `when` waits for."""
-    return when.trigger == "syncs" and any(is_write(each, when.what) for each in synced)
+    return when.trigger == "syncs" and any(is_write(write, when.what) for write in synced)
 
 
 def is_write(write: Write, what: str) -> bool:
@@ -38,4 +38,4 @@ def is_write(write: Write, what: str) -> bool:
             pass
         case _:
             return False
-    return what in (name, *name.split(), *(type(each).__name__ for each in records))
+    return what in (name, *name.split(), *(type(record).__name__ for record in records))

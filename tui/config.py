@@ -63,7 +63,9 @@ LIMITS: Mapping[str, tuple[float, float]] = {"speed": (0.0, float("inf")), "hurr
 TRUTHS = {"1": True, "true": True, "yes": True, "0": False, "false": False, "no": False}
 """Words for a boolean in the environment."""
 
-DEFAULTS: Mapping[str, Plain] = {each.name: each.default for each in fields(Config) if isinstance(each.default, Plain)}
+DEFAULTS: Mapping[str, Plain] = {
+    field.name: field.default for field in fields(Config) if isinstance(field.default, Plain)
+}
 
 
 def load(environment: Mapping[str, str] | None = None, usual: Config = USUAL) -> Config:
@@ -85,7 +87,7 @@ def from_file(path: Path, usual: Config = USUAL) -> Config:
     """`usual`, overridden by one TOML file."""
     table = dict(read_toml(read_text(path), visible(str(path))).values)
     keys = table.pop("keys", {})
-    if not isinstance(keys, dict) or not all(isinstance(each, str) for each in keys.values()):
+    if not isinstance(keys, dict) or not all(isinstance(binding, str) for binding in keys.values()):
         raise BadInput(f'{path}: "keys" must be a table of actions and keys, as in kill = "K"')
     try:
         rebound(keys)

@@ -106,7 +106,7 @@ def describe_cluster(state: State, source: str, request: DescribeClusterRequest 
 
 def describe_log_dirs(state: State, source: str, request: DescribeLogDirsRequest) -> None:
     """Answer with the size of each replica on this broker."""
-    replicas = tuple(StoredReplica(partition, each.log.size) for partition, each in state.replicas.items())
+    replicas = tuple(StoredReplica(partition, replica.log.size) for partition, replica in state.replicas.items())
     state.send(source, DescribeLogDirsResponse(request.client_id, request.correlation_id, replicas=replicas))
 
 
@@ -121,7 +121,7 @@ def _unfenced(state: State) -> tuple[str, ...]:
 
 def _create_missing(state: State, topics: tuple[str, ...]) -> None:
     """`auto.create.topics.enable`: request each missing topic from the controller; the client's next try finds it."""
-    asked = [each.topic for each in state.asked.values() if isinstance(each, CreateTopicsRequest)]
+    asked = [request.topic for request in state.asked.values() if isinstance(request, CreateTopicsRequest)]
     for topic in topics:
         is_coming = topic in asked or (topic in state.settings.initial_topics and not state.image.has_had_topics)
         if topic not in state.image.topics and not is_coming and is_topic_name(topic):
@@ -131,7 +131,7 @@ def _create_missing(state: State, topics: tuple[str, ...]) -> None:
 def _topic(state: State, topic: str) -> TopicMetadata:
     if topic not in state.image.topics:
         return TopicMetadata(topic, Error.UNKNOWN_TOPIC_OR_PARTITION)
-    partitions = tuple(_partition(each) for each in state.image.of_topic(topic))
+    partitions = tuple(_partition(partition) for partition in state.image.of_topic(topic))
     return TopicMetadata(topic, Error.NONE, partitions, state.image.topic_id(topic))
 
 
@@ -180,7 +180,7 @@ def _create_internal_topic(state: State, key_type: str) -> None:
     """Request the topic from the controller, unless that is under way."""
     topic = TOPICS[key_type]
     settings = state.settings
-    if any(isinstance(each, CreateTopicsRequest) and each.topic == topic for each in state.asked.values()):
+    if any(isinstance(request, CreateTopicsRequest) and request.topic == topic for request in state.asked.values()):
         return
     offsets = key_type == GROUP
     partitions = settings.offsets_topic_num_partitions if offsets else settings.transaction_topic_num_partitions

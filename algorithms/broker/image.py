@@ -150,7 +150,7 @@ class Image:
             self._of_topic.setdefault(partition.topic, []).append(partition)
         if before is None or before.leader_epoch != record.leader_epoch:
             self._left.pop(partition, None)
-        elif left := [each for each in before.replicas if each not in record.replicas]:
+        elif left := [replica for replica in before.replicas if replica not in record.replicas]:
             self._left[partition] = (*self._left.get(partition, ()), *left)
         self.partitions[partition] = record
 
@@ -186,19 +186,21 @@ class Image:
     def restore(self, contents: Contents) -> None:
         """Become the image that `contents` describes."""
         self.changed.update(dict.fromkeys(self.partitions))
-        before = {topic: each.topic_id for topic, each in self.topics.items()}
+        before = {topic: record.topic_id for topic, record in self.topics.items()}
         self.offset = contents.offset
         self.next_producer_id = contents.next_producer_id
         self.next_topic_id = contents.next_topic_id
         self.broker_configs = {config.broker_id: config for config in contents.broker_configs}
-        self.brokers = {each.name: each for each in contents.brokers}
-        self.topics = {each.topic: each for each in contents.topics}
+        self.brokers = {broker.name: broker for broker in contents.brokers}
+        self.topics = {record.topic: record for record in contents.topics}
         self.deleted.update(dict.fromkeys(topic for topic, known in before.items() if self.topic_id(topic) != known))
         self.partitions = {}
         self._of_topic = {}
         self._left = {}
-        for each in contents.partitions:
-            self._put(each)
-            self.changed[each.partition] = None
-            if each.partition_epoch > each.leader_epoch:  # Some change has kept the leader, and may have been a move.
-                self._left[each.partition] = tuple(self.brokers)
+        for record in contents.partitions:
+            self._put(record)
+            self.changed[record.partition] = None
+            if (
+                record.partition_epoch > record.leader_epoch
+            ):  # Some change has kept the leader, and may have been a move.
+                self._left[record.partition] = tuple(self.brokers)

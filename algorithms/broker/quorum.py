@@ -30,8 +30,8 @@ class MetadataMachine(StateMachine):
 
     def carry(self, record: Record, index: int) -> None:
         assert isinstance(record, MetadataRecords), f"the metadata log holds {record}"
-        for each in record.records:
-            self.image.apply(each, index)
+        for change in record.records:
+            self.image.apply(change, index)
 
     def contents(self) -> Contents:
         return Contents(carried=msgspec.json.encode(self.image.contents()).decode("latin-1"))

@@ -185,7 +185,9 @@ class Leading:
         self.in_sync_replicas = record.in_sync_replicas
         self.partition_epoch = record.partition_epoch
         known = self.followers
-        self.followers = {each: known.get(each) or Following(now) for each in record.replicas if each != name}
+        self.followers = {
+            replica: known.get(replica) or Following(now) for replica in record.replicas if replica != name
+        }
 
     def maximal_isr(self) -> tuple[str, ...]:
         """Every replica that is in sync, or would be if the proposed change were accepted (KIP-497).
@@ -195,7 +197,7 @@ class Leading:
         """
         if not self.proposed:
             return self.in_sync_replicas
-        return (*self.in_sync_replicas, *(each for each in self.proposed if each not in self.in_sync_replicas))
+        return (*self.in_sync_replicas, *(replica for replica in self.proposed if replica not in self.in_sync_replicas))
 
 
 # ---------------------------------------------------------------- a follower's part

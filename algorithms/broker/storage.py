@@ -164,7 +164,7 @@ def take_clean_mark(state: State, saved: Saved) -> bool:
 def restore(state: State, saved: Saved) -> None:
     """Read every log on disk. A replica's checkpoint is written before its log, so logs without one were dropped."""
     journals = {journal.name: journal for journal in saved.journals}
-    state.next_numbers = {name: each.first + len(each.records) for name, each in journals.items()}
+    state.next_numbers = {name: journal.first + len(journal.records) for name, journal in journals.items()}
     for cell in saved.cells:
         if isinstance(cell.value, Checkpoint):
             _restore_one(state, cell.value, journals.get(f"{LOG}{cell.value.partition}"))
@@ -265,4 +265,4 @@ def _replicated_offset(state: State, replica: Replica) -> int | None:
     if replica.leading is None:
         return None
     followers = replica.leading.followers.items()
-    return min((each.log_end_offset for name, each in followers if state.image.is_active(name)), default=None)
+    return min((follower.log_end_offset for name, follower in followers if state.image.is_active(name)), default=None)

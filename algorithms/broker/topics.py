@@ -61,5 +61,5 @@ def unused_settings(config: TopicConfig) -> dict[str, str]:
 
 def is_topic_name(name: str) -> bool:
     """Kafka's rule: letters, digits, `.`, `_` and `-`; not `.` or `..`; at most 249 characters."""
-    legal = all(each.isascii() and (each.isalnum() or each in "._-") for each in name)
+    legal = all(char.isascii() and (char.isalnum() or char in "._-") for char in name)
     return 0 < len(name) <= LONGEST_NAME and legal and name not in (".", "..")

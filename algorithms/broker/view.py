@@ -200,9 +200,10 @@ def _replica(replica: Replica) -> ReplicaView:
 
 def _group(group: Group) -> GroupView:
     members = tuple(
-        MemberView(each.member_id, each.client, each.instance_id, each.assignment) for each in group.members.values()
+        MemberView(member.member_id, member.client, member.instance_id, member.assignment)
+        for member in group.members.values()
     )
-    offsets = tuple(GroupOffset(each.partition, each.offset) for each in group.offsets.values())
+    offsets = tuple(GroupOffset(entry.partition, entry.offset) for entry in group.offsets.values())
     return GroupView(group.name, group.state, group.generation, group.protocol, group.leader, members, offsets)
 
 

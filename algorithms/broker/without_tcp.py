@@ -104,7 +104,9 @@ def is_repeated(state: StateWithoutTcp, source: str, request: Request) -> bool:
         return True
     answers[number] = None
     if len(answers) > REMEMBERED:
-        del answers[next((each for each, answer in answers.items() if answer is not None), next(iter(answers)))]
+        del answers[
+            next((request_id for request_id, answer in answers.items() if answer is not None), next(iter(answers)))
+        ]
     return False
 
 
@@ -122,7 +124,7 @@ def close_all(state: StateWithoutTcp) -> list[Send]:
     """The packets that end all connections."""
     connections = state.connections
     state.connections = {}
-    return [Send(client, ConnectionReset(each.client_id, 0)) for client, each in connections.items()]
+    return [Send(client, ConnectionReset(connection.client_id, 0)) for client, connection in connections.items()]
 
 
 def refuse(message: Record) -> Record | None:

@@ -266,8 +266,8 @@ class Channels:
         if connection.acknowledged(segment.acknowledged, self.now, self.settings.retry, self.settings.longest_retry):
             self._cancel_retry()
         else:
-            for each in connection.lost(segment.heard, self.now):
-                self._send(connection, each)
+            for lost_segment in connection.lost(segment.heard, self.now):
+                self._send(connection, lost_segment)
 
     def _unknown(self, source: str, segment: Segment, happened: list[Happened]) -> Connection | None:
         """A segment of an unknown connection opens a new one, or is late."""
@@ -309,7 +309,7 @@ class Channels:
                 broken.append(Broken(connection.peer, connection.handle, why))
             elif connection.is_due(self.now, self.settings.longest_retry):
                 self._resend(connection)
-        waiting = [each.resend_at for each in self._live.values() if each.waiting]
+        waiting = [connection.resend_at for connection in self._live.values() if connection.waiting]
         if waiting:
             wait = max(SHORTEST, min(waiting) - self.now)
             self._set_retry(min(wait, self.settings.longest_retry))

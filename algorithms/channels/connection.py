@@ -187,9 +187,9 @@ class Connection:
         if not self.waiting or not 0 < self.waiting[0].number <= heard:
             return []
         self.window.lose()
-        for each in self.waiting:
-            self.window.add(each.sequence, each.size, now, 0)
-        rest = [each for each in self.waiting[1:] if 0 < each.number <= heard]
+        for segment in self.waiting:
+            self.window.add(segment.sequence, segment.size, now, 0)
+        rest = [segment for segment in self.waiting[1:] if 0 < segment.number <= heard]
         return [self.waiting[0], *cheap(rest)]
 
     def take(self, segment: Segment, now: int) -> list[Record]:
@@ -221,9 +221,9 @@ def cheap(waiting: list[Waiting]) -> list[Waiting]:
     """As many from the front as are `CHEAP` together."""
     found = []
     size = 0
-    for each in waiting:
-        size += each.size
+    for segment in waiting:
+        size += segment.size
         if size > CHEAP:
             break
-        found.append(each)
+        found.append(segment)
     return found

@@ -122,4 +122,4 @@ def _reply(zxid: Zxid, txn: Txn, operation: Record, done: list[Done]) -> Reply:
 def _with_checks(operation: Multi, done: list[Done]) -> tuple[Done, ...]:
     """One result for each operation. Checks change nothing, so the transaction does not contain them."""
     rest = iter(done)
-    return tuple(Nothing() if isinstance(each, Check) else next(rest, Nothing()) for each in operation.operations)
+    return tuple(Nothing() if isinstance(step, Check) else next(rest, Nothing()) for step in operation.operations)

@@ -31,7 +31,7 @@ class ForwardedRequest(Record, frozen=True):
     @property
     def known_as(self) -> Credentials:
         """The credentials, as ACLs are compared with them."""
-        return tuple((each.scheme, each.id) for each in self.credentials)
+        return tuple((credential.scheme, credential.id) for credential in self.credentials)
 
 
 class OpenSession(Record, frozen=True):

@@ -55,9 +55,9 @@ def from_server(state: State, leadership: Leadership, source: str, message: Reco
         case CloseSessionRequest(session_id, xid):
             _close_session(state, leadership, source, session_id, xid)
         case Touched(session_ids):
-            for each in session_ids:
-                if leadership.tracker.owner.get(each, source) == source:
-                    leadership.tracker.touch(each, state.now)
+            for touched in session_ids:
+                if leadership.tracker.owner.get(touched, source) == source:
+                    leadership.tracker.touch(touched, state.now)
         case _:
             raise AssertionError(f"{source} sent the leader {message}")
 

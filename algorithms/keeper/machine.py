@@ -154,13 +154,13 @@ class KeeperMachine(WallClock):
             for channels in (self.state.zab.state.channels, self.state.channels):
                 channels.begin_turn(self.state.now, effects)
                 channels.close_all()
-        return [each for each in effects if type(each) is Send]
+        return [effect for effect in effects if type(effect) is Send]
 
     def _receive(self, source: str, message: Record) -> None:
         state = self.state
         if type(message) is Segment:
-            for each in state.channels.receive(source, message):
-                connections.happened(state, each)
+            for event in state.channels.receive(source, message):
+                connections.happened(state, event)
         elif type(message) is WriteResource:
             state.effects += state.resources.write(source, message)
         elif type(message) is ReadResource:
@@ -174,8 +174,8 @@ class KeeperMachine(WallClock):
         if state.zab.owns(timer):
             state.zab.on_timer(timer)
         elif state.channels.owns(timer):
-            for each in state.channels.on_timer(timer):
-                connections.happened(state, each)
+            for event in state.channels.on_timer(timer):
+                connections.happened(state, event)
         elif timer == "keeper touch":
             self._report_touched()
         elif timer == "keeper expire":

@@ -152,7 +152,7 @@ class RequestProcessor:
     def close_session(self, session_id: int, expired: bool) -> CloseSessionTxn:
         """End a session with all its ephemerals, including those whose creation is still outstanding."""
         mine = [path for path in self._tree.paths_of(session_id) if path not in self._expected]
-        mine += [path for path, each in self._expected.items() if each.exists and each.owner == session_id]
+        mine += [path for path, znode in self._expected.items() if znode.exists and znode.owner == session_id]
         paths = tuple(sorted(mine))
         for path in paths:
             self._expect_deleted(path)

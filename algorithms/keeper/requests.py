@@ -165,7 +165,7 @@ def _about_session(state: State, connection: Connection, operation: GetEphemeral
     if isinstance(operation, WhoAmI):
         return IdentitiesAre(tuple((scheme, name.partition(":")[0]) for scheme, name in connection.known_as))
     paths = state.tree.paths_of(connection.session_id)
-    return PathsAre(tuple(each for each in paths if each.startswith(operation.prefix)))
+    return PathsAre(tuple(path for path in paths if path.startswith(operation.prefix)))
 
 
 def _find_watches(
@@ -225,8 +225,8 @@ def _read_all(state: State, connection: Connection, xid: int, operation: MultiRe
     zxid = state.tree.last_zxid
     size = 0
     results: list[DataIs | ChildrenAre | ReadFailed] = []
-    for each in operation.operations:
-        read = _read(state, connection, xid, each)
+    for step in operation.operations:
+        read = _read(state, connection, xid, step)
         result = read.result if isinstance(read.result, DataIs | ChildrenAre) else ReadFailed(read.error)
         size += RESULT_OVERHEAD + _size_of(result)
         if size > LARGEST_MULTI_READ:
@@ -260,22 +260,26 @@ def _watch(state: State, connection: Connection, kind: str, path: str, wanted: b
 
 def set_watches(state: State, connection: Connection, message: SetWatches) -> None:
     """Set a client's watches again, and fire those whose change it has missed in between."""
-    for each in message.watches:
-        event = _missed(state, each, message)
-        znode = state.tree.get(each.path)
+    for watch in message.watches:
+        event = _missed(state, watch, message)
+        znode = state.tree.get(watch.path)
         if event is None:
-            state.watches.add(each.kind, each.path, connection.session_id)
+            state.watches.add(watch.kind, watch.path, connection.session_id)
         elif znode is None or allows(znode.acl, "r", connection.known_as):
-            state.send(connection, WatchEvent(event, each.path, state.tree.last_zxid))
+            state.send(connection, WatchEvent(event, watch.path, state.tree.last_zxid))
         elif allows(znode.acl, "r", held_back_logins(state, connection)):
             # A login that a busy server holds back counts too, or its client would miss the event for good.
-            state.send(connection, WatchEvent(event, each.path, state.tree.last_zxid))
+            state.send(connection, WatchEvent(event, watch.path, state.tree.last_zxid))
 
 
 def held_back_logins(state: State, connection: Connection) -> tuple[tuple[str, str], ...]:
     """SetWatches does not wait for room, so it can overtake the logins that the client has sent before it."""
-    held = (each.request.operation for each in state.late if each.connection is connection)
-    return tuple(("digest", digest_of(each.auth)) for each in held if isinstance(each, AddAuth) and _is_digest(each))
+    held = (entry.request.operation for entry in state.late if entry.connection is connection)
+    return tuple(
+        ("digest", digest_of(operation.auth))
+        for operation in held
+        if isinstance(operation, AddAuth) and _is_digest(operation)
+    )
 
 
 def _missed(state: State, watch: SetWatch, message: SetWatches) -> EventType | None:

@@ -61,7 +61,7 @@ class Connection:
     @property
     def known_as(self) -> Credentials:
         """The session's credentials, as ACLs are compared with them."""
-        return tuple((each.scheme, each.id) for each in self.credentials)
+        return tuple((credential.scheme, credential.id) for credential in self.credentials)
 
 
 class Late(NamedTuple):
@@ -120,7 +120,7 @@ class SessionTracker:
         for session_id, timeout in self._timeouts.items():
             if self.expires_at[session_id] - now > timeout:
                 self.expires_at[session_id] = now + timeout
-        return tuple(sorted(each for each, at in self.expires_at.items() if at <= now))
+        return tuple(sorted(session_id for session_id, at in self.expires_at.items() if at <= now))
 
     def next_expiry(self) -> int | None:
         """When the next session expires; None without sessions."""
@@ -213,14 +213,16 @@ class State(Explaining):
 
     def asking(self, attempt: int) -> Connection | None:
         """The connection for which the leader was asked question number `attempt`."""
-        return next((each for each in self.connections.values() if attempt and each.attempt == attempt), None)
+        return next(
+            (connection for connection in self.connections.values() if attempt and connection.attempt == attempt), None
+        )
 
     def forget(self, connection: Connection) -> None:
         """Drop everything that belongs to a connection that has ended."""
         self.connections.pop((connection.peer, connection.handle), None)
-        self.in_flight -= sum(each.forwarded for each in connection.waiting)
+        self.in_flight -= sum(request.forwarded for request in connection.waiting)
         connection.waiting.clear()
-        self.late = [each for each in self.late if each.connection is not connection]
+        self.late = [entry for entry in self.late if entry.connection is not connection]
         if self.by_session.get(connection.session_id) is connection:
             del self.by_session[connection.session_id]
             self.watches.forget(connection.session_id)

@@ -165,9 +165,9 @@ def in_words(txn: Record) -> str:
 
 def _connections(state: State) -> tuple[SessionView, ...]:
     return tuple(
-        SessionView(each.session_id, each.client, each.timeout, state.name)
-        for each in state.connections.values()
-        if each.session_id
+        SessionView(connection.session_id, connection.client, connection.timeout, state.name)
+        for connection in state.connections.values()
+        if connection.session_id
     )
 
 
@@ -176,12 +176,12 @@ def _sessions(state: State) -> tuple[SessionView, ...]:
     tracker = state.leadership.tracker if state.leadership is not None else None
     found = []
     for session_id in sorted(tree.sessions):
-        each = tree.sessions[session_id]
+        session = tree.sessions[session_id]
         here = state.name if session_id in state.by_session else ""
         server = tracker.owner.get(session_id, "") if tracker is not None else here
         expires_at = tracker.expires_at.get(session_id, 0) if tracker is not None else 0
         count = len(tree.ephemerals.get(session_id, ()))
-        found.append(SessionView(session_id, each.client, each.timeout, server, expires_at, count))
+        found.append(SessionView(session_id, session.client, session.timeout, server, expires_at, count))
     return tuple(found)
 
 
@@ -195,8 +195,8 @@ def _watches(state: State) -> tuple[WatchView, ...]:
 
 def _znodes(state: State) -> tuple[ZnodeView, ...]:
     return tuple(
-        ZnodeView(each.path, each.data, each.kind, each.stat, each.acl, state.watches.count(each.path))
-        for each in state.tree.walk()
+        ZnodeView(znode.path, znode.data, znode.kind, znode.stat, znode.acl, state.watches.count(znode.path))
+        for znode in state.tree.walk()
     )
 
 

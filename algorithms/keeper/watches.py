@@ -61,7 +61,7 @@ class Watches:
 
     def listed(self) -> tuple[tuple[str, str, int], ...]:
         """Path, kind and session of every watch, sorted."""
-        return tuple(sorted((path, kind, each) for (kind, path), who in self._by_path.items() for each in who))
+        return tuple(sorted((path, kind, watcher) for (kind, path), who in self._by_path.items() for watcher in who))
 
     def count(self, path: str) -> int:
         """The number of watches of exactly this path."""
@@ -82,9 +82,11 @@ class Watches:
         notified: dict[int, None] = {}
         for kind in kinds:
             notified.update(self._by_path.pop((kind, path), {}))
-        fired = [(each, event, path, WatchMode.STANDARD) for each in notified]
+        fired = [(watcher, event, path, WatchMode.STANDARD) for watcher in notified]
         for kind, mode in self._persistent_kinds.items():
-            fired += [(each, event, path, mode) for each in self._persistent(kind, change) if each not in notified]
+            fired += [
+                (watcher, event, path, mode) for watcher in self._persistent(kind, change) if watcher not in notified
+            ]
         return fired
 
     def _persistent(self, kind: str, change: Change) -> list[int]:

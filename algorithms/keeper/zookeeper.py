@@ -164,8 +164,8 @@ class ZooKeeperMachine(KeeperMachine):
     def _receive(self, source: str, message: Record) -> None:
         self._expire_overdue()
         if type(message) is Disconnected:
-            for each in self._channels.ended(source, message):
-                connections.happened(self.state, each)
+            for event in self._channels.ended(source, message):
+                connections.happened(self.state, event)
         super()._receive(source, message)
         if type(message) is PeerSegment and type(message.segment.carried) is Ping:
             self._report_touched()

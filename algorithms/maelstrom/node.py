@@ -149,7 +149,7 @@ class Node:
         self.init = init
         self.name = init["node_id"]
         self.nodes = init["node_ids"]
-        self.peers = [each for each in self.nodes if each != self.name]
+        self.peers = [node for node in self.nodes if node != self.name]
         self.neighbours = list(self.peers)
         self.__saved = {name: msgspec.json.encode(value) for name, value in init.get("saved", {}).items()}
         self.__calls: dict[int, Callable[[Body], object]] = {}

@@ -59,7 +59,7 @@ def _ask_as_outsider(state: State) -> None:
 def _ask(state: State) -> None:
     state.attempt += 1
     state.effects.append(state.election_timer)
-    names = {name: None for each in state.configurations.since(state.commit_index + 1) for name in each.acceptors}
+    names = {name: None for config in state.configurations.since(state.commit_index + 1) for name in config.acceptors}
     for name in names:
         if name != state.name:
             state.send(name, PrePrepare(state.attempt))

@@ -52,7 +52,7 @@ class Acceptor:
     def forget(self, slot: int) -> int:
         """Drop all slots up to `slot`. Returns the first number of the journal that is still needed."""
         # The range of slots can be far longer than the log: a forced recovery skips a million.
-        for old in [each for each in self.accepted if self.base_slot < each <= slot]:
+        for old in [old_slot for old_slot in self.accepted if self.base_slot < old_slot <= slot]:
             del self.accepted[old]
             self.places.pop(old, None)
         self.base_slot = max(self.base_slot, slot)
@@ -89,16 +89,16 @@ class Configurations:
         """The one that counts for `slot`, and all later ones."""
         if self._known[-1].slot <= slot:
             return (self._known[-1].configuration,)
-        return (self.at(slot), *(each.configuration for each in self._known if each.slot > slot))
+        return (self.at(slot), *(entry.configuration for entry in self._known if entry.slot > slot))
 
     def from_slot(self, slot: int) -> tuple[ConfigurationFrom, ...]:
         """The configurations that a snapshot needs if `slot` comes next."""
-        before = [each for each in self._known if each.slot <= slot]
-        return (before[-1] if before else self._known[0], *(each for each in self._known if each.slot > slot))
+        before = [entry for entry in self._known if entry.slot <= slot]
+        return (before[-1] if before else self._known[0], *(entry for entry in self._known if entry.slot > slot))
 
     def add(self, slot: int, configuration: Configuration) -> None:
         """Let `configuration` count from `slot` on."""
-        kept = tuple(each for each in self._known if each.slot < slot)
+        kept = tuple(entry for entry in self._known if entry.slot < slot)
         self._known = (*kept, ConfigurationFrom(slot, configuration))
 
     def become(self, known: tuple[ConfigurationFrom, ...]) -> None:

@@ -147,7 +147,9 @@ class PaxosServer(State):
     def successor(self) -> str | None:
         """The acceptor that is furthest along."""
         peers = self._leadership.peers
-        acceptors = [(each.round, each.commit_index, name) for name, each in peers if not self.why_no_transfer(name)]
+        acceptors = [
+            (progress.round, progress.commit_index, name) for name, progress in peers if not self.why_no_transfer(name)
+        ]
         return max(acceptors)[-1] if acceptors else None
 
     def bring_up_to_date(self, target: str) -> None:

@@ -140,7 +140,7 @@ def _learn_from(state: State, preparation: Preparation, source: str, message: Pr
     commit_index = message.commit_index
     if commit_index <= state.commit_index:
         return
-    learn(state, tuple([each for each in message.accepted if each.slot <= commit_index]))
+    learn(state, tuple([proposal for proposal in message.accepted if proposal.slot <= commit_index]))
     if commit_index > state.commit_index:
         preparation.known = max(preparation.known, commit_index)
         preparation.who_knows = source
@@ -153,7 +153,7 @@ def is_prepared(state: State, preparation: Preparation) -> bool:
     a quorum of every configuration that counts or may turn out to."""
     if state.commit_index < preparation.known:
         return False
-    return all(has_promised(state, preparation, each) for each in _configurations(state, preparation))
+    return all(has_promised(state, preparation, config) for config in _configurations(state, preparation))
 
 
 def has_promised(state: State, preparation: Preparation, configuration: Configuration) -> bool:

@@ -67,13 +67,13 @@ def is_changing(state: State, leading: Leading) -> bool:
     newest = state.configurations.newest
     if newest.slot > state.commit_index + 1 or state.name not in newest.configuration.acceptors:
         return True
-    return any(isinstance(each, Configuration) for each in leading.values.values())
+    return any(isinstance(value, Configuration) for value in leading.values.values())
 
 
 def update_peers(state: State, leading: Leading) -> None:
     """Make peers of all acceptors that count for a slot not chosen yet, or may turn out to, of those that are to be
     added, and of former ones that do not know yet that they no longer count."""
-    proposed = [each for each in leading.values.values() if isinstance(each, Configuration)]
+    proposed = [value for value in leading.values.values() if isinstance(value, Configuration)]
     configurations = (*state.configurations.since(state.commit_index + 1), *proposed)
     names = {name: None for configuration in configurations for name in configuration.acceptors}
     if leading.change is not None:

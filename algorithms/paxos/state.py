@@ -113,7 +113,7 @@ class State(Server):
     def may_count(self) -> bool:
         """Whether this server is an acceptor in a configuration that counts, or will."""
         name = self.name
-        return any(name in each.acceptors for each in self.configurations.since(self.commit_index + 1))
+        return any(name in config.acceptors for config in self.configurations.since(self.commit_index + 1))
 
     def may_lead(self) -> bool:
         """Whether it may make ballots. A wiped server does not believe configurations that have been replaced."""

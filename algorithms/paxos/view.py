@@ -95,7 +95,7 @@ def view_of(state: State) -> PaxosView:
         first_slot=acceptor.base_slot + 1,
         last_slot=last,
         snapshot_slot=state.snapshot_index,
-        slots=tuple(_slot(state, each) for each in range(first, last + 1)),
+        slots=tuple(_slot(state, slot) for slot in range(first, last + 1)),
         acceptors=state.configuration_for(slot).acceptors,
         quorums=state.quorums_for(slot),
         store=state.store.snapshot(),

@@ -51,7 +51,7 @@ class Modulo:
     def without_node(self, node: str) -> Modulo:
         """One node fewer. The nodes after it get lower numbers."""
         check_removable(node, self.nodes)
-        return Modulo(tuple(each for each in self.nodes if each != node), self.hash)
+        return Modulo(tuple(other for other in self.nodes if other != node), self.hash)
 
 
 def jump(key: int, buckets: int) -> int:
@@ -106,4 +106,4 @@ class Jump:
         """
         check_removable(node, self.nodes)
         *rest, last = self.nodes
-        return Jump(tuple(last if each == node else each for each in rest), self.hash)
+        return Jump(tuple(last if other == node else other for other in rest), self.hash)

@@ -24,7 +24,7 @@ class FixedBuckets(HashRing):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        numbered = tuple(each.name for each in self.members for _ in range(max(1, round(each.weight))))
+        numbered = tuple(member.name for member in self.members for _ in range(max(1, round(member.weight))))
         buckets = range(self.virtual_nodes)
         self._keep("_numbered", numbered)
         self._keep("bounds", tuple((bucket + 1) * TOP // len(buckets) - 1 for bucket in buckets))

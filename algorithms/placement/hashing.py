@@ -112,7 +112,7 @@ _HASHES: Final = (
     Hash("fnv1a", fnv1a_64, fnv1a_words),
     Hash("crc32", crc32_64, crc32_words),
 )
-_BY_NAME: Final = {each.name: each for each in _HASHES}
+_BY_NAME: Final = {function.name: function for function in _HASHES}
 
 HASHES: Final = tuple(_BY_NAME)
 """All names. The first is the default: the fastest of those that spread well."""

@@ -36,7 +36,7 @@ def single(value: float) -> float:
 
 def digests_of(member: Member, members: tuple[Member, ...]) -> int:
     """The number of the member's digests, each of four points; 0 if its weight is very small."""
-    share = single(single(member.weight) / single(sum(each.weight for each in members)))
+    share = single(single(member.weight) / single(sum(other.weight for other in members)))
     return int(single(share * DIGESTS * len(members)))
 
 
@@ -62,7 +62,9 @@ class KetamaRing:
 
     def __post_init__(self) -> None:
         members = checked_members(self.members)
-        bounds, owners = continuum([(each.name, points_of(each.name, digests_of(each, members))) for each in members])
+        bounds, owners = continuum(
+            [(member.name, points_of(member.name, digests_of(member, members))) for member in members]
+        )
         object.__setattr__(self, "nodes", tuple(member.name for member in members))
         object.__setattr__(self, "bounds", bounds)
         object.__setattr__(self, "_owners", owners)

@@ -79,7 +79,7 @@ class Maglev:
     def without_node(self, node: str) -> Maglev:
         """The table without this node. Its keys move, and a few others."""
         check_removable(node, self.nodes)
-        return Maglev(tuple(each for each in self.nodes if each != node), self.table_size, self.hash)
+        return Maglev(tuple(other for other in self.nodes if other != node), self.table_size, self.hash)
 
 
 def checked_size(size: int, nodes: int) -> int:
@@ -87,7 +87,7 @@ def checked_size(size: int, nodes: int) -> int:
     if not 2 <= size <= MAX_SIZE:
         raise ValueError(f"the table size is {size:,}; it must be a prime from 2 to {MAX_SIZE:,}")
     if not prime(size):
-        greater = next(each for each in range(size, 2 * size) if prime(each))
+        greater = next(candidate for candidate in range(size, 2 * size) if prime(candidate))
         raise ValueError(f"the table size is {size:,}; it must be a prime, and the next one is {greater:,}")
     if nodes > size:
         raise ValueError(f"a table of {size:,} entries has no room for {nodes:,} nodes")
@@ -96,4 +96,4 @@ def checked_size(size: int, nodes: int) -> int:
 
 def prime(number: int) -> bool:
     """Whether the number is a prime, by trial division."""
-    return number > 1 and all(number % each for each in range(2, int(number**0.5) + 1))
+    return number > 1 and all(number % divisor for divisor in range(2, int(number**0.5) + 1))

@@ -71,7 +71,7 @@ class Rendezvous:
         (Schindelhauer and Schomaker 2005, the logarithmic method), and with equal weights the order of the bids stays.
         """
         pairs = zip(self.members, self._bids(key), strict=True)
-        return [(each.weight / log(((bid >> 12) + 0.5) / UNIT), -bid, each.name) for each, bid in pairs]
+        return [(member.weight / log(((bid >> 12) + 0.5) / UNIT), -bid, member.name) for member, bid in pairs]
 
     def with_node(self, node: str, weight: float = 1.0) -> Rendezvous:
         """The placement with one more node. Keys move only to it."""

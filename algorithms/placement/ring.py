@@ -73,7 +73,7 @@ class HashRing:
             raise ValueError(f"a node has at least 1 virtual node, not {self.virtual_nodes}")
         if self.load_bound is not None and not 1 < self.load_bound < inf:
             raise ValueError(f"the load bound must be greater than 1, not {self.load_bound:g}; try 1.25")
-        bounds, owners = continuum([(each.name, self.positions_of(each)) for each in members])
+        bounds, owners = continuum([(member.name, self.positions_of(member)) for member in members])
         self._keep("members", tuple(members))
         self._keep("nodes", tuple(member.name for member in members))
         self._keep("position", hash_named(self.hash).of)
@@ -190,7 +190,10 @@ class HashRing:
     def with_weight(self, node: str, weight: float) -> HashRing:
         """The ring with another weight of the node. Keys move only to it, or only from it."""
         check_known(node, self.nodes)
-        new = (Member(each.name, weight if each.name == node else each.weight, each.zone) for each in self.members)
+        new = (
+            Member(member.name, weight if member.name == node else member.weight, member.zone)
+            for member in self.members
+        )
         return self._of(tuple(new))
 
     def _of(self, members: tuple[Member, ...]) -> HashRing:

@@ -69,7 +69,7 @@ class PrimaryBackupMachine(Explaining):
     def __init__(self, name: str, servers: tuple[str, ...], settings: PrimaryBackupSettings) -> None:
         self.name = name
         self.settings = settings
-        self.others = tuple(each for each in servers if each != name)
+        self.others = tuple(server for server in servers if server != name)
         self.patience = settings.takeover_timeout * (servers.index(name) + 1) if name in servers else 0
         """How long it waits for a heartbeat; 0 is for ever."""
         self.state = StateUpdate()
@@ -109,7 +109,7 @@ class PrimaryBackupMachine(Explaining):
                 self._client_request(source, request)
             case ListKeys():
                 self.effects.append(
-                    Send(source, listed(message, (each.key for each in self.state.contents.store.pairs)))
+                    Send(source, listed(message, (pair.key for pair in self.state.contents.store.pairs)))
                 )
             case _:
                 raise AssertionError(f"{source} sent {message}, which is for another system")
@@ -246,6 +246,6 @@ class PrimaryBackupMachine(Explaining):
             self.state.primary,
             self.state.version,
             len(self.waiting),
-            tuple(BackupView(name, each.version, self._is_given_up(each)) for name, each in backups),
+            tuple(BackupView(name, backup.version, self._is_given_up(backup)) for name, backup in backups),
             self.state.contents.store,
         )

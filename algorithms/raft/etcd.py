@@ -76,9 +76,9 @@ class EtcdServer(RaftServer):
             return
         applied = self.state_machine.apply(payload, index)
         also_waits = self.leading.answer_to(index) if self.leading is not None else None
-        for each in (caller, also_waits):
-            if each is not None and applied.status != "over":
-                self.reply(each, applied.status, applied.value)
+        for waiter in (caller, also_waits):
+            if waiter is not None and applied.status != "over":
+                self.reply(waiter, applied.status, applied.value)
 
     def _take_caller(self, command: ClientCommand) -> Caller | None:
         identity = command.client_id, command.sequence
@@ -129,7 +129,7 @@ def pass_answer_back(state: EtcdServer, source: str, message: ClientResponse) ->
 def resume_requests(state: EtcdServer) -> None:
     """Give the leader the requests that were held, and the reads that have no answer yet."""
     _forget_expired(state)
-    reads = [name for name, each in state.forwarded.items() if each.is_read]
+    reads = [name for name, request in state.forwarded.items() if request.is_read]
     held = state.held
     state.held = []
     for waiting in (*[state.forwarded.pop(name) for name in reads], *held):

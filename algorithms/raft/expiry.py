@@ -65,7 +65,7 @@ class ReturningMachine(ExpiringMachine):
         """Give up the clients' held writes whose timer has fired, or that arrived before `oldest` (us)."""
         state = self.state
         effects: list[Effect] = []
-        for waiting in [each for each in state.held if not each.is_read and each.source in state.clients]:
+        for waiting in [request for request in state.held if not request.is_read and request.source in state.clients]:
             request = waiting.message.request
             timer = _timer(waiting.source, request.client_id, request.sequence)
             if timer == fired or waiting.arrived_at < oldest:

@@ -101,12 +101,12 @@ class Log:
         """The configuration in effect when `index` was the last entry."""
         if index >= self.configuration_index:
             return self.configuration
-        return next(each for number, each in reversed(self._configurations) if number <= index)
+        return next(config for number, config in reversed(self._configurations) if number <= index)
 
     def configurations_since(self, index: int) -> tuple[Configuration, ...]:
         """The configuration in effect at `index`, and all later ones."""
         index = max(index, self._configurations[0][0])
-        later = tuple(each for number, each in self._configurations if number > index)
+        later = tuple(config for number, config in self._configurations if number > index)
         return (self.configuration_at(index), *later)
 
     def is_up_to_date(self, last_index: int, last_term: int) -> bool:

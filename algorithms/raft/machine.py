@@ -146,7 +146,9 @@ class RaftServer(State):
     def successor(self) -> str | None:
         """The voter that is furthest along."""
         peers = self._leadership.peers
-        voters = [(each.round, each.match_index, name) for name, each in peers if not self.why_no_transfer(name)]
+        voters = [
+            (progress.round, progress.match_index, name) for name, progress in peers if not self.why_no_transfer(name)
+        ]
         return max(voters)[-1] if voters else None
 
     def bring_up_to_date(self, target: str) -> None:

@@ -133,7 +133,9 @@ def check_learners(state: State) -> None:
         _give_up(state, leading, change, _who_is_silent(leading, change))
         return
     learning = [leading.progress[name] for name in change.learning]
-    seen = tuple((each.match_index, each.transmission.offset if each.transmission else 0) for each in learning)
+    seen = tuple(
+        (progress.match_index, progress.transmission.offset if progress.transmission else 0) for progress in learning
+    )
     if seen == change.seen:
         _give_up(state, leading, change, f"{' '.join(change.learning)} could not be reached")
     else:

@@ -22,7 +22,7 @@ class Log:
     def __init__(self, appendfsync: str, saved: Saved, effects: list[Effect]) -> None:
         journal = saved.journal(JOURNAL)
         # A torn last record is dropped, as with `aof-load-truncated yes`.
-        self.entries = [each for each in (journal.records if journal else ()) if isinstance(each, Entry)]
+        self.entries = [record for record in (journal.records if journal else ()) if isinstance(record, Entry)]
         self.synced = len(self.entries)
         """How many entries the disk has been told to sync."""
         self.replacements = 0

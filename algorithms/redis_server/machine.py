@@ -43,7 +43,7 @@ class Replication(Explaining):
         self.name = name
         self.settings = settings
         self.effects = effects
-        self.others = [each for each in nodes if each != name]
+        self.others = [node for node in nodes if node != name]
         self.log = Log(settings.appendfsync, saved, effects)
         stored = saved.cell(CONFIGURATION)
         self.configuration = stored if isinstance(stored, Configuration) else Configuration(1, nodes[0])
@@ -80,9 +80,9 @@ class Replication(Explaining):
     def write(self, writes: Sequence[tuple[Command, ...]], unix_time: int) -> None:
         """Log what the primary has carried out, and pass it on."""
         offset = len(self.log)
-        self.log.append([Entry(self.history, unix_time, each) for each in writes])
-        for each in self.others:
-            self._replicate(each, offset)
+        self.log.append([Entry(self.history, unix_time, commands) for commands in writes])
+        for peer in self.others:
+            self._replicate(peer, offset)
 
     def on_timer(self, name: str) -> None:
         if name == FSYNC:
@@ -128,11 +128,11 @@ class Replication(Explaining):
     # ------------------------------------------------------------ the primary
 
     def _send_heartbeats(self) -> None:
-        for each in self.others:
+        for peer in self.others:
             if self.is_primary:
-                self._replicate(each, len(self.log))
+                self._replicate(peer, len(self.log))
             else:
-                self._acknowledge(each, is_stuck=False)
+                self._acknowledge(peer, is_stuck=False)
         if self.others:
             wait = self.settings.down_after // 4
             self.effects.append(SetTimer(HEARTBEAT, wait, wait))
@@ -213,7 +213,7 @@ class Replication(Explaining):
         self._voted_in = max(self._voted_in, self._asked_for, old.epoch) + 1
         self._votes = []
         request = FailoverRequest(old, self._voted_in, len(self.log))
-        self.effects += [Send(each, request) for each in self.others if each != old.primary]
+        self.effects += [Send(peer, request) for peer in self.others if peer != old.primary]
         self._watch_primary()
         self._count_vote(self.name, FailoverVote(self._voted_in))
 

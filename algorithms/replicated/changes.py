@@ -33,7 +33,7 @@ class PendingChange:
         The client would send tries to other servers, and could never rule out that an unanswered one is carried out.
         """
         is_last_heartbeat = server.now + server.settings.heartbeat_interval > self._reassure_at
-        if is_last_heartbeat and any(each <= self._first_round for each in rounds):
+        if is_last_heartbeat and any(peer_round <= self._first_round for peer_round in rounds):
             self._reassure_at = server.now + CLIENT_PATIENCE // 2  # Then one may be lost.
             server.reply(self.caller, "in_progress")
 

@@ -81,10 +81,12 @@ def _safe_ring(state: State, proposal: Proposal) -> Ring:
     every majority of promises includes one of these members. Proposing the reported ring again can only confirm the
     choice; proposing another one could undo it.
     """
-    found = [each for each in proposal.promises.values() if each.accepted is not None and each.accepted_ballot]
+    found = [
+        promise for promise in proposal.promises.values() if promise.accepted is not None and promise.accepted_ballot
+    ]
     if not found:
         return proposal.ring
-    best = max(found, key=lambda each: order(each.accepted_ballot or NO_BALLOT))
+    best = max(found, key=lambda promise: order(promise.accepted_ballot or NO_BALLOT))
     assert best.accepted is not None, "Only promises with a ring were considered."
     state.explain(rules.ADOPTED, proposer=best.accepted.proposer)
     return best.accepted

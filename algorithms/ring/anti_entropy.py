@@ -265,7 +265,7 @@ def compare(state: State, source: str, message: Compare) -> None:
 
 def _unheard_in(state: State, span: Span | None) -> tuple[str, ...]:
     """The former owners from which this node lacks writes in the span. Only a range transfer, which names one, asks."""
-    found = [each.owner for each in state.unheard if span is not None and each.span.overlaps(span)]
+    found = [entry.owner for entry in state.unheard if span is not None and entry.span.overlaps(span)]
     return tuple(dict.fromkeys(found))
 
 

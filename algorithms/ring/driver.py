@@ -70,7 +70,9 @@ class DriverPolicies(RingClient):
     def _close(self, server: str, error: str) -> None:
         """Requests on the connection are not repeated, because the driver takes no statement for idempotent."""
         self._stop_using(server)
-        for request in [each for each in self._requests.values() if each.server == server and not each.is_change]:
+        for request in [
+            request for request in self._requests.values() if request.server == server and not request.is_change
+        ]:
             self._fail(request, f"{error}: the connection to {server} was closed")
 
     # ------------------------------------------------------------ tries

@@ -26,7 +26,7 @@ def pass_on(state: State) -> None:
         for name in state.ring.names:
             state.send_at_once(name, HintsKept(state.ring.epoch))
     passing = state.hints.passing
-    if passing is None or not any(state.hints.get(each.target, each.key) == each for each in passing.hints.values()):
+    if passing is None or not any(state.hints.get(hint.target, hint.key) == hint for hint in passing.hints.values()):
         _send_next(state, hints)
     elif state.now - passing.sent_at >= state.settings.hint_interval:
         _send(state, passing)

@@ -58,5 +58,5 @@ class Load:
         if key in self._counts or len(self._counts) < COUNTERS:
             self._counts[key] = self._counts.get(key, 0) + 1
             return
-        rarest = min(self._counts, key=lambda each: (self._counts[each], each))
+        rarest = min(self._counts, key=lambda candidate: (self._counts[candidate], candidate))
         self._counts[key] = self._counts.pop(rarest) + 1

@@ -131,7 +131,7 @@ class Tombstones:
     def has_forgotten(self, key: str, versions: Versions) -> bool:
         """Whether the node forgot the key recently, when everything in `versions` was already deleted."""
         clock, _ = self._forgotten.get(key, (None, 0))
-        return clock is not None and all(covers(clock, each.dot) for each in versions.siblings)
+        return clock is not None and all(covers(clock, version.dot) for version in versions.siblings)
 
     def forgotten(self) -> dict[str, VectorClock]:
         """The keys that the node forgot recently, each with its last clock."""

@@ -85,7 +85,7 @@ def with_member(others: tuple[Member, ...], member: Member, settings: RingSettin
         placed = [replace(other, tokens=ring.positions_of(other)) for other in others]
         tokens = allocate(member, ring.tokens_of(member), placed, settings.allocate_tokens_for, settings.hash)
         member = replace(member, tokens=tokens)
-    return tuple(sorted((*others, member), key=lambda each: each.name))
+    return tuple(sorted((*others, member), key=lambda entry: entry.name))
 
 
 def allocates_tokens(settings: RingSettings) -> bool:
@@ -133,8 +133,10 @@ def placement(members: tuple[Member, ...], settings: RingSettings) -> HashRing:
 @lru_cache(maxsize=16)
 def initial_tokens(entries: tuple[str, ...]) -> InitialTokens:
     """The positions that entries such as `n1=0 50` stand for."""
-    pairs = (each.split("=") for each in entries)
-    return tuple((node, tuple(int(float(each) / 100 * TOP) for each in percents.split())) for node, percents in pairs)
+    pairs = (entry.split("=") for entry in entries)
+    return tuple(
+        (node, tuple(int(float(percent) / 100 * TOP) for percent in percents.split())) for node, percents in pairs
+    )
 
 
 def position_of(settings: RingSettings) -> Callable[[str], int]:

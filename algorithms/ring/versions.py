@@ -51,9 +51,9 @@ class VectorClock(Record, frozen=True):
 
 
 def covers(clock: VectorClock, dot: Dot) -> bool:
-    for each in clock.intervals:
-        if each.actor == dot.actor and dot.counter <= each.last:
-            return each.first <= dot.counter
+    for interval in clock.intervals:
+        if interval.actor == dot.actor and dot.counter <= interval.last:
+            return interval.first <= dot.counter
     return False
 
 
@@ -69,12 +69,12 @@ def union(one: VectorClock, other: VectorClock) -> VectorClock:
         return other
     last, *others = sorted(one.intervals + other.intervals)
     merged = [last]
-    for each in others:
-        if each.actor != last.actor or each.first > last.last + 1:
-            last = each
-            merged.append(each)
-        elif each.last > last.last:
-            merged[-1] = last = Interval(last.actor, last.first, each.last)
+    for interval in others:
+        if interval.actor != last.actor or interval.first > last.last + 1:
+            last = interval
+            merged.append(interval)
+        elif interval.last > last.last:
+            merged[-1] = last = Interval(last.actor, last.first, interval.last)
     return VectorClock(tuple(merged))
 
 
@@ -147,8 +147,10 @@ def join(one: Versions, other: Versions, last_write_wins: bool = False) -> Versi
     if last_write_wins:
         every = (*one.siblings, *other.siblings)
         return Versions(clock, (max(every, key=_by_time),) if every else ())
-    ours = [each for each in one.siblings if each in other.siblings or not covers(other.clock, each.dot)]
-    theirs = [each for each in other.siblings if each not in one.siblings and not covers(one.clock, each.dot)]
+    ours = [version for version in one.siblings if version in other.siblings or not covers(other.clock, version.dot)]
+    theirs = [
+        version for version in other.siblings if version not in one.siblings and not covers(one.clock, version.dot)
+    ]
     return Versions(clock, tuple(sorted(ours + theirs, key=_by_dot) if ours and theirs else ours or theirs))
 
 
@@ -160,16 +162,16 @@ def delta(context: VectorClock, version: Version) -> Versions:
 def live_values(versions: Versions) -> tuple[Value, ...]:
     """The distinct values of the siblings that are not tombstones, in the order of their dots."""
     values: list[Value] = []
-    for each in versions.siblings:
-        if not each.deleted and not any(kv.same(each.value, value) for value in values):
-            values.append(each.value)
+    for version in versions.siblings:
+        if not version.deleted and not any(kv.same(version.value, value) for value in values):
+            values.append(version.value)
     return tuple(values)
 
 
 def is_deleted(versions: Versions) -> bool:
     """Whether the key was deleted: all siblings are tombstones."""
-    for each in versions.siblings:
-        if not each.deleted:
+    for version in versions.siblings:
+        if not version.deleted:
             return False
     return bool(versions.siblings)
 
@@ -177,8 +179,8 @@ def is_deleted(versions: Versions) -> bool:
 def weight(versions: Versions) -> int:
     """The size of all siblings' values in bytes."""
     size = 0
-    for each in versions.siblings:
-        size += size_of(each.value)
+    for version in versions.siblings:
+        size += size_of(version.value)
     return size
 
 

@@ -48,7 +48,7 @@ class Outbox(Explaining):
         """Send to every acceptor, this server's own included. As all nodes play all roles, every learner hears it
         too."""
         left_out = dict.fromkeys(except_to)
-        self.effects += [Send(each, message) for each in self.acceptors if each not in left_out]
+        self.effects += [Send(acceptor, message) for acceptor in self.acceptors if acceptor not in left_out]
 
     def save(self, cell: str, value: Record) -> None:
         """Write to disk before anything sent later leaves."""
@@ -182,8 +182,8 @@ class Proposer:
     @property
     def adopted(self) -> Promise | None:
         """The promise whose value it must take; None if no acceptor has reported an accepted proposal."""
-        reported = [each for each in self.promises.values() if each.accepted > NO_BALLOT]
-        return max(reported, key=lambda each: each.accepted, default=None)
+        reported = [promise for promise in self.promises.values() if promise.accepted > NO_BALLOT]
+        return max(reported, key=lambda promise: promise.accepted, default=None)
 
     def _explain_proposal(self) -> None:
         adopted = self.adopted

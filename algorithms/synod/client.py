@@ -65,7 +65,9 @@ class SynodClient(Client):
 
     def view(self) -> SynodClientView:
         """The open requests, and how many ended in which way."""
-        waiting = tuple(Waiting(each.request_id, each.command, each.server, each.tries) for each in self._open())
+        waiting = tuple(
+            Waiting(request.request_id, request.command, request.server, request.tries) for request in self._open()
+        )
         return SynodClientView(
             self._name, self._client_id, waiting, self._chosen, self._done, self._failed, self._unknown
         )

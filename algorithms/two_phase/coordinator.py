@@ -111,15 +111,15 @@ class Coordinator:
     def _recover(self, saved: Saved) -> list[Effect]:
         """Repeat unconfirmed decisions. Without a decision nobody can have committed, so it is safe to abort."""
         found = [cell.value for cell in saved.cells if isinstance(cell.value, Standing)]
-        self.transactions = {each.booking.number: each for each in found}
+        self.transactions = {transaction.booking.number: transaction for transaction in found}
         effects: list[Effect] = []
-        for each in found:
-            if each.is_over:
+        for transaction in found:
+            if transaction.is_over:
                 continue
-            if each.commits is None:
-                effects += self._announce(each.booking, commits=False)
+            if transaction.commits is None:
+                effects += self._announce(transaction.booking, commits=False)
             else:
-                effects += self._tell_all(Decision(each.booking, each.commits))
+                effects += self._tell_all(Decision(transaction.booking, transaction.commits))
         return effects
 
     def _save(self, standing: Standing) -> Save:
@@ -127,4 +127,4 @@ class Coordinator:
         return Save(f"transaction {standing.booking.number}", standing)
 
     def _tell_all(self, message: Record) -> list[Send]:
-        return [Send(each, message) for each in self.participants]
+        return [Send(participant, message) for participant in self.participants]

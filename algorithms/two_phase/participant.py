@@ -46,7 +46,7 @@ class Participant:
         match event:
             case Started(saved):
                 self.reservations = {it.name: it.value for it in saved.cells if isinstance(it.value, Reservation)}
-                return [_inquire_later(key) for key, each in self.reservations.items() if each.is_held]
+                return [_inquire_later(key) for key, reservation in self.reservations.items() if reservation.is_held]
             case Received(_, Prepare(booking)):
                 return self._refusal(booking) or self._prepare(booking)
             case Received(source, Decision(booking, commits)):

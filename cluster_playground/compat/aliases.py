@@ -71,7 +71,7 @@ class Aliases:
         # There is no file. A module without a home of its own is looked for in the new homes of its package. It may
         # still be listed, for single names that had left it before the package moved.
         has_home = bool(self._homes_of(name))
-        if not has_home and (homes := [each for home in moved_along if _exists(each := f"{home}.{child}")]):
+        if not has_home and (homes := [candidate for home in moved_along if _exists(candidate := f"{home}.{child}")]):
             self._homes[name] = homes[:1]
         elif not is_listed and name not in self._parents:
             return None
@@ -82,8 +82,10 @@ class Aliases:
 
     def _spec_of_old_path(self, name: str) -> ModuleSpec:
         homes = self._homes_of(name)
-        specs = [spec for each in homes if (spec := find_spec(each)) is not None]
-        is_package = name in self._parents or any(each.submodule_search_locations is not None for each in specs)
+        specs = [spec for module_name in homes if (spec := find_spec(module_name)) is not None]
+        is_package = name in self._parents or any(
+            module_spec.submodule_search_locations is not None for module_spec in specs
+        )
         # An old package is a module of its own. Were it the new package, importing one of its old submodules would
         # set an attribute there, and could replace a function of the same name.
         is_same = len(homes) == 1 and not is_package and name not in self._renamed
@@ -139,7 +141,7 @@ class _Forwarding:
         return _OldModule(spec.name)
 
     def exec_module(self, module: ModuleType) -> None:
-        homes = [import_module(each) for each in self._homes]
+        homes = [import_module(module_name) for module_name in self._homes]
         if self._is_same:
             sys.modules[module.__name__] = homes[0]  # The import statement returns what it finds here.
             return

@@ -28,13 +28,13 @@ if TYPE_CHECKING:
     from playground.session.language.values import Ask
     from playground.session.plugin.faults import ServiceFaults
 
-FaultKind = StrEnum("FaultKind", {each.upper().replace("-", "_"): each for each in LISTED})  # type: ignore[misc]
-RELATIVES = {name: each.comes_with for name, each in KINDS.items() if each.comes_with}
-OF_THE_LEADER = {name: each.of_leader for name, each in KINDS.items() if each.of_leader}
-SEVERE = tuple(name for name, each in KINDS.items() if each.takes_out)
-LATE = tuple(name for name, each in KINDS.items() if each.is_late)
-OF_CLIENTS = tuple(name for name, each in KINDS.items() if each.hits == "client")
-SEQUENCES = tuple(name for name, each in PROFILES.items() if each.is_thorough)
+FaultKind = StrEnum("FaultKind", {name.upper().replace("-", "_"): name for name in LISTED})  # type: ignore[misc]
+RELATIVES = {name: kind.comes_with for name, kind in KINDS.items() if kind.comes_with}
+OF_THE_LEADER = {name: kind.of_leader for name, kind in KINDS.items() if kind.of_leader}
+SEVERE = tuple(name for name, kind in KINDS.items() if kind.takes_out)
+LATE = tuple(name for name, kind in KINDS.items() if kind.is_late)
+OF_CLIENTS = tuple(name for name, kind in KINDS.items() if kind.hits == "client")
+SEQUENCES = tuple(name for name, profile in PROFILES.items() if profile.is_thorough)
 CALM = PROFILES["swarm"].calm_runs
 USUAL = PROFILES[PROGRAMS].times
 
@@ -67,11 +67,17 @@ def _on_a_node(described: Description) -> NodeFault:
     return NodeFault(described.written, made, described.suits)
 
 
-OF_NODES = {each.name: _on_a_node(each) for each in DESCRIPTIONS if each.subject == "nodes"}
+OF_NODES = {description.name: _on_a_node(description) for description in DESCRIPTIONS if description.subject == "nodes"}
 OF_LINKS = {
-    each.name: LinkFault(each.written, each.fault) for each in DESCRIPTIONS if each.subject == "links" and each.fault
+    description.name: LinkFault(description.written, description.fault)
+    for description in DESCRIPTIONS
+    if description.subject == "links" and description.fault
 }
-OF_MESSAGES = {each.name: each.fault for each in DESCRIPTIONS if each.subject == "MESSAGE" and each.fault}
+OF_MESSAGES = {
+    description.name: description.fault
+    for description in DESCRIPTIONS
+    if description.subject == "MESSAGE" and description.fault
+}
 
 
 def drawn_faults(
@@ -125,9 +131,9 @@ class FaultGenerator(Picker):
         minority = (len(servers) - 1) // 2
         self.liars = shuffled[:minority]
         self.honest = shuffled[minority:]
-        self._own = {kind: each for each in own for kind in each.kinds}
-        for each in own:
-            each.begin(self)
+        self._own = {kind: faults for faults in own for kind in faults.kinds}
+        for faults in own:
+            faults.begin(self)
 
     def gap(self) -> int:
         return self.exponential(self.chaos.gap)

@@ -69,7 +69,7 @@ def lag(world: World, service: str, group: Group) -> int:
 
 def absences(servers: Servers, missing: Sequence[str]) -> list[str]:
     """`Servers.absences` as clauses."""
-    return [each.clause for each in servers.absences(missing)]
+    return [absence.clause for absence in servers.absences(missing)]
 
 
 def moves_by_step(moves: Sequence[Move], steps: Sequence[Step]) -> dict[range, list[Move]]:

@@ -54,14 +54,14 @@ class BrokerOffline:
 
     def changes(self, topic: str) -> int:
         """How many times a partition of the topic got another leader."""
-        return sum(each.changes for each in self._seats(topic))
+        return sum(seat.changes for seat in self._seats(topic))
 
     def time(self, topic: str) -> int:
         """The total time that the topic's partitions had no leader, up to now (us)."""
-        return sum(each.time_vacant(self._world.now) for each in self._seats(topic))
+        return sum(seat.time_vacant(self._world.now) for seat in self._seats(topic))
 
     def _seats(self, topic: str) -> list[Seat]:
-        return [each for key, each in Timeline.of(self._world, self._service).shards.items() if key.topic == topic]
+        return [seat for key, seat in Timeline.of(self._world, self._service).shards.items() if key.topic == topic]
 
 
 def why_nobody_leads(world: World, service: str, candidate: str) -> str:

@@ -39,7 +39,7 @@ class Clients(NamedTuple):
         if not harm:
             return self.wordings
         damage = f"{harm[0].upper()}{harm[1:]}."
-        return (*(f"{damage} {each}" for each in self.wordings), damage)
+        return (*(f"{damage} {wording}" for wording in self.wordings), damage)
 
 
 class Part(NamedTuple):

@@ -54,12 +54,12 @@ def _fold(system: Any) -> None:
             force_setattr(system, "api_version", value)
         else:
             _override(system, old, value)
-    if not all(_implements(system.machines, each) for each in ("server", "client")):
+    if not all(_implements(system.machines, method) for method in ("server", "client")):
         raise TypeError(f"The system {system.name} needs `machines` with the methods `server` and `client`.")
 
 
 def _implements(part: object, method: str) -> bool:
-    return method in vars(part) or sum(method in vars(each) for each in type(part).__mro__) > 1
+    return method in vars(part) or sum(method in vars(base) for base in type(part).__mro__) > 1
 
 
 def _override(system: Any, old: str, value: Any) -> None:
@@ -93,7 +93,7 @@ class AcceptsFlatKeywords(msgspec.StructMeta):
     """Gives `System` the flat keywords. Its source, and so a type checker, shows only the parts."""
 
     def __new__(cls, name: str, bases: tuple[type, ...], body: dict[str, Any], **options: Any) -> Any:
-        if any(isinstance(each, cls) for each in bases):  # A subclass inherits them.
+        if any(isinstance(base, cls) for base in bases):  # A subclass inherits them.
             return super().__new__(cls, name, bases, body, **options)
         # They must be real fields, or `replace` would refuse them. Properties then take the place of their slots.
         keywords = dict.fromkeys(("seam", *PLACES), msgspec.UNSET)

@@ -17,7 +17,7 @@ from algorithms.machine import Record
 from playground.io.tables import Table
 from playground.session.stored_workloads import MIX, ORDER, RANGES, TYPES, UNUSED, refuse_strange, strange_to
 
-OF_OTHERS = tuple(each for each in MIX if each != "lock")
+OF_OTHERS = tuple(operation for operation in MIX if operation != "lock")
 _DEFAULTS = UNUSED | {"get": 4, "put": 3, "cas": 2, "append": 1}
 
 
@@ -95,7 +95,7 @@ def _values(workload: Any) -> dict[str, Any]:
 def _later_defaults(kind: Any) -> dict[str, Any]:
     if not kind.__module__.startswith("playground."):
         return {}
-    return {each.name: each.default for each in fields(kind) if each.name not in flat_workload().__struct_fields__}
+    return {field.name: field.default for field in fields(kind) if field.name not in flat_workload().__struct_fields__}
 
 
 def flattened(workload: Any) -> Any:

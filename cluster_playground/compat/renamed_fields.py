@@ -35,7 +35,7 @@ class AcceptsOldField(msgspec.StructMeta):
     __struct_defaults__ = _without_last("__struct_defaults__")
 
     def __new__(cls, name: str, bases: tuple[type, ...], body: dict[str, Any], **options: Any) -> Any:
-        if any(isinstance(each, cls) for each in bases):  # A subclass inherits it.
+        if any(isinstance(base, cls) for base in bases):  # A subclass inherits it.
             return super().__new__(cls, name, bases, body, **options)
         names = new_names(MEMBERS[f"{body['__module__']}:{name}"])
         ((old, new),) = (pair for pair in names.items() if pair[1] in body["__annotations__"])

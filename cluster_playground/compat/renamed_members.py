@@ -50,7 +50,7 @@ MEMBERS = {
 
 def new_names(pairs: str) -> dict[str, str]:
     """An entry of `MEMBERS`, as the new name by the old one."""
-    return dict(each.split("=") for each in pairs.split())
+    return dict(pair.split("=") for pair in pairs.split())
 
 
 def add_old_members(module: ModuleType, classes: Mapping[str, str]) -> None:

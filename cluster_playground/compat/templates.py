@@ -69,7 +69,7 @@ class Template:
 
     def values(self, text: str) -> dict[str, str] | None:
         """The values in the text, by their examples; None if it does not fit."""
-        found = all(each in text for each in self.fixed) and self._pattern.fullmatch(text)
+        found = all(fragment in text for fragment in self.fixed) and self._pattern.fullmatch(text)
         return dict(zip(self.slots, found.groups(), strict=True)) if found else None
 
 
@@ -102,36 +102,36 @@ class Sentences:
     def tables(self) -> Iterator[Sentences]:
         """This table and all that it shares."""
         yield self
-        for each in self._shared:
-            yield from each.tables()
+        for table in self._shared:
+            yield from table.tables()
 
     @cached_property
     def events(self) -> list[Template]:
         """Its own templates of events, as they are written."""
-        of_clients = (Template(*each, of_client=True) for each in self._client_events)
-        return [*(Template(*each) for each in self._events), *of_clients]
+        of_clients = (Template(*event, of_client=True) for event in self._client_events)
+        return [*(Template(*event) for event in self._events), *of_clients]
 
     @cached_property
     def phrases(self) -> list[Template]:
         """Its own templates of phrases, as they are written."""
-        return [Template(*each) for each in self._phrases]
+        return [Template(*phrase) for phrase in self._phrases]
 
     @cached_property
     def _all_events(self) -> list[Template]:
-        return _by_precedence(each for table in self.tables() for each in table.events)
+        return _by_precedence(template for table in self.tables() for template in table.events)
 
     @cached_property
     def _all_phrases(self) -> list[Template]:
-        return _by_precedence(each for table in self.tables() for each in table.phrases)
+        return _by_precedence(template for table in self.tables() for template in table.phrases)
 
     def examples(self, subject: str) -> Iterator[tuple[str, str]]:
         """A sentence for each template, with the template of its short text."""
         for table in self.tables():
-            for each in table.events:
-                yield self.sentence(each.example, subject) or each.example, each.short
-            for each in table.phrases:
-                whole = self.sentence(each.within.replace("{}", each.example), subject)
-                yield whole or f"(part of a sentence) {self.phrase(each.example, subject)}", each.short
+            for template in table.events:
+                yield self.sentence(template.example, subject) or template.example, template.short
+            for template in table.phrases:
+                whole = self.sentence(template.within.replace("{}", template.example), subject)
+                yield whole or f"(part of a sentence) {self.phrase(template.example, subject)}", template.short
 
     def sentence(self, text: str, subject: str, plural: bool = False) -> str | None:
         """The event with this short text as a sentence; None if no template fits."""
@@ -146,9 +146,9 @@ class Sentences:
         return self._reworded(self._all_phrases, text, subject, plural) or text
 
     def _reworded(self, templates: Iterable[Template], text: str, subject: str, plural: bool) -> str | None:
-        for each in templates:
-            if (values := each.values(text)) is not None:
-                return self._filled(each.sentence, values, subject, plural)
+        for template in templates:
+            if (values := template.values(text)) is not None:
+                return self._filled(template.sentence, values, subject, plural)
         return None
 
     def _filled(self, sentence: str, values: dict[str, str], subject: str, plural: bool) -> str:
@@ -173,4 +173,4 @@ class Sentences:
 
 
 def _by_precedence(templates: Iterable[Template]) -> list[Template]:
-    return sorted(templates, key=lambda each: (not each.fixed[0], -sum(map(len, each.fixed))))
+    return sorted(templates, key=lambda template: (not template.fixed[0], -sum(map(len, template.fixed))))

@@ -51,7 +51,7 @@ class WaitingRoom:
 
 def _below(task: Task) -> list[Task]:
     children = [child for nursery in task.child_nurseries for child in sorted(nursery.child_tasks, key=_name)]
-    return [task, *(each for child in children for each in _below(child))]
+    return [task, *(descendant for child in children for descendant in _below(child))]
 
 
 def _name(task: Task) -> str:

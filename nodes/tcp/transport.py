@@ -378,7 +378,7 @@ class Transport:
 
     def end_processes(self, node: Node) -> None:
         """Close the sockets of the node's services that no longer run. Without power, they just vanish."""
-        for socket in [each for each in self._sockets.values() if each.link.source == node.name]:
+        for socket in [socket for socket in self._sockets.values() if socket.link.source == node.name]:
             if not self._answers(node.name, socket.service):
                 self._forget(socket)
             elif socket.service not in node.machines and not socket.is_closed:

@@ -26,7 +26,7 @@ def call_in(turn: Turn) -> Asked | Invoke | None:
 
 def services_with(world: World, kind: type) -> tuple[str, ...]:
     """The services that have a running machine of this class, in the order of the world's nodes."""
-    machines = (each for node in world.nodes.values() for each in node.machines.items())
+    machines = (entry for node in world.nodes.values() for entry in node.machines.items())
     return tuple(dict.fromkeys(service for service, machine in machines if isinstance(machine, kind)))
 
 

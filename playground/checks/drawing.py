@@ -38,7 +38,7 @@ class Proof(Record, frozen=True):
     @classmethod
     def of(cls, anomaly: str, clause: str, *operations: Operation) -> Proof:
         """The proof from the culprit and the other operations, in any order and with repetitions."""
-        by_position = {each.began: each for each in operations}
+        by_position = {operation.began: operation for operation in operations}
         return cls(
             anomaly, f"{anomaly}: {clause}.", tuple(by_position[at] for at in sorted(by_position)), operations[0]
         )
@@ -66,8 +66,8 @@ def _step(step: Any) -> str:
     """A step of a transaction as the literature writes it: `r(x, 1)`."""
     if not isinstance(step, list) or not step:
         return short(element(step))
-    parts = [each if isinstance(each, str) and each.isalnum() else short(element(each)) for each in step[:2]]
-    return f"{parts[0]}({', '.join((*parts[1:], *(short(element(each)) for each in step[2:])))})"
+    parts = [part if isinstance(part, str) and part.isalnum() else short(element(part)) for part in step[:2]]
+    return f"{parts[0]}({', '.join((*parts[1:], *(short(element(part)) for part in step[2:])))})"
 
 
 def _outcome(operation: Operation) -> str:
@@ -117,14 +117,14 @@ def proof_of(witness: Witness) -> Proof:
 
 def proof_text(proof: Proof) -> str:
     """The sentence, the operations as bars, the cycle if there is one, and the reasons."""
-    parts = [proof.sentence], _bars(proof), _cycle(proof), [f"  {each}" for each in proof.reasons]
+    parts = [proof.sentence], _bars(proof), _cycle(proof), [f"  {reason}" for reason in proof.reasons]
     return "\n\n".join("\n".join(lines) for lines in parts if lines)
 
 
 def _cycle(proof: Proof) -> list[str]:
     if not proof.cycle:
         return []
-    chain = "> ".join(f"T{each.began} ──{kind}──" for each, kind in proof.cycle)
+    chain = "> ".join(f"T{operation.began} ──{kind}──" for operation, kind in proof.cycle)
     return [f"  ┌─> {chain}┐", f"  └{'─' * (len(chain) + 3)}┘"]
 
 
@@ -132,21 +132,23 @@ def _bars(proof: Proof) -> list[str]:
     half = MOST_ROWS // 2
     count = len(proof.operations)
     operations = [
-        each for at, each in enumerate(proof.operations) if not half <= at < count - half or each == proof.culprit
+        operation
+        for at, operation in enumerate(proof.operations)
+        if not half <= at < count - half or operation == proof.culprit
     ]
-    several = len({each.key for each in operations}) > 1
-    names = [value_text(each.process) for each in operations]
-    calls = [label(each, several) for each in operations]
+    several = len({operation.key for operation in operations}) > 1
+    names = [value_text(operation.process) for operation in operations]
+    calls = [label(operation, several) for operation in operations]
     widest = max(7, *map(len, names))
     longest = max(map(len, calls))
-    ticks = {at: rank for rank, at in enumerate(sorted({at for each in operations for at in _ends(each)}))}
+    ticks = {at: rank for rank, at in enumerate(sorted({at for operation in operations for at in _ends(operation)}))}
     width = max(1, min(4, (min(COLUMNS, 80 - longest) - 1) // max(1, len(ticks) - 1)))
-    where = [span(each) for each in operations]
+    where = [span(operation) for operation in operations]
     place = max(len("lines"), *map(len, where))
     lines = [f"  {'lines':<{place}}  {'process':<{widest}}  operation"]
-    for index, each in enumerate(operations):
-        bar = _bar(each, ticks, width)
-        mark = f"  <- cannot be placed{_answered(each)}" if each == proof.culprit else ""
+    for index, operation in enumerate(operations):
+        bar = _bar(operation, ticks, width)
+        mark = f"  <- cannot be placed{_answered(operation)}" if operation == proof.culprit else ""
         lines.append(f"  {where[index]:<{place}}  {names[index]:<{widest}}  {calls[index]:<{longest}}  {bar}{mark}")
     if count > len(operations):
         lines.insert(half + 1, f"  ... {count - len(operations):,} more; --json and --html have them all")

@@ -94,17 +94,23 @@ def cycles(graph: Graph, kinds: int = EVERY_KIND, through: int = EVERY_KIND) -> 
 def process_order(operations: Sequence[Operation]) -> Iterator[tuple[int, int]]:
     """The places of operations that a process did one after the other. Nothing follows one with an unknown end."""
     last: dict[object, int] = {}
-    for place, each in enumerate(operations):
-        if each.process in last:
-            yield last[each.process], place
-        if each.outcome == "ok":
-            last[each.process] = place
+    for place, operation in enumerate(operations):
+        if operation.process in last:
+            yield last[operation.process], place
+        if operation.outcome == "ok":
+            last[operation.process] = place
 
 
 def realtime_order(operations: Sequence[Operation]) -> Iterator[tuple[int, int]]:
     """The transitive reduction of "ended before the other began": at most one edge a process into each operation."""
-    marks = [(each.began, False, place) for place, each in enumerate(operations) if each.began != each.ended]
-    marks += [(each.ended or 0, True, place) for place, each in enumerate(operations) if each.outcome == "ok"]
+    marks = [
+        (operation.began, False, place)
+        for place, operation in enumerate(operations)
+        if operation.began != operation.ended
+    ]
+    marks += [
+        (operation.ended or 0, True, place) for place, operation in enumerate(operations) if operation.outcome == "ok"
+    ]
     # `latest` has the ended operations that no other ended one follows, and a new one needs edges only from these.
     # When it ends, it takes the place of those that came `before` it.
     latest: dict[int, None] = {}

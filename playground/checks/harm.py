@@ -79,13 +79,21 @@ class Harm(Struct):
 
     def add_example(self, read: StaleRead) -> None:
         """Let this read replace the example of its kind, unless that is still new."""
-        kept = [each for each in self.examples if each.is_plain != read.is_plain or read.at < each.at + EXAMPLE_STAYS]
-        if all(each.is_plain != read.is_plain for each in kept):
+        kept = [
+            example
+            for example in self.examples
+            if example.is_plain != read.is_plain or read.at < example.at + EXAMPLE_STAYS
+        ]
+        if all(example.is_plain != read.is_plain for example in kept):
             self.examples = (*kept, read)
 
     def example_since(self, at: int) -> StaleRead | None:
         """The plainest of the `examples` that came after this instant."""
-        return max((each for each in self.examples if each.at > at), key=lambda each: each.is_plain, default=None)
+        return max(
+            (example for example in self.examples if example.at > at),
+            key=lambda example: example.is_plain,
+            default=None,
+        )
 
     @property
     def stale_reads(self) -> int:

@@ -40,7 +40,7 @@ class Horizon:
 
     def of_part(self, text: str) -> int:
         """The last event for which it matters whether `text` has been appended."""
-        return max((end for each, end in zip(self._texts, self._ends, strict=True) if text in each), default=-1)
+        return max((end for line, end in zip(self._texts, self._ends, strict=True) if text in line), default=-1)
 
     def _find(self, state: Atom) -> int:
         last = self._last.get(state, -1)

@@ -99,7 +99,7 @@ class ProtocolInvariants(Generic[S]):
         self._findings = Findings(world)
         for name in world.names:
             self._begin(name, None)
-        self._audits = Audits(max((each.size for each in self._disks.values()), default=0))
+        self._audits = Audits(max((disk.size for disk in self._disks.values()), default=0))
 
     # ------------------------------------------------------------ what a system adds
 
@@ -247,7 +247,7 @@ class ProtocolInvariants(Generic[S]):
             self.promise_changed(turn, state, before)
 
     def _must_be_saved(self, turn: Turn, promise: object) -> None:
-        saves = [each for each in turn.effects if type(each) is Save and each.cell == self.cell and each.sync]
+        saves = [effect for effect in turn.effects if type(effect) is Save and effect.cell == self.cell and effect.sync]
         if not saves or self.promise_in(saves[-1].value) != promise:
             self.broken(turn.node, f'changes its promise without syncing "{self.cell}"', "stable storage")
 
@@ -266,9 +266,9 @@ class ProtocolInvariants(Generic[S]):
         service = self.service
         running = self.world.nodes[turn.node].timers
         changed = {}
-        for each in turn.effects:
-            if type(each) is SetTimer or type(each) is CancelTimer:
-                changed[each.name] = type(each) is SetTimer
+        for effect in turn.effects:
+            if type(effect) is SetTimer or type(effect) is CancelTimer:
+                changed[effect.name] = type(effect) is SetTimer
         for name in self.timers(state):
             if not changed.get(name, (service, name) in running):
                 self.broken(turn.node, f'needs its timer "{name}", which is not running', "timers")
@@ -277,7 +277,7 @@ class ProtocolInvariants(Generic[S]):
 
     def _wrote_unusually(self, turn: Turn, truncates: bool) -> bool:
         writes = _writes_of(turn)
-        kinds = tuple(dict.fromkeys([type(getattr(each, "value", each)) for each in writes]))
+        kinds = tuple(dict.fromkeys([type(getattr(write, "value", write)) for write in writes]))
         if self.cell and len(kinds) > 1:
             self._tried[kinds] += 1
             if self._tried[kinds] <= TRIAL_BOOTS and not self.world.node(turn.node).disk.full:
@@ -332,7 +332,7 @@ class ProtocolInvariants(Generic[S]):
 
 
 def _writes_of(turn: Turn) -> list[Any]:
-    return [each for each in turn.effects if type(each) in WRITES]
+    return [effect for effect in turn.effects if type(effect) in WRITES]
 
 
 def _differing(sentence: str, what: str, one: object, other: object) -> str:
@@ -343,9 +343,9 @@ def _differing(sentence: str, what: str, one: object, other: object) -> str:
 
 def sent(turn: Turn, kind: type[M]) -> Iterator[M]:
     """The messages of this type that a turn sends."""
-    for each in turn.effects:
-        if type(each) is Send and type(each.message) is kind:
-            yield each.message
+    for effect in turn.effects:
+        if type(effect) is Send and type(effect.message) is kind:
+            yield effect.message
 
 
 def source_of(turn: Turn) -> str:

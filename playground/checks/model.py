@@ -60,7 +60,7 @@ def element(value: Any) -> Atom:
     if value.__class__ is int or value.__class__ is str:
         return value
     if value.__class__ is list:
-        return atom(as_value([plain(each) for each in value]))
+        return atom(as_value([plain(item) for item in value]))
     return None if value is msgspec.UNSET else atom(as_value(value))
 
 
@@ -70,7 +70,7 @@ def elements(value: Any, read: Operation) -> list[Atom]:
         return []
     if not isinstance(value, list):
         raise BadLine(read.ended or read.began, f"in this model a read returns a list, not {shown(value)}")
-    return value if set(map(type, value)) <= {int, str} else [element(each) for each in value]
+    return value if set(map(type, value)) <= {int, str} else [element(item) for item in value]
 
 
 def number(value: Any, operation: Operation) -> float:

@@ -50,7 +50,7 @@ class Specification(ABC):
 
     def removable(self, operations: list[Operation]) -> list[list[Operation]]:
         """Groups of operations that can be taken out of any legal order, and leave it legal."""
-        return [[each] for each in operations if self.only_reads(self.call(each))]
+        return [[operation] for operation in operations if self.only_reads(self.call(operation))]
 
     def weaker(self) -> Iterable[Specification]:
         """Objects that allow every order that this one allows, and of whose operations more are removable."""
@@ -104,18 +104,18 @@ class _Search:
         self._prepare(operations)
 
     def _prepare(self, operations: list[Operation]) -> None:
-        marks = [(start_of(each), False, each) for each in operations]
-        marks += [(end_of(each), True, each) for each in operations if each.outcome == "ok"]
+        marks = [(start_of(operation), False, operation) for operation in operations]
+        marks += [(end_of(operation), True, operation) for operation in operations if operation.outcome == "ok"]
         under_way: list[_Step] = []
         begun = 0
-        for position, returns, each in sorted(marks, key=lambda mark: mark[0]):
+        for position, returns, operation in sorted(marks, key=lambda mark: mark[0]):
             if returns:  # The open steps are sorted by their ends, so the first is the one that returns.
                 self.returns.append((under_way, begun))
                 under_way = under_way[1:]
                 continue
-            call = self.specification.call(each)
-            step = _Step(call, end_of(each), position < self.cut, self.specification.only_reads(call))
-            if each.outcome == "ok":
+            call = self.specification.call(operation)
+            step = _Step(call, end_of(operation), position < self.cut, self.specification.only_reads(call))
+            if operation.outcome == "ok":
                 taken = sum(other.bit for other in under_way)
                 step.bit = ~taken & (taken + 1)  # The lowest bit that no open step has.
                 under_way = sorted((*under_way, step), key=lambda other: other.ends)
@@ -180,7 +180,7 @@ class _Search:
 
 def linearizable(specification: Specification, operations: list[Operation], terms: Terms) -> HistoryResult:
     """Whether the operations on one object are linearizable, with a proof if they are not."""
-    operations = [each for each in operations if each.outcome != "fail"]
+    operations = [operation for operation in operations if operation.outcome != "fail"]
     search = _Search(specification, operations)
     legal = search.run(terms.steps or STEPS + STEPS_PER_OPERATION * len(operations), terms)
     if legal is False and terms.explain:
@@ -212,13 +212,17 @@ class _Reduction:
         elif self.specification.is_opaque:
             self.last_return = self.search.dead_end()[0]
             has_cuts = True
-            self._keep([each for each in self.kept if start_of(each) <= self.last_return], 0)
-        any(self._keep(self.kept, self.search.cut, each) for each in self.specification.weaker())
+            self._keep([operation for operation in self.kept if start_of(operation) <= self.last_return], 0)
+        any(self._keep(self.kept, self.search.cut, specification) for specification in self.specification.weaker())
         self._remove()
         whole = self.kept
         self._lessen()
         ends, states = self.search.dead_end()
-        completed = [each for each in self.kept if each.outcome == "ok" and (each.ended == ends or not has_cuts)]
+        completed = [
+            operation
+            for operation in self.kept
+            if operation.outcome == "ok" and (operation.ended == ends or not has_cuts)
+        ]
         last = max(completed, key=end_of)
         name = self.specification.name
         reasons = []
@@ -247,17 +251,19 @@ class _Reduction:
     def _cut_the_end(self) -> None:
         """What is still open becomes unknown. If the proof needs the results of those, the cut moves past them."""
         ends = self.search.dead_end()[0]
-        last_open = max(end_of(each) for each in self.kept if each.began <= ends and each.outcome == "ok")
+        last_open = max(
+            end_of(operation) for operation in self.kept if operation.began <= ends and operation.outcome == "ok"
+        )
         for cut in (ends, last_open):
-            if self._keep([as_of(each, cut) for each in self.kept if each.began <= cut], 0):
+            if self._keep([as_of(operation, cut) for operation in self.kept if operation.began <= cut], 0):
                 return
 
     def _cut_the_beginning(self) -> None:
         """Double the distance from the end until the rest is illegal, then bisect."""
-        cuts = [each.began for each in reversed(self.kept)]
+        cuts = [operation.began for operation in reversed(self.kept)]
 
         def suffices(place: int) -> bool:
-            return self._keep([each for each in self.kept if end_of(each) >= cuts[place]], cuts[place])
+            return self._keep([operation for operation in self.kept if end_of(operation) >= cuts[place]], cuts[place])
 
         legal = -1
         illegal = 0
@@ -273,8 +279,8 @@ class _Reduction:
         before = self.search, self.kept
         for place in range(len(self.kept)):
             while any(
-                self._keep([*self.kept[:place], each, *self.kept[place + 1 :]], self.search.cut)
-                for each in self.specification.lesser(self.kept[place])
+                self._keep([*self.kept[:place], candidate, *self.kept[place + 1 :]], self.search.cut)
+                for candidate in self.specification.lesser(self.kept[place])
             ):
                 pass
         if self.kept is not before[1]:
@@ -291,5 +297,5 @@ class _Reduction:
             size = (size + 1) // 2
             groups = self.specification.removable(self.kept)
             for place in range(0, len(groups), size):
-                gone = {each.began for group in groups[place : place + size] for each in group}
-                self._keep([each for each in self.kept if each.began not in gone], self.search.cut)
+                gone = {operation.began for group in groups[place : place + size] for operation in group}
+                self._keep([operation for operation in self.kept if operation.began not in gone], self.search.cut)

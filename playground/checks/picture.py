@@ -69,10 +69,10 @@ def operations_svg(
     Those that are `marked` stand out, and `culprit` is labelled as the one that cannot be placed. Of a long history,
     only the part around them is drawn.
     """
-    chosen = {each.began: each for each in (*marked, *([culprit] if culprit else ()))}
-    place = bisect_left(operations, max(chosen, default=0), key=lambda each: each.began)
+    chosen = {operation.began: operation for operation in (*marked, *([culprit] if culprit else ()))}
+    place = bisect_left(operations, max(chosen, default=0), key=lambda operation: operation.began)
     first = max(0, min(place + MOST // 5, len(operations)) - MOST)
-    shown = chosen | {each.began: each for each in operations[first : first + MOST]}
+    shown = chosen | {operation.began: operation for operation in operations[first : first + MOST]}
     parts = [_lanes([shown[began] for began in sorted(shown)], set(chosen), culprit)]
     if len(shown) < len(operations):
         parts.append(_paragraphs([f"{len(shown)} of {counted(len(operations), 'operation')}"], "dim"))
@@ -109,8 +109,10 @@ def _context_svg(result: HistoryResult) -> Svg:
     if not result.proofs:
         return operations_svg(result.history)
     proof = result.proofs[0]
-    keys = {each.key for each in proof.operations}
-    return operations_svg([each for each in result.history if each.key in keys], proof.operations, proof.culprit)
+    keys = {operation.key for operation in proof.operations}
+    return operations_svg(
+        [operation for operation in result.history if operation.key in keys], proof.operations, proof.culprit
+    )
 
 
 def _text(x: float, y: float, text: str, style: str | None = None, anchor: str | None = None) -> Svg:
@@ -130,7 +132,7 @@ def _svg(parts: list[Part], title: str) -> Svg:
 
 
 def _paragraphs(sentences: Iterable[str], style: str | None = None) -> Part:
-    lines = [line for each in sentences for line in textwrap.wrap(each, 110)]
+    lines = [line for sentence in sentences for line in textwrap.wrap(sentence, 110)]
     elements = [_text(0, 12 + 17 * row, line, style) for row, line in enumerate(lines)]
     return elements, CHARACTER * max(map(len, lines), default=0), 17 * len(lines)
 
@@ -141,36 +143,38 @@ def _drawn(proof: Proof) -> list[Part]:
 
 def _lanes(operations: Sequence[Operation], marked: set[int], culprit: Operation | None) -> Part:
     """A bar for each operation. One with an unknown outcome trails off, since it may take effect at any later time."""
-    rows = {process: ROW * row for row, process in enumerate(dict.fromkeys(each.process for each in operations))}
+    rows = {
+        process: ROW * row for row, process in enumerate(dict.fromkeys(operation.process for operation in operations))
+    }
     names = {process: brief(f"process {process}", 24) for process in rows}
-    several = len({each.key for each in operations}) > 1
-    labels = {each.began: label(each, several) for each in operations}
+    several = len({operation.key for operation in operations}) > 1
+    labels = {operation.began: label(operation, several) for operation in operations}
     left = CHARACTER * max(map(len, names.values()), default=0) + GAP
     bars = _extents(operations, labels, left)
     width = max((max(end, start + 120) for start, end in bars.values()), default=left) + GAP
     elements = [element("path", class_="lane", d=f"M{left:.0f} {y + BAR / 2}H{width:.0f}") for y in rows.values()]
     elements += [_text(0, y + 15, names[process], "dim") for process, y in rows.items()]
-    for each in operations:
-        (start, end) = bars[each.began]
-        y = rows[each.process]
-        is_culprit = culprit is not None and each.began == culprit.began
-        role = "culprit" if is_culprit else "aside" if marked and each.began not in marked else ""
-        when = f", at {each.invoked_at / 1e6:.6f} s" if each.invoked_at is not None else ""
-        bar = [element("title", f"lines {span(each)}{when}")]
-        if end_of(each) == NEVER:
+    for operation in operations:
+        (start, end) = bars[operation.began]
+        y = rows[operation.process]
+        is_culprit = culprit is not None and operation.began == culprit.began
+        role = "culprit" if is_culprit else "aside" if marked and operation.began not in marked else ""
+        when = f", at {operation.invoked_at / 1e6:.6f} s" if operation.invoked_at is not None else ""
+        bar = [element("title", f"lines {span(operation)}{when}")]
+        if end_of(operation) == NEVER:
             bar.append(element("path", class_="trail", d=f"M{end:.0f} {y + BAR / 2}H{width:.0f}"))
         bar.append(element("rect", x=round(start), y=y, width=round(end - start), height=BAR, rx=4))
-        bar.append(_text(start + 6, y + 15, labels[each.began]))
+        bar.append(_text(start + 6, y + 15, labels[operation.began]))
         if is_culprit:
             bar.append(_text(start, y + BAR + 12, "cannot be placed", "bad"))
-        elements.append(element("g", *bar, class_=f"op {each.outcome} {role}"))
+        elements.append(element("g", *bar, class_=f"op {operation.outcome} {role}"))
     return elements, width, ROW * len(rows)
 
 
 def _extents(operations: Sequence[Operation], labels: dict[int, str], x: float) -> dict[int, tuple[float, float]]:
     """Where each bar begins and ends: every event is right of the one before, and every label fits."""
-    marks = [(each.began, False, each.began) for each in operations]
-    marks += [(each.ended or each.began, True, each.began) for each in operations]
+    marks = [(operation.began, False, operation.began) for operation in operations]
+    marks += [(operation.ended or operation.began, True, operation.began) for operation in operations]
     bars: dict[int, tuple[float, float]] = {}
     for _, ends, began in sorted(marks):
         x += GAP
@@ -192,7 +196,7 @@ def _cycle(proof: Proof) -> Part:
         return (18 + 20 * abs(math.sin(angle))) / radius
 
     elements = []
-    for place, (each, kind) in enumerate(proof.cycle):
+    for place, (operation, kind) in enumerate(proof.cycle):
         angle = place * turn
         last = angle + turn - clearance(angle + turn)
         (x, y) = at(angle)
@@ -205,6 +209,6 @@ def _cycle(proof: Proof) -> Part:
             element("path", class_="edge", d=f"M{x1:.0f} {y1:.0f}A{radius} {radius} 0 0 1 {x2:.0f} {y2:.0f}"),
             element("path", class_="bad", d="M0 -3l5 10h-10z", transform=tip),
             _text(x3, y3 + 4, kind, "bad", "middle"),
-            element("g", box, _text(x, y + 4, f"T{each.began}", anchor="middle"), class_="op"),
+            element("g", box, _text(x, y + 4, f"T{operation.began}", anchor="middle"), class_="op"),
         ]
     return elements, 2 * radius + 160, 2 * radius + 44

@@ -166,12 +166,12 @@ class Search:
             return False
         steps = problem.events[number].open
         now = problem.at(number)
-        possible = {state, *(each.new for each in steps if each.changes and not taken & each.bit)}
-        for each in steps:
-            if each.kind in (GET, CAS) and not done & each.bit and each.old not in possible:
-                unknown = problem.leading_to.get(each.old, {}).values()
-                if self._last_write.get(each.old, -1) < now and not any(group.bits & ~used for group in unknown):
-                    returns = bisect_left(range(len(problem.events)), each.ends, key=problem.at)
+        possible = {state, *(step.new for step in steps if step.changes and not taken & step.bit)}
+        for step in steps:
+            if step.kind in (GET, CAS) and not done & step.bit and step.old not in possible:
+                unknown = problem.leading_to.get(step.old, {}).values()
+                if self._last_write.get(step.old, -1) < now and not any(group.bits & ~used for group in unknown):
+                    returns = bisect_left(range(len(problem.events)), step.ends, key=problem.at)
                     self.furthest = max(self.furthest, returns)
                     return True
         return False
@@ -180,9 +180,9 @@ class Search:
     def _last_write(self) -> dict[State, int]:
         """By value: the position at which the last step with a known end that writes it is invoked."""
         writes = sorted(
-            (each for each in self.problem.events if each.step.changes), key=lambda each: each.operation.began
+            (event for event in self.problem.events if event.step.changes), key=lambda event: event.operation.began
         )
-        return {each.step.new: each.operation.began for each in writes}
+        return {write.step.new: write.operation.began for write in writes}
 
     def _branch(self, number: int, done: int, taken: int, used: int, state: State) -> None:
         """Push every continuation from a return onto the stack, the most promising one last."""

@@ -64,8 +64,8 @@ class StaleReads:
         elif f in READS and key in self._registers:
             self._open[name] = f, self._registers[key], None, self._registers[key].newest
         elif f not in READS and f not in HARMLESS:
-            for each in str(key).split() if f == "multi" else (key,):
-                self._register(each).is_plain = False
+            for single_key in str(key).split() if f == "multi" else (key,):
+                self._register(single_key).is_plain = False
 
     def _register(self, key: Key) -> _Register:
         return self._registers.get(key) or self._registers.setdefault(key, _Register())
@@ -111,12 +111,12 @@ def stale_reads(operations: Iterable[Operation]) -> list[Operation]:
     history = list(operations)
     finder = StaleReads()
     found = []
-    events = [(each.began, False, place) for place, each in enumerate(history)]
-    events += [(each.ended, True, place) for place, each in enumerate(history) if each.ended is not None]
+    events = [(operation.began, False, place) for place, operation in enumerate(history)]
+    events += [(operation.ended, True, place) for place, operation in enumerate(history) if operation.ended is not None]
     for _, is_end, place in sorted(events):
-        each = history[place]
+        current = history[place]
         if not is_end:
-            finder.begin(place, each.f, each.key, each.argument)
-        elif finder.end(place, each.outcome, each.result):
-            found.append(each)
+            finder.begin(place, current.f, current.key, current.argument)
+        elif finder.end(place, current.outcome, current.result):
+            found.append(current)
     return found

@@ -114,8 +114,8 @@ class Problem:
     """
 
     def __init__(self, operations: Sequence[Operation], tell_all_apart: bool = False, initial: Atom = None) -> None:
-        self.appends = "append" in [each.f for each in operations]
-        operations = [each for each in operations if each.outcome != "fail"]
+        self.appends = "append" in [operation.f for operation in operations]
+        operations = [operation for operation in operations if operation.outcome != "fail"]
         self.needs = Needs(operations, self.appends, tell_all_apart)
         self.initial: State = initial
         self.events: list[Event] = []
@@ -126,9 +126,15 @@ class Problem:
         self.unknown_appends = False
         self._unknown_count = 0
         self._effects: dict[tuple[int, Atom, State | str], int] = {}
-        self.refused = "refused" in [each.outcome for each in operations]
+        self.refused = "refused" in [operation.outcome for operation in operations]
         """Whether some operation can distinguish any two values, even values that were never read."""
-        self._walk([each for each in operations if self.refused or each.outcome != "info" or self._matters(each)])
+        self._walk(
+            [
+                operation
+                for operation in operations
+                if self.refused or operation.outcome != "info" or self._matters(operation)
+            ]
+        )
         self.horizon = None if tell_all_apart else Horizon(self._asked(GET, CAS, REFUSED_CAS), self.appends)
         self.refusals = Horizon(self._asked(REFUSED_CAS) if self.refused else (), self.appends)
         if self.unknown and self.horizon is not None:
@@ -199,7 +205,7 @@ class Problem:
     def _look_ahead(self, horizon: Horizon) -> None:
         """Determine for every event which steps with an unknown end can only lead to dead states."""
         steps = [step for group in self.unknown.values() for step in group.steps if step.kind != CAS]
-        spoilers, unrefused = (_bits_behind(each, steps, len(self.events)) for each in (horizon, self.refusals))
+        spoilers, unrefused = (_bits_behind(bound, steps, len(self.events)) for bound in (horizon, self.refusals))
         for event, spoiling, harmless in zip(self.events, spoilers, unrefused, strict=False):
             event.spoilers = spoiling
             event.unrefused = harmless
@@ -234,8 +240,8 @@ class Problem:
 
 def _marks(operations: list[Operation]) -> list[tuple[int, Operation, bool]]:
     """The invocations and the returns in their order: position, operation, and whether it is the return."""
-    marks = [(each.began, each, False) for each in operations]
-    marks += [(each.ended or NEVER, each, True) for each in operations if each.outcome != "info"]
+    marks = [(operation.began, operation, False) for operation in operations]
+    marks += [(operation.ended or NEVER, operation, True) for operation in operations if operation.outcome != "info"]
     return sorted(marks, key=_position)
 
 

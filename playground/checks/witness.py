@@ -96,8 +96,12 @@ def refuted(operations: list[Operation], ends: int, steps: int, expired: Callabl
 
 def _prefix(operations: list[Operation], ends: int) -> tuple[list[Operation], Operation]:
     """The history as it was known at the position `ends`, and the operation that ends there."""
-    prefix = [as_of(each, ends) for each in operations if each.began < ends and not _did_nothing(each, ends)]
-    return prefix, next(each for each in prefix if each.ended == ends)
+    prefix = [
+        as_of(operation, ends)
+        for operation in operations
+        if operation.began < ends and not _did_nothing(operation, ends)
+    ]
+    return prefix, next(operation for operation in prefix if operation.ended == ends)
 
 
 def _did_nothing(operation: Operation, ends: int) -> bool:
@@ -131,7 +135,7 @@ class _Shrinking:
         self.patience = patience
         self.expired = expired
         self.left = STEPS
-        self.appends = any(each.f == "append" for each in operations)
+        self.appends = any(operation.f == "append" for operation in operations)
         self.open: list[Operation] = []
         """Operations that may be removable."""
         self.sure = True
@@ -149,7 +153,7 @@ class _Shrinking:
     def run(self) -> None:
         self.narrow()
         needed = self._needed()
-        self.open = [each for each in self.kept if each.began not in needed]
+        self.open = [operation for operation in self.kept if operation.began not in needed]
         size = len(self.open)
         while size > 1:
             size = (size + 1) // 2
@@ -171,17 +175,24 @@ class _Shrinking:
         return self._with_sources([self.last]) | {self.since}
 
     def _cut_the_past(self) -> None:
-        puts = [each for each in reversed(self.kept) if each.f == "put" and end_of(each) < self.last.began]
+        puts = [
+            operation
+            for operation in reversed(self.kept)
+            if operation.f == "put" and end_of(operation) < self.last.began
+        ]
         place = 0
         while place < len(puts) and not self._over():
             put = puts[place]
             place = place + 1 + place // 8
             rest = [
-                each for each in self.kept if each.began > end_of(put) or (changes(each) and end_of(each) > put.began)
+                operation
+                for operation in self.kept
+                if operation.began > end_of(put) or (changes(operation) and end_of(operation) > put.began)
             ]
             # A cas that overlaps the put may have come before it, and have found a value that is cut off.
             if not any(
-                each.f == "cas" and each.outcome == "ok" and each.began < end_of(put) for each in rest
+                operation.f == "cas" and operation.outcome == "ok" and operation.began < end_of(put)
+                for operation in rest
             ) and self._illegal(rest):
                 self.kept = rest
                 self.since = put.began
@@ -196,7 +207,7 @@ class _Shrinking:
         costs = 0
         for other in others[:MOST_GUESSES]:
             seen = needed | self._with_sources([other])
-            guess = [each for each in self.kept if each.began in seen]
+            guess = [operation for operation in self.kept if operation.began in seen]
             costs += len(guess)
             if costs > MOST_GUESSED or self._over():
                 return
@@ -206,26 +217,26 @@ class _Shrinking:
 
     def _with_sources(self, observers: list[Operation]) -> set[int]:
         """The positions of `observers` and, transitively, of all operations whose effects they may have seen."""
-        needed = {each.began for each in observers}
+        needed = {observer.began for observer in observers}
         while observers:
-            observers = [each for each in self._sources(observers) if each.began not in needed]
-            needed.update(each.began for each in observers)
+            observers = [source for source in self._sources(observers) if source.began not in needed]
+            needed.update(observer.began for observer in observers)
         return needed
 
     def _sources(self, observers: list[Operation]) -> list[Operation]:
-        if any(each.outcome == "refused" for each in observers):
-            return [each for each in self.kept if changes(each)]
-        asked = {expected(each) for each in observers if observes(each)}
+        if any(observer.outcome == "refused" for observer in observers):
+            return [operation for operation in self.kept if changes(operation)]
+        asked = {expected(observer) for observer in observers if observes(observer)}
         if self.appends:
-            return [each for each in self.kept if changes(each) and self._made(asked, [each])]
-        return [each for value in asked for each in self._writers_of(value)]
+            return [operation for operation in self.kept if changes(operation) and self._made(asked, [operation])]
+        return [writer for value in asked for writer in self._writers_of(value)]
 
     def _writers_of(self, value: Atom) -> list[Operation]:
         if self._indexed is not self.kept:
             self._indexed = self.kept
             self._writers = {}
-            for each in filter(changes, self.kept):
-                self._writers.setdefault(arguments(each)[1], []).append(each)
+            for operation in filter(changes, self.kept):
+                self._writers.setdefault(arguments(operation)[1], []).append(operation)
         return self._writers.get(value, [])
 
     # ------------------------------------------------------------ from above
@@ -240,36 +251,42 @@ class _Shrinking:
                 self.sure = False
                 return False
             gone = self._with_onlookers(self.open[place : place + size])
-            if self.last.began in gone or not self._illegal([each for each in self.kept if each.began not in gone]):
+            if self.last.began in gone or not self._illegal(
+                [operation for operation in self.kept if operation.began not in gone]
+            ):
                 place += size
                 continue
-            self.kept = [each for each in self.kept if each.began not in gone]
-            self.open = [each for each in self.open if each.began not in gone]
+            self.kept = [operation for operation in self.kept if operation.began not in gone]
+            self.open = [operation for operation in self.open if operation.began not in gone]
             shrunk = True
         return shrunk
 
     def _with_onlookers(self, gone: list[Operation]) -> set[int]:
         """The positions of `gone` and, transitively, of all operations that could have seen their effects."""
-        out = {each.began for each in gone}
+        out = {operation.began for operation in gone}
         while gone:
-            changers = [each for each in gone if changes(each)]
-            gone = self._onlookers(changers, [each for each in self.kept if each.began not in out]) if changers else []
-            out.update(each.began for each in gone)
+            changers = [operation for operation in gone if changes(operation)]
+            gone = (
+                self._onlookers(changers, [operation for operation in self.kept if operation.began not in out])
+                if changers
+                else []
+            )
+            out.update(operation.began for operation in gone)
         return out
 
     def _onlookers(self, changers: list[Operation], rest: list[Operation]) -> list[Operation]:
-        onlookers = [each for each in rest if observes(each)]
-        seen = self._made({expected(each) for each in onlookers}, changers)
-        return [each for each in onlookers if each.outcome == "refused" or expected(each) in seen]
+        onlookers = [operation for operation in rest if observes(operation)]
+        seen = self._made({expected(operation) for operation in onlookers}, changers)
+        return [operation for operation in onlookers if operation.outcome == "refused" or expected(operation) in seen]
 
     def _made(self, asked: set[Atom], changers: list[Operation]) -> set[Atom]:
         """The values in `asked` that one of `changers` may have produced."""
-        values = {arguments(each)[1] for each in changers if each.f != "append"}
+        values = {arguments(write)[1] for write in changers if write.f != "append"}
         if not self.appends:
             return asked & values
         starts = tuple(text_of(value) for value in values)
-        texts = [text_of(arguments(each)[1]) for each in changers if each.f == "append"]
-        return {each for each in asked if each in values or _made_of(each, starts, texts)}
+        texts = [text_of(arguments(write)[1]) for write in changers if write.f == "append"]
+        return {value for value in asked if value in values or _made_of(value, starts, texts)}
 
 
 def _end(operation: Operation) -> int:

@@ -18,9 +18,11 @@ from playground.checks.model import NEVER, Atom, atom
 
 def has_unique_writes(operations: list[Operation], initial: Atom) -> bool:
     """Whether there are only gets and puts, and each value tells which put wrote it."""
-    if any(each.f not in ("get", "put") for each in operations):
+    if any(operation.f not in ("get", "put") for operation in operations):
         return False
-    written = [atom(each.argument) for each in operations if each.f == "put" and each.outcome != "fail"]
+    written = [
+        atom(operation.argument) for operation in operations if operation.f == "put" and operation.outcome != "fail"
+    ]
     return len({initial, *written}) > len(written)
 
 
@@ -28,23 +30,29 @@ def first_illegal(operations: list[Operation], initial: Atom) -> int | None:
     """The position of the completion with which the history stops being linearizable; None if it never does."""
     if _is_legal(operations, initial, NEVER):
         return None
-    ends = sorted(each.ended or 0 for each in operations if each.f == "get" and each.outcome == "ok")
+    ends = sorted(
+        operation.ended or 0 for operation in operations if operation.f == "get" and operation.outcome == "ok"
+    )
     return ends[bisect_left(ends, True, key=lambda end: not _is_legal(operations, initial, end))]
 
 
 def _is_legal(operations: list[Operation], initial: Atom, until: int) -> bool:
     """Whether the history is linearizable without the gets that end after `until`."""
     zones = {initial: [-1, -1, -1]}  # By value: the write's beginning, the earliest end, the latest beginning.
-    for each in operations:
-        if each.f == "put" and each.outcome != "fail":
-            zones[atom(each.argument)] = [each.began, (each.ended or 0) if each.outcome == "ok" else NEVER, each.began]
-    for each in operations:
-        if each.f == "get" and each.outcome == "ok" and (ended := each.ended or 0) <= until:
-            zone = zones.get(atom(each.result))
+    for operation in operations:
+        if operation.f == "put" and operation.outcome != "fail":
+            zones[atom(operation.argument)] = [
+                operation.began,
+                (operation.ended or 0) if operation.outcome == "ok" else NEVER,
+                operation.began,
+            ]
+    for operation in operations:
+        if operation.f == "get" and operation.outcome == "ok" and (ended := operation.ended or 0) <= until:
+            zone = zones.get(atom(operation.result))
             if zone is None or ended < zone[0]:
                 return False
             zone[1] = min(zone[1], ended)
-            zone[2] = max(zone[2], each.began)
+            zone[2] = max(zone[2], operation.began)
     forward = sorted((end, beginning) for _, end, beginning in zones.values() if end < beginning)
     if any(later[0] < earlier[1] for earlier, later in pairwise(forward)):
         return False

@@ -70,7 +70,7 @@ def why(
         say_json(as_json(answer, found.notice))
     else:
         heading = f"In today's run, which is not the saved one: {answer.heading}" if found.notice else answer.heading
-        lines = map(str, answer.reasons) if verbose else (each.line for each in answer.story)
+        lines = map(str, answer.reasons) if verbose else (reason.line for reason in answer.story)
         say("\n".join(map(visible, (heading, *lines))))
     return found.code
 

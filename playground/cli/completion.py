@@ -64,5 +64,5 @@ def offer_names(command: click.Command) -> None:
     for parameter in command.params:
         if parameter.type is click.STRING:
             parameter.type = NameOrFile(NAMES.get(parameter.name or "", tuple))
-    for each in command.commands.values() if isinstance(command, click.Group) else ():
-        offer_names(each)
+    for subcommand in command.commands.values() if isinstance(command, click.Group) else ():
+        offer_names(subcommand)

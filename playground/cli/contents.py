@@ -126,5 +126,5 @@ class MainCommands(Commands):
         if name not in self.commands and not name.startswith("-") and not context.resilient_parsing:
             from playground.cli.guesses import on_unknown_command
 
-            raise BadInput(on_unknown_command(arguments, [each for names in GROUPS.values() for each in names]))
+            raise BadInput(on_unknown_command(arguments, [name for names in GROUPS.values() for name in names]))
         return super().resolve_command(context, arguments)

@@ -66,7 +66,7 @@ def ask(question: str | None, within: str | None, verdict: bool, control: str | 
         raise BadInput('ask requires either a query such as "up(n1)", or --verdict without --within')
     if question is None:
         report = call(control, "/verdict")
-        failed = [f"{each['name']}: {each['detail']}" for each in report["checks"] if each["verdict"] != "pass"]
+        failed = [f"{check['name']}: {check['detail']}" for check in report["checks"] if check["verdict"] != "pass"]
         for line in () if as_json else (report["verdict"], *failed):
             say(line)
         if as_json:

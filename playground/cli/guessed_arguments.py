@@ -48,7 +48,7 @@ def misplaced(command: str, words: Sequence[str]) -> str:
     # After the first, other commands take folders, conditions and programs, which may have any name.
     for word in words if command in ("run", "sweep", "play") else words[:1]:
         meanings = meanings_of(word)
-        if meanings and all(command in each.refused_by for each in meanings):
+        if meanings and all(command in meaning.refused_by for meaning in meanings):
             return meanings[0].advice(word)
         if not meanings and command in WITH_SETTINGS and (advice := _on_other_word(command, word)):
             return advice
@@ -92,7 +92,7 @@ def _meaning_of_file(path: str) -> Meaning | None:
 
 
 def _all_but(command: str) -> list[str]:
-    return [each for each in ALL if each != command]
+    return [name for name in ALL if name != command]
 
 
 def _beginning(path: str) -> str:

@@ -87,7 +87,7 @@ def _line_for(word: str) -> str:
 def _mistyped(word: str, known: Sequence[str]) -> str:
     """The known word with nearly these letters, or with just these in another order; empty if there is none."""
     word = brief(word).lower()
-    swapped = [each for each in known if sorted(each) == sorted(word)]
+    swapped = [candidate for candidate in known if sorted(candidate) == sorted(word)]
     return next(iter(swapped or get_close_matches(word, known, cutoff=SIMILAR)), "")
 
 
@@ -148,12 +148,14 @@ def _on_option(app: click.Group, command: click.Command, option: str, value: str
         return 'to watch a run, use "playground play"'
     if name in ("f", "file", "script", "scenario") and command.name in FOR_SCENARIOS:
         return "pass the file or scenario as a positional argument"
-    meant = [each for theirs, ours in OTHER_OPTIONS.items() if option in theirs.split() for each in ours.split()]
-    if offered := [each for each in meant if each in own]:
+    meant = [
+        candidate for theirs, ours in OTHER_OPTIONS.items() if option in theirs.split() for candidate in ours.split()
+    ]
+    if offered := [candidate for candidate in meant if candidate in own]:
         return f"try {' or '.join(offered)}"
     if "--use" in own and (advice := _on_option_of_script(name, value)):
         return advice
-    sisters = [each for each in app.list_commands(click.Context(app)) if option in _options_of(app.commands[each])]
+    sisters = [name for name in app.list_commands(click.Context(app)) if option in _options_of(app.commands[name])]
     if sisters and len(name) > 1:
         return f"it is accepted only by {', '.join(sisters)}{did_you_mean(_mistyped(option, own))}"
     return ""
@@ -176,4 +178,6 @@ def _on_option_of_script(name: str, value: str) -> str:
 
 
 def _options_of(command: click.Command) -> list[str]:
-    return [name for each in command.params if isinstance(each, click.Option) and not each.hidden for name in each.opts]
+    return [
+        name for param in command.params if isinstance(param, click.Option) and not param.hidden for name in param.opts
+    ]

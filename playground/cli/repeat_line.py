@@ -36,12 +36,12 @@ class TakesRepeatLine(Sectioned):
 
 def without_command(arguments: list[str]) -> list[str]:
     """The arguments, where `repeat: playground run NAME --seed 7` has become `NAME --seed 7`. Raises BadInput."""
-    words = [word for each in arguments for word in _split(each)]
+    words = [word for argument in arguments for word in _split(argument)]
     for place in range(len(words)):
         rest = words[place + (words[place] == _LABEL) :]
         for beginning in _BEGINNINGS:
             if rest[: len(beginning)] == beginning and rest[len(beginning) :]:
-                own = ["--seed" if each == "--chaos-seed" else each for each in rest[len(beginning) :]]
+                own = ["--seed" if word == "--chaos-seed" else word for word in rest[len(beginning) :]]
                 return [*words[:place], *own]
     return words
 

@@ -126,7 +126,7 @@ def _encoded(seen: Observation | None) -> bytes:
 
 
 def _notes(seen: Observation | None) -> list[Note]:
-    return [each for each in seen.effects if type(each) is Note] if type(seen) is Turn else []
+    return [effect for effect in seen.effects if type(effect) is Note] if type(seen) is Turn else []
 
 
 def _both(one: Observation | None, other: Observation | None) -> tuple[str, str]:

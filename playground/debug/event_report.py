@@ -35,7 +35,7 @@ def first_violation(checks: Sequence[CheckResult]) -> tuple[CheckResult, Finding
     A finding with a moment of its own comes before one that only begins somewhere, and that before one without a time.
     """
     found = [(check, finding) for check in checks for finding in check.violations]
-    failed = [each for each in found if each[0].verdict == "fail"]
+    failed = [violation for violation in found if violation[0].verdict == "fail"]
     return min(failed or found, key=_order, default=None)
 
 
@@ -142,7 +142,7 @@ def replayed(recording: Recording, until: int, given: str = "") -> RunLog:
 
 def with_evidence(checks: Sequence[CheckResult], log: RunLog, clients: Sequence[str]) -> tuple[CheckResult, ...]:
     """The checks, where the first finding of each has the events that it rests on, if the check gave no evidence."""
-    return tuple(_proved(each, tuple(log.lines), clients) for each in checks)
+    return tuple(_proved(check, tuple(log.lines), clients) for check in checks)
 
 
 def _proved(check: CheckResult, lines: Sequence[Happening], clients: Sequence[str]) -> CheckResult:

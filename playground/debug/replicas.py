@@ -30,14 +30,16 @@ class KeyState(NamedTuple):
         extras = self.observer.extras
         clock = [Fact(f"clock {time_of_day(self.observer.clock(name))}")] if "clocks" in extras else []
         has_stamps = "clocks" in extras and "replaces" not in extras
-        own = [each.fact(has_stamps) for each in self.requests if each.client == name and "timeline" not in extras]
+        own = [
+            request.fact(has_stamps) for request in self.requests if request.client == name and "timeline" not in extras
+        ]
         return [*clock, *(self._trouble(name) or own[-LATEST:])]
 
     def quorums(self) -> Iterator[tuple[Request, str, str]]:
         """The latest write and the latest read after it, if they succeeded, with a verb and its object for each."""
         if "quorums" not in self.observer.extras:
             return
-        writes = [each for each in self.requests if each.written is not None]
+        writes = [request for request in self.requests if request.written is not None]
         if writes and writes[-1].quorum:
             yield writes[-1], "confirmed", "write"
         if self.requests and self.requests[-1].written is None and self.requests[-1].quorum:
@@ -76,7 +78,7 @@ class Replicas:
             self._shown = session
         play_again(self._second, session.recording())
         observer = self._observers[service]
-        return KeyState(observer, [each for each in observer.requests.values() if each.began >= self._since])
+        return KeyState(observer, [request for request in observer.requests.values() if request.began >= self._since])
 
     def _observed_copy(self, session: Session) -> Session:
         second = Session(session.spec, session.seed)
@@ -98,9 +100,9 @@ class Replicas:
     def _lines(self, session: Session, state: KeyState) -> Iterator[str]:
         for name in session.world.names:
             if facts := state.of_client(name) if name in session.spec.clients else state.of_server(name):
-                yield f"{name}: {'; '.join(each.text for each in facts)}"
-        for each in state.requests if "timeline" in self._extras else ():
-            end = "" if each.ended is None else f" to {each.ended / 1e6:.3f} s"
-            yield f"From {each.began / 1e6:.3f} s{end}, {each.client} {each.fact().text}"
+                yield f"{name}: {'; '.join(fact.text for fact in facts)}"
+        for client_request in state.requests if "timeline" in self._extras else ():
+            end = "" if client_request.ended is None else f" to {client_request.ended / 1e6:.3f} s"
+            yield f"From {client_request.began / 1e6:.3f} s{end}, {client_request.client} {client_request.fact().text}"
         for request, verb, noun in state.quorums():
             yield f"{listed(sorted(request.quorum))} {verb} the {noun}."

@@ -26,7 +26,7 @@ def expectations_of(run: Recording | Scenario, origin: Origin | None = None) -> 
     if isinstance(run, Scenario):
         return replace(run.expect, may_fail=allowed_to_fail(run))
     saved = origin.checks if origin is not None else ()
-    fails, may_fail = (tuple(each.name for each in saved if each.expected == kind) for kind in ("fail", "either"))
+    fails, may_fail = (tuple(check.name for check in saved if check.expected == kind) for kind in ("fail", "either"))
     return Expectations(fails=fails, may_fail=may_fail)
 
 
@@ -51,27 +51,27 @@ def choose(failed: Sequence[CheckResult], name: str, expect: Expectations, anywa
     those that fail `anyway`, without a planted bug, come last.
     """
     steps = next(
-        (each for each in failed if each.name == STEPS and STEPS not in (*expect.fails, *expect.may_fail)), None
+        (check for check in failed if check.name == STEPS and STEPS not in (*expect.fails, *expect.may_fail)), None
     )
-    checks = [each for each in failed if each.name != STEPS]
+    checks = [check for check in failed if check.name != STEPS]
     if name and checks:
-        wanted = [each for each in checks if each.name == name]
+        wanted = [check for check in checks if check.name == name]
         if not wanted:
-            names = ", ".join(each.name for each in checks)
+            names = ", ".join(check.name for check in checks)
             raise BadInput(f'"{brief(name)}" does not fail in this run; these do: {names}')
         return wanted[0]
-    wanted = [each for each in checks if each.name not in (*expect.fails, *expect.may_fail)]
+    wanted = [check for check in checks if check.name not in (*expect.fails, *expect.may_fail)]
     if not wanted and steps is None:
-        wanted = [each for each in checks if each.name in expect.fails]
+        wanted = [check for check in checks if check.name in expect.fails]
     if not wanted:
         raise NothingFails(_why_none(checks, steps))
     return min(
-        wanted, key=lambda each: (each.name in anyway, each.violations[0].at is None, each.violations[0].at or 0)
+        wanted, key=lambda check: (check.name in anyway, check.violations[0].at is None, check.violations[0].at or 0)
     )
 
 
 def _why_none(allowed: Sequence[CheckResult], steps: CheckResult | None) -> str:
-    names = ", ".join(each.name for each in allowed)
+    names = ", ".join(check.name for check in allowed)
     but = f" but {names}, which the scenario allows (name it if you want it all the same)" if allowed else ""
     unmet = f"; unmet steps do not count: {brief(steps.violations[0].sentence, 200)}" if steps else ""
     return f"no check fails in this run{but}{unmet}"

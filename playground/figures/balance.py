@@ -102,7 +102,7 @@ class BalanceMeter:
                 self._moved_share += move.share if move.kind.is_data else 0
 
     def _next_finders(self, at: int) -> Iterator[tuple[MoveFinder, Move | None]]:
-        holdings = {each.shares.name: each for each in self._source.holdings()}
+        holdings = {holding.shares.name: holding for holding in self._source.holdings()}
         for (kind, group), finder in self._finders.items():
             if group and (kind, group) not in holdings:  # Its last member has gone.
                 holdings[kind, group] = Holding.of(kind, (), dict.fromkeys(finder.holding.holders, ()), group=group)
@@ -136,7 +136,7 @@ class BalanceMeter:
     def holdings(self) -> list[Holding]:
         """Who holds what now."""
         present = (finder.holding for finder, _ in self._next_finders(self._world.now))
-        return [each._replace(shares=self._of_members(each.shares)) for each in present]
+        return [holding._replace(shares=self._of_members(holding.shares)) for holding in present]
 
     def added_to(self, figures: ServiceFigures) -> ServiceFigures:
         """The service's figures, with those of its balance."""
@@ -149,14 +149,19 @@ class BalanceMeter:
         now = self._world.now
         present = list(self._next_finders(now))
         holdings = tuple(self._of_members(finder.holding.shares) for finder, _ in present)
-        found = (each for finder, move in present for each in (move, finder.under_way(now, self._source)) if each)
+        found = (
+            candidate
+            for finder, move in present
+            for candidate in (move, finder.under_way(now, self._source))
+            if candidate
+        )
         latest = list(map(self._among_members, found))
         moves = sorted((*(move for own in self._moves.values() for move in own), *latest), key=lambda move: move.until)
         moved_share = self._moved_share + sum(move.share for move in latest if move.kind.is_data)
         shortages = self._shortages.all(now)
-        longest = max([self._shortages.longest_ended, *(each.length for each in shortages)])
-        has_data = any(each.kind.is_data and each.total for each in holdings) or bool(shortages)
-        spread = next((each for each in holdings if each.kind.has_imbalance), None)
+        longest = max([self._shortages.longest_ended, *(period.length for period in shortages)])
+        has_data = any(shares.kind.is_data and shares.total for shares in holdings) or bool(shortages)
+        spread = next((shares for shares in holdings if shares.kind.has_imbalance), None)
         busiest = max(sorted(self._work), key=self._work.__getitem__, default="")
         busiest_share = 100 * self._work[busiest] / self._requests if busiest else None
         imbalance = spread.imbalance if spread else None

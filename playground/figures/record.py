@@ -282,13 +282,13 @@ class ServiceFigures(Record, frozen=True):
         if name == "overloaded_for":
             return any(overload.is_open for overload in self.overloads)
         if name == "under_replicated_for":
-            return any(each.is_open for each in self.shortages)
+            return any(period.is_open for period in self.shortages)
         return name in self.at_least
 
     @property
     def spread(self) -> Shares | None:
         """What `imbalance` has measured."""
-        return next((each for each in self.holdings if each.kind.has_imbalance), None)
+        return next((shares for shares in self.holdings if shares.kind.has_imbalance), None)
 
     @property
     def unread(self) -> Unread | None:

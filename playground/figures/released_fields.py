@@ -24,7 +24,7 @@ MOST_FURTHER = 2
 def with_released_fields(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
     """The figures of a whole run, with these fields filled in."""
     wider = wider_than(figures.outage, log)
-    further = further_than([each for each in (figures.outage, wider) if each], log)
+    further = further_than([outage for outage in (figures.outage, wider) if outage], log)
     cut_off = {client: with_causes(own, log, client) for client, own in figures.cut_off.items()}
     overloads = list(overloads_in(log))
     is_late = bool(figures.slow or figures.waiting)
@@ -59,7 +59,7 @@ def with_causes(outage: Outage, log: OutageLog, client: str = "") -> Outage:
         outage,
         cause=in_words(main),
         first_cause=in_words(phases[0].cause) if phases and phases[0].cause != main else "",
-        phases=() if is_one else tuple(Phase(in_words(each.cause), each.since, each.until) for each in phases),
+        phases=() if is_one else tuple(Phase(in_words(phase.cause), phase.since, phase.until) for phase in phases),
     )
 
 
@@ -71,9 +71,9 @@ def wider_than(longest: Outage | None, log: OutageLog) -> Outage | None:
     if longest is None or not longest.shards:
         return None
     very_long = VERY_LONG * log.witness.patience
-    long = [each for each in log.outages if each.length >= very_long]
-    apart = {(each.since, each.until): each for each in long if abs(each.since - longest.since) >= very_long}
-    others = (down_throughout(each, long, log) for each in apart.values())
+    long = [outage for outage in log.outages if outage.length >= very_long]
+    apart = {(outage.since, outage.until): outage for outage in long if abs(outage.since - longest.since) >= very_long}
+    others = (down_throughout(outage, long, log) for outage in apart.values())
     widest = max(others, key=lambda outage: (outage.width, outage.length), default=None)
     return widest if widest and widest.width > longest.width else None
 
@@ -82,10 +82,14 @@ def further_than(known: Sequence[Outage], log: OutageLog) -> tuple[Outage, ...]:
     """The longest few of the long outages that overlap neither each other nor the `known` ones, in order of time."""
     patience = log.witness.patience
     left = [
-        each for each in log.outages if each.since >= max(log.ready_at, patience) and each.length >= LONG * patience
+        outage
+        for outage in log.outages
+        if outage.since >= max(log.ready_at, patience) and outage.length >= LONG * patience
     ]
     further: list[Outage] = []
     for _ in range(MOST_FURTHER):
-        left = [each for each in left if not any(one.overlap(each.since, each.until) for one in (*known, *further))]
+        left = [
+            outage for outage in left if not any(one.overlap(outage.since, outage.until) for one in (*known, *further))
+        ]
         further += filter(None, [longest_of(left, log)])
     return tuple(sorted(further, key=lambda outage: outage.since))

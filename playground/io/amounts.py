@@ -66,7 +66,9 @@ def read_latency(text: str) -> Latency:
     found = _LATENCY.fullmatch(text.strip())
     if found is None:
         raise BadInput(f'invalid latency "{brief(text)}"; examples: 3ms, 1ms..3ms, exponential 10ms from 2ms')
-    constant, shortest, longest, mean, floor = (read_duration(each) if each else 0 for each in found.groups())
+    constant, shortest, longest, mean, floor = (
+        read_duration(duration) if duration else 0 for duration in found.groups()
+    )
     if found["mean"]:
         return Exponential(mean, floor)
     return Uniform(min(shortest, longest), max(shortest, longest)) if found["longest"] else Constant(constant)
@@ -143,7 +145,7 @@ def write_share(share: float) -> str:
 def time_ticks(since: int, until: int, most: int) -> list[tuple[int, str]]:
     """Up to `most` round instants (us) for an axis, with their labels."""
     steps = (digit * 10**power for power in count() for digit in (1, 2, 5))
-    step = next(each for each in steps if each * max(1, most) > until - since)
+    step = next(step for step in steps if step * max(1, most) > until - since)
     digits = max(0, 7 - len(str(step)))
     return [(at, f"{at / 1e6:.{digits}f} s") for at in range(-(-since // step) * step, until + 1, step)]
 

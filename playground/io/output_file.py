@@ -36,8 +36,8 @@ class Output:
         if path == "-":
             instead = "" if sys.platform == "win32" else "; use /dev/stdout for standard output"
             raise BadInput(f"{option} requires a file path and does not accept -{instead}")
-        for each in inputs:
-            if _same(each, path):
+        for input_path in inputs:
+            if _same(input_path, path):
                 raise BadInput(f"{option} {name} would overwrite its own input")
         try:
             mode = os.stat(path).st_mode if path else 0

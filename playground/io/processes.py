@@ -149,7 +149,7 @@ def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> It
         yield from map(work, tasks)
         return
     with processes(jobs) as workers:
-        waiting = deque(workers.submit(work, each) for each in tasks)
+        waiting = deque(workers.submit(work, task) for task in tasks)
         try:
             while waiting:
                 yield result_of(waiting.popleft())

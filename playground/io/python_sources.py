@@ -50,7 +50,7 @@ class Source(NamedTuple):
     @property
     def packages(self) -> set[str]:
         """The top-level names of all that it imports."""
-        return {each.module.partition(".")[0] for each in _imports(self.content) if not each.dots}
+        return {statement.module.partition(".")[0] for statement in _imports(self.content) if not statement.dots}
 
 
 def own_sources(
@@ -75,11 +75,11 @@ def own_sources(
                 unparsed.append(path)
             continue
         libraries = []
-        for each in imports:
-            own = list(_own_files(each, path, root))
+        for statement in imports:
+            own = list(_own_files(statement, path, root))
             waiting += [(file, root) for file in own]
-            if not own and not each.dots:
-                libraries.append(each.module)
+            if not own and not statement.dots:
+                libraries.append(statement.module)
         found[path] = Source(path, content, tuple(libraries))
     return list(found.values())
 
@@ -90,9 +90,9 @@ def _imports(content: bytes) -> tuple[Import, ...]:
     found: list[Import] = []
     for node in ast.walk(ast.parse(content)):
         if isinstance(node, ast.Import):
-            found += (Import(0, each.name) for each in node.names)
+            found += (Import(0, alias.name) for alias in node.names)
         elif isinstance(node, ast.ImportFrom):
-            found.append(Import(node.level, node.module or "", tuple(each.name for each in node.names)))
+            found.append(Import(node.level, node.module or "", tuple(alias.name for alias in node.names)))
     return tuple(found)
 
 

@@ -89,4 +89,4 @@ def hash_of_files(first: bytes, files: Iterable[Path]) -> str:
 
 
 def _numbers(version: str) -> list[int]:
-    return [int(each) for each in re.findall(r"[0-9]{1,9}", version)[:3]]
+    return [int(digits) for digits in re.findall(r"[0-9]{1,9}", version)[:3]]

@@ -96,7 +96,7 @@ def confine(folder: str, seconds: int = SECONDS) -> bool:
     """
     _limit_resources(seconds)
     is_filtered = refuse_system_calls()
-    readable = [os.path.realpath(each) for each in (folder, *LIBRARIES)]
+    readable = [os.path.realpath(path) for path in (folder, *LIBRARIES)]
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
         if event == "open":
@@ -131,7 +131,9 @@ def refuse_system_calls() -> bool:
             REFUSE,
         ]  # This also covers the x32 calls, whose numbers have bit 30 set.
         # Each comparison falls through to its own `REFUSE`, or skips it.
-        return program + [each for numbers in CALLS.values() for each in ((IF_EQUAL, 0, 1, numbers[column]), REFUSE)]
+        return program + [
+            instruction for numbers in CALLS.values() for instruction in ((IF_EQUAL, 0, 1, numbers[column]), REFUSE)
+        ]
 
     return filter_system_calls(rules)
 
@@ -153,7 +155,7 @@ def filter_system_calls(rules: Callable[[int], list[Instruction]]) -> bool:
         *rules(column),
         ALLOW,
     ]
-    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *each) for each in program))
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *instruction) for instruction in program))
     prctl = ctypes.CDLL(None).prctl
     no_new_privileges = 38
     seccomp = 22

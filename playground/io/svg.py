@@ -21,7 +21,7 @@ def element(tag: str, *children: str, **attributes: str | float | None) -> Svg:
         for name, value in attributes.items()
         if value is not None
     )
-    content = "".join(each if isinstance(each, Svg) else _escaped(each) for each in children)
+    content = "".join(child if isinstance(child, Svg) else _escaped(child) for child in children)
     return Svg(f"<{head}>{content}</{tag}>" if content else f"<{head}/>")
 
 

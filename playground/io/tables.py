@@ -131,7 +131,7 @@ class Table:
 
     def _blame_misspelling(self, key: str) -> None:
         """Raise BadInput for a misspelt key if there is one that resembles the missing one."""
-        strange = [each for each in self.values if each not in self._read and nearest(each, (key,))]
+        strange = [candidate for candidate in self.values if candidate not in self._read and nearest(candidate, (key,))]
         if strange:
             raise self.wrong(strange[0], f'unknown setting "{visible(strange[0])}"{nearest(strange[0], (key,))}')
 
@@ -182,10 +182,10 @@ class Table:
     def all_of(self, key: str, known: Iterable[str], default: tuple[str, ...] | None = None) -> tuple[str, ...]:
         """A list whose texts must be in `known`."""
         found = self.texts(key, default)
-        for each in found:
-            if each not in known:
-                hint = nearest(each, known) or valid_values(known)
-                raise self.wrong(key, f'invalid value "{brief(each)}" in "{key}"{hint}')
+        for name in found:
+            if name not in known:
+                hint = nearest(name, known) or valid_values(known)
+                raise self.wrong(key, f'invalid value "{brief(name)}" in "{key}"{hint}')
         return found
 
     def amount(self, key: str, read: Callable[[str], Any], what: str, default: Any = None) -> Any:

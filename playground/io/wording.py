@@ -37,7 +37,7 @@ def value_words(value: object) -> str:
             is_text = "\ufffd" not in text and "".join(text.split()).isprintable()
             return value_words(text) if is_text else f"0x{value.hex()}"
         case Mapping():
-            return "{" + ", ".join(f"{value_words(key)}: {value_words(each)}" for key, each in value.items()) + "}"
+            return "{" + ", ".join(f"{value_words(key)}: {value_words(item)}" for key, item in value.items()) + "}"
     if type(value).__str__ is not object.__str__:
         return str(value)
     if isinstance(value, set | frozenset):
@@ -59,7 +59,7 @@ def json_text(value: object) -> str | None:
 
 def field_words(record: object) -> str:
     """`term 3, leader "n1"`."""
-    return ", ".join(f"{spaced(name)} {value_words(each)}" for name, each in stated_fields(record).items())
+    return ", ".join(f"{spaced(name)} {value_words(value)}" for name, value in stated_fields(record).items())
 
 
 def spaced(name: str) -> str:
@@ -70,7 +70,7 @@ def spaced(name: str) -> str:
 def fields_of(record: Any) -> dict[str, Any]:
     """The fields of a struct, a dataclass or a named tuple; empty for anything else."""
     if dataclasses.is_dataclass(record):
-        return {each.name: getattr(record, each.name) for each in dataclasses.fields(record)}
+        return {field.name: getattr(record, field.name) for field in dataclasses.fields(record)}
     return {
         name: getattr(record, name) for name in getattr(record, "__struct_fields__", getattr(record, "_fields", ()))
     }
@@ -80,7 +80,7 @@ def stated_fields(record: object) -> dict[str, Any]:
     """The fields that do not have their default."""
     fields = fields_of(record)
     defaults = dict(zip(reversed(fields), reversed(getattr(record, "__struct_defaults__", ())), strict=False))
-    return {name: each for name, each in fields.items() if each != defaults.get(name, _MISSING)}
+    return {name: value for name, value in fields.items() if value != defaults.get(name, _MISSING)}
 
 
 # ---------------------------------------------------------------- differences
@@ -118,7 +118,7 @@ def disagreement(first: str, one: object, second: str, other: object) -> str:
     if isinstance(ours, str) and isinstance(theirs, str):
         here = Counter(ours.split())
         there = Counter(theirs.split())
-        word = next((each for each in here + there if here[each] != there[each]), None)
+        word = next((word for word in here + there if here[word] != there[word]), None)
         if word is not None and here & there:
             if here[word] < there[word]:
                 first, second, here, there = second, first, there, here
@@ -147,7 +147,7 @@ def _parts(value: object) -> dict[str, Any] | None:
     if (text := json_text(value)) is not None:
         value = json.loads(text)
     if isinstance(value, Mapping):
-        return {str(key): each for key, each in value.items()}
+        return {str(key): item for key, item in value.items()}
     if type(value).__str__ is not object.__str__:
         return None
     if fields := fields_of(value):
@@ -155,6 +155,6 @@ def _parts(value: object) -> dict[str, Any] | None:
         return _parts(first) if not others and isinstance(first, tuple) else fields
     if not isinstance(value, tuple | list):
         return None
-    if all(tuple(fields_of(each)) == ("key", "value") for each in value):
-        return {str(each.key): each.value for each in value}
-    return {str(place): each for place, each in enumerate(value)}
+    if all(tuple(fields_of(item)) == ("key", "value") for item in value):
+        return {str(pair.key): pair.value for pair in value}
+    return {str(place): item for place, item in enumerate(value)}

@@ -50,16 +50,16 @@ def failed_checks(checks: Iterable[CheckResult]) -> list[CheckResult]:
 
 def refuse_empty(known: Iterable[str]) -> None:
     """Raise BadInput for a text that every cause contains."""
-    if not all(each.strip() for each in known):
+    if not all(pattern.strip() for pattern in known):
         raise BadInput('--known expects text from the cause of a failure, such as "KeyError" or "at-most-once"')
 
 
 def new_causes(causes: Iterable[str], known: Iterable[str]) -> list[str]:
     """The causes that contain none of the `known` texts. If one does, what usually follows from it is left out too."""
     causes = list(causes)
-    texts = [each.casefold() for each in known]
-    new = [each for each in causes if not any(text in each.casefold() for text in texts)]
+    texts = [pattern.casefold() for pattern in known]
+    new = [cause for cause in causes if not any(text in cause.casefold() for text in texts)]
     if new == causes:
         return new
-    following = consequences_of(each for each in causes if each not in new)
-    return [each for each in new if each.partition(":")[0] not in CONSEQUENCES and each not in following]
+    following = consequences_of(cause for cause in causes if cause not in new)
+    return [cause for cause in new if cause.partition(":")[0] not in CONSEQUENCES and cause not in following]

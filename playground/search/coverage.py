@@ -45,16 +45,16 @@ class SeedCoverage(NamedTuple):
 def under_way(world: World) -> tuple[str, ...]:
     """The items of `TROUBLES` that some node or link has now."""
     nodes = world.nodes.values()
-    links = [each for link in world.network.links() for each in (link, *link.kinds.values())]
+    links = [channel for link in world.network.links() for channel in (link, *link.kinds.values())]
     found = {
-        "down": any(len(each.machines) < len(each.factories) for each in nodes),
-        "pause": any(each.paused or each.service_time != each.usual_service_time for each in nodes),
+        "down": any(len(node.machines) < len(node.factories) for node in nodes),
+        "pause": any(node.paused or node.service_time != node.usual_service_time for node in nodes),
         "disk": any(disk.full or disk.lying or disk.latency != disk.usual_latency for disk in (n.disk for n in nodes)),
-        "clock": any(each.clock.ppm or each.clock.offset(world.now) for each in nodes),
-        "cut": any(each.blocked for each in links),
-        "loss": any(each.loss_share for each in links),
-        "delay": any(each.delays_packets for each in links),
-        "twice": any(each.duplicate for each in links),
+        "clock": any(node.clock.ppm or node.clock.offset(world.now) for node in nodes),
+        "cut": any(link.blocked for link in links),
+        "loss": any(link.loss_share for link in links),
+        "delay": any(link.delays_packets for link in links),
+        "twice": any(link.duplicate for link in links),
     }
     return tuple(name for name, is_there in found.items() if is_there) or (CALM,)
 
@@ -69,10 +69,10 @@ class Pairs:
 
     def __call__(self, seen: Observation) -> None:
         if type(seen) is Turn:
-            for each in seen.effects:
-                if type(each) is Note and each.rule:
+            for effect in seen.effects:
+                if type(effect) is Note and effect.rule:
                     self._troubles = self._troubles or (under_way(self.world) if self.world else (CALM,))
-                    self.pairs.update((each.rule, trouble) for trouble in self._troubles)
+                    self.pairs.update((effect.rule, trouble) for trouble in self._troubles)
         elif type(seen) is not Lost:
             self._troubles = ()
 
@@ -82,9 +82,9 @@ def reached(scenario: Scenario, seed: int) -> SeedCoverage:
     observer = Pairs()
     services = scenario.spec.services
     wanted = {
-        f"a {role} of {each.name}": (each.name, role)
-        for each in services
-        for role in system_of(each.kind).inspection.roles
+        f"a {role} of {service.name}": (service.name, role)
+        for service in services
+        for role in system_of(service.kind).inspection.roles
     }
     with Run.guarded(scenario, seed, observers=(observer,)) as running:
         session = running.session
@@ -95,11 +95,14 @@ def reached(scenario: Scenario, seed: int) -> SeedCoverage:
                 roles[name] = roles[name] or bool(session.system(own).inspection.in_role(session.world, own, role))
     result = running.result()
     facts = roles | dict(result.sometimes)
-    failed = (f"{complaint_of(each)}\n  repeat: {result.repeat}" for each in result.checks if each.verdict == "fail")
+    failed = (f"{complaint_of(check)}\n  repeat: {result.repeat}" for check in result.checks if check.verdict == "fail")
     if (swarm_draw := running.scenario.swarm_draw) is not None:
         for service in scenario.spec.services:
             words = (
-                word for row in system_of(service.kind).fault_model.variations for each in row for word in each.split()
+                word
+                for row in system_of(service.kind).fault_model.variations
+                for variation in row
+                for word in variation.split()
             )
             facts |= {f"{service.name}.{word}": False for word in words}
         facts |= dict.fromkeys(swarm_draw.settings, True)
@@ -147,7 +150,7 @@ def _rules(cited: set[str]) -> tuple[str, ...]:
     """The ids of all rules that are defined in a module from which one was cited."""
     found = set(cited)
     for module in list(sys.modules.values()):
-        own = {each.id for each in getattr(module, "__dict__", {}).values() if type(each) is Rule}
+        own = {rule.id for rule in getattr(module, "__dict__", {}).values() if type(rule) is Rule}
         found |= own if own & cited else set()
     return tuple(sorted(found))
 
@@ -166,7 +169,7 @@ class Coverage:
         self._others: dict[str, bool] = {}
 
     def add(self, found: SeedCoverage) -> None:
-        if any(each not in self.pairs for each in found.pairs):
+        if any(pair not in self.pairs for pair in found.pairs):
             self.kept.append(found.seed)
         if found.failure:
             self.failures.append(f"✗ seed {found.seed}: {found.failure}")
@@ -188,11 +191,11 @@ class Coverage:
         pairs = f"{len(self.pairs)} of {len(self._rules) * len(TROUBLES)} pairs of a rule and a kind of fault"
         yield f"{counted(self._runs, 'run')} reached {len(rules)} of {len(self._rules)} rules, and {pairs}."
         yield "Each cell counts the runs in which a rule was applied during that kind of fault (calm: during none).\n"
-        yield f"{'rule':<{width}}{''.join(f'{each:>6}' for each in TROUBLES)}"
+        yield f"{'rule':<{width}}{''.join(f'{condition:>6}' for condition in TROUBLES)}"
         for rule in rules:
-            yield f"{rule:<{width}}" + "".join(f"{self.pairs[rule, each] or '.':>6}" for each in TROUBLES)
+            yield f"{rule:<{width}}" + "".join(f"{self.pairs[rule, condition] or '.':>6}" for condition in TROUBLES)
         yield f"\nSeeds that reached something new: {' '.join(map(str, self.kept)) or 'none'}"
         if self.never:
             yield "Never reached:"
-            yield from (f"  {each}" for each in self.never)
+            yield from (f"  {rule}" for rule in self.never)
         yield from self.failures

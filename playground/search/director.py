@@ -36,7 +36,7 @@ class Director:
 
     def timers_due(self, until: int) -> list[tuple[str, str, Timer]]:
         """The servers' timers that would run out by then, each with its node and its name."""
-        timers = ((node, *each) for node in self._servers for each in self._world.node(node).timers.items())
+        timers = ((node, *entry) for node in self._servers for entry in self._world.node(node).timers.items())
         return [(node, name, timer) for node, (_, name), timer in timers if timer.due <= until]
 
     def postpone(self, node: str, name: str, duration: int) -> None:

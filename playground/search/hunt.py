@@ -46,7 +46,7 @@ class Method(NamedTuple):
     def name(self) -> str:
         """The heading of a column."""
         return " ".join(
-            (self.profile, *(["varied"] if self.vary else []), *(f"without {each}" for each in self.ignored))
+            (self.profile, *(["varied"] if self.vary else []), *(f"without {check}" for check in self.ignored))
         ).strip()
 
 
@@ -90,10 +90,10 @@ def ablated(method: Method) -> list[Method]:
     cluster = "nodes,fixed=clients,fixed=network,fixed=disk"
     options = (
         "unfair",
-        *(f"fixed={each}" for each in ("kinds", "victims", "aim", "core", "settings", "workload", cluster)),
+        *(f"fixed={dimension}" for dimension in ("kinds", "victims", "aim", "core", "settings", "workload", cluster)),
     )
     return [
-        *(method._replace(profile=f"{method.profile},{each}") for each in options),
+        *(method._replace(profile=f"{method.profile},{option}") for option in options),
         method._replace(vary=not method.vary),
         method._replace(ignored=(*method.ignored, INVARIANTS)),
         method._replace(profile=UNIFORM, vary=False),
@@ -108,18 +108,20 @@ def refuse_bad(names: Sequence[str], methods: Sequence[Method]) -> None:
             _loaded(method.scenario or planted_bug(name).chaos_scenario).with_profile(profile or None).spec
             for name in names
         ]
-        known = [*dict.fromkeys((INVARIANTS, *(check for each in specs for check in check_names(each))))]
-        for each in method.ignored:
-            if each not in known:
-                raise BadInput(no_such("check", each, known, known))
+        known = [*dict.fromkeys((INVARIANTS, *(check for spec in specs for check in check_names(spec))))]
+        for check_name in method.ignored:
+            if check_name not in known:
+                raise BadInput(no_such("check", check_name, known, known))
 
 
 def hunt_all(names: Sequence[str], method: Method, jobs: int, repeat: int = 1) -> Iterator[HuntResult]:
     """Hunt each of these bugs `repeat` times, each time with as many further seeds."""
     start = method.seeds.start
     size = method.seeds.stop - method.seeds.start
-    methods = [method._replace(seeds=range(start + each * size, start + (each + 1) * size)) for each in range(repeat)]
-    yield from spread(_hunt_one, [(name, each) for name in names for each in methods], jobs)
+    methods = [
+        method._replace(seeds=range(start + index * size, start + (index + 1) * size)) for index in range(repeat)
+    ]
+    yield from spread(_hunt_one, [(name, variant) for name in names for variant in methods], jobs)
 
 
 def _hunt_one(task: tuple[str, Method]) -> HuntResult:
@@ -178,5 +180,5 @@ def _play(scenario: str, profile: str, seed: int, bug: Mutation | None, pairs: P
             if bug is None:
                 raise
             return HuntRun("", {EXCEPTION: str(crash)}, probe.reached, process_time() - began)
-    complaints = {each.name: each.detail for each in result.checks if each.verdict == "fail"}
+    complaints = {check.name: check.detail for check in result.checks if check.verdict == "fail"}
     return HuntRun(result.digest, complaints, probe.reached, process_time() - began)

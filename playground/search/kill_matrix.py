@@ -27,7 +27,7 @@ def median_to_catch(costs: Iterable[tuple[float, bool]]) -> float | None:
     A hunt that was given up only shows that the cost is higher, and leaving it out would flatter the profile. This is
     the estimator of Kaplan and Meier (1958).
     """
-    ordered = sorted(costs, key=lambda each: (each[0], not each[1]))
+    ordered = sorted(costs, key=lambda cost: (cost[0], not cost[1]))
     surviving = 1.0
     for place, (cost, caught) in enumerate(ordered):
         surviving *= 1 - caught / (len(ordered) - place)
@@ -38,18 +38,18 @@ def median_to_catch(costs: Iterable[tuple[float, bool]]) -> float | None:
 
 def medians(found: Sequence[HuntResult]) -> str:
     """The seeds and the time that half of these hunts have needed; empty if too few succeeded."""
-    seconds = median_to_catch((each.cpu_seconds, each.result == "caught") for each in found)
-    seeds = median_to_catch((each.seeds, each.result == "caught") for each in found)
+    seconds = median_to_catch((hunt.cpu_seconds, hunt.result == "caught") for hunt in found)
+    seeds = median_to_catch((hunt.seeds, hunt.result == "caught") for hunt in found)
     return "" if seconds is None or seeds is None else f"half of them by seed number {seeds} and within {seconds} s"
 
 
 def summary(hunts: Sequence[HuntResult]) -> str:
     """One sentence about the hunts with one method. Equivalent changes do not count."""
-    found = [each for each in hunts if each.result != "equivalent"]
-    caught = [each for each in found if each.result == "caught"]
-    soon = sum(each.seeds <= FEW_SEEDS for each in caught)
-    took = sum(each.cpu_seconds for each in found)
-    what = "bugs caught" if len({each.name for each in found}) == len(found) else "searches found their bug"
+    found = [hunt for hunt in hunts if hunt.result != "equivalent"]
+    caught = [hunt for hunt in found if hunt.result == "caught"]
+    soon = sum(hunt.seeds <= FEW_SEEDS for hunt in caught)
+    took = sum(hunt.cpu_seconds for hunt in found)
+    what = "bugs caught" if len({hunt.name for hunt in found}) == len(found) else "searches found their bug"
     share = f", {soon} within {FEW_SEEDS} seeds" if soon < len(caught) else ""
     median = f"; {medians(found)}" if found[1:] and medians(found) else ""
     return f"{len(caught)} of {len(found)} {what}{share}, in {took:.0f} s of CPU time{median}"
@@ -58,7 +58,7 @@ def summary(hunts: Sequence[HuntResult]) -> str:
 def row(hunts: Sequence[HuntResult], width: int) -> str:
     """What came of the hunts for one bug."""
     first = hunts[0]
-    caught = sum(each.result == "caught" for each in hunts)
+    caught = sum(hunt.result == "caught" for hunt in hunts)
     name = f"{first.name:<{width}}"
     took = f"{first.cpu_seconds:.1f} s"
     if first.result == "equivalent":
@@ -76,10 +76,10 @@ def row(hunts: Sequence[HuntResult], width: int) -> str:
 def _cells(found: Sequence[HuntResult]) -> dict[tuple[str, str], list[HuntResult]]:
     """By system and bug: for each method its hunt, or the middle one of several."""
     grouped: dict[tuple[str, str], dict[str, list[HuntResult]]] = {}
-    for each in found:
-        grouped.setdefault((each.system, each.name), {}).setdefault(each.method, []).append(each)
+    for hunt in found:
+        grouped.setdefault((hunt.system, hunt.name), {}).setdefault(hunt.method, []).append(hunt)
     return {
-        bug: [sorted(hunts, key=lambda each: (_heat(each), each.cpu_seconds))[len(hunts) // 2] for hunts in by.values()]
+        bug: [sorted(hunts, key=lambda hunt: (_heat(hunt), hunt.cpu_seconds))[len(hunts) // 2] for hunts in by.values()]
         for bug, by in grouped.items()
     }
 
@@ -97,27 +97,27 @@ def _words(hunted: HuntResult) -> str:
 
 def heat_lines(found: Sequence[HuntResult]) -> list[str]:
     """The heat map for a terminal."""
-    methods = [*dict.fromkeys(each.method for each in found)]
+    methods = [*dict.fromkeys(hunt.method for hunt in found)]
     rows = [("", *methods)]
     rows += [
-        (bug, *(f"{BLOCKS[_heat(each)] * 2} {_words(each)}" for each in by)) for (_, bug), by in _cells(found).items()
+        (bug, *(f"{BLOCKS[_heat(hunt)] * 2} {_words(hunt)}" for hunt in by)) for (_, bug), by in _cells(found).items()
     ]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["  ".join(map(str.ljust, each, widths)).rstrip() for each in rows]
+    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
 
 
 def heat_map(found: Sequence[HuntResult]) -> str:
     """An SVG with a row for each bug and a column for each profile."""
     bugs = _cells(found)
-    profiles = [*dict.fromkeys(each.method for each in found)]
+    profiles = [*dict.fromkeys(hunt.method for hunt in found)]
     parts = [_text(NAMES + COLUMN * column, 0, name) for column, name in enumerate(profiles)]
     for line, ((system, name), hunts) in enumerate(bugs.items(), 1):
         parts += [_text(0, line, system), _text(110, line, name)]
-        for each in hunts:
-            x = NAMES + COLUMN * profiles.index(each.method)
-            heat = _heat(each)
+        for hunt in hunts:
+            x = NAMES + COLUMN * profiles.index(hunt.method)
+            heat = _heat(hunt)
             parts.append(element("rect", x=x, y=line * ROW, width=COLUMN - 2, height=ROW - 1, fill=SHADES[heat]))
-            parts.append(_text(x, line, _words(each), "#fff" if heat < 2 else "#000"))
+            parts.append(_text(x, line, _words(hunt), "#fff" if heat < 2 else "#000"))
     width = NAMES + COLUMN * len(profiles)
     height = ROW * (len(bugs) + 1)
     box = (width, height)

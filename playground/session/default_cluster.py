@@ -80,12 +80,12 @@ def side_by_side() -> Spec:
 def working(spec: Spec | None = None, rate: int = 4) -> Spec:
     """This cluster, or `spec`, with clients that send `rate` requests per second."""
     spec = spec or side_by_side()
-    first, *others = (_workload(each, rate) for each in spec.services)
+    first, *others = (_workload(service, rate) for service in spec.services)
     return replace(
         spec,
-        services=tuple(_with_demo_settings(each) for each in spec.services),
+        services=tuple(_with_demo_settings(service) for service in spec.services),
         workload=first and replace(first, service=""),
-        workloads=tuple(each for each in others if each is not None),
+        workloads=tuple(workload for workload in others if workload is not None),
     )
 
 
@@ -99,10 +99,10 @@ def unlimited_showcase() -> Spec:
 
     `--set` builds on this one. A capacity gives some settings another meaning, and would overload a large cluster.
     """
-    services = sorted(side_by_side().services, key=lambda each: _showing(each).place)
-    own_clients = dict.fromkeys(name for each in services for name in _showing(each).own_clients)
+    services = sorted(side_by_side().services, key=lambda service: _showing(service).place)
+    own_clients = dict.fromkeys(name for service in services for name in _showing(service).own_clients)
     spec = Spec(clients=(*APPLICATION, *own_clients), services=tuple(map(_as_shown, services)))
-    return spec.with_application(APPLICATION, [_showing(each).workload for each in services])
+    return spec.with_application(APPLICATION, [_showing(service).workload for service in services])
 
 
 def named_cluster(name: str, where: str) -> Spec:

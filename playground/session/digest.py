@@ -45,7 +45,7 @@ class Digest:
         self._encode(batch, self._buffer)
         later = later_fields()
         if later.occur_in(self._buffer):
-            self._hash.update(b"".join([later.left_out(encode(each)) for each in batch]))
+            self._hash.update(b"".join([later.left_out(encode(event)) for event in batch]))
         else:
             header = 1 if len(batch) < 16 else 3  # MessagePack's header of the list is no part of the history.
             self._hash.update(self._buffer[header:])
@@ -58,5 +58,5 @@ class Digest:
 
 def without_notes(turn: Turn) -> Turn:
     """The part of a turn that belongs to the history."""
-    effects = tuple([each for each in turn.effects if type(each) is not Note])
+    effects = tuple([effect for effect in turn.effects if type(effect) is not Note])
     return Turn(turn.at, turn.node, turn.service, turn.event, effects)

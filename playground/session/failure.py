@@ -86,7 +86,7 @@ def sentence(error: Exception, recording: Recording) -> str:
 def _place(error: Exception) -> str:
     """The innermost frame of the exception that is in the playground's own code."""
     frames = traceback.extract_tb(error.__traceback__)
-    own = [each for each in frames if _is_own(each.filename)]
+    own = [frame for frame in frames if _is_own(frame.filename)]
     return f" in {(PACKAGES / own[-1].filename).relative_to(PACKAGES)}, line {own[-1].lineno}" if own else ""
 
 

@@ -22,7 +22,7 @@ NO_CAPACITY = 'the servers have no capacity limit to change; set one first, for 
 
 def busy_clients(spec: Spec) -> list[tuple[str, str]]:
     """Each client machine that runs a workload, as its node and its service."""
-    works = ((each.name, spec.work(each.name)) for each in spec.services)
+    works = ((service.name, spec.work(service.name)) for service in spec.services)
     return [
         (client, service)
         for service, work in works
@@ -93,4 +93,4 @@ def _shorten_pauses(world: World, client: str, service: str, factor: float) -> N
 def load_of(world: World, spec: Spec) -> float:
     """The present factor; 1 until a command changes it."""
     cells = (world.node(client).disk.durable.cells.get((service, LOAD)) for client, service in busy_clients(spec))
-    return next((each.factor for each in cells if isinstance(each, Load)), 1.0)
+    return next((cell.factor for cell in cells if isinstance(cell, Load)), 1.0)

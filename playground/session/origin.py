@@ -105,7 +105,7 @@ class Origin(Struct, frozen=True, omit_defaults=True):
 
     def corrected(self) -> Origin:
         """With the right verdict: release 0.2.0 stored "fail" for a run whose checks had passed or were undecided."""
-        verdicts = {each.verdict for each in self.checks}
+        verdicts = {check.verdict for check in self.checks}
         is_undecided = self.verdict == "fail" and "unknown" in verdicts and "fail" not in verdicts
         return replace(self, verdict="undecided") if is_undecided else self
 

@@ -95,7 +95,7 @@ def hosting() -> Hosting:
 
 def is_hosted(spec: Spec) -> bool:
     """Whether the cluster has a service that can run such code."""
-    return any(each.kind == OWN_CODE for each in spec.services)
+    return any(service.kind == OWN_CODE for service in spec.services)
 
 
 def node_of(spec: Spec) -> str:
@@ -105,12 +105,16 @@ def node_of(spec: Spec) -> str:
 
 def programs_of(spec: Spec) -> list[str]:
     """The command lines that this cluster starts by itself, outside the sandbox."""
-    return [*dict.fromkeys(line for each in spec.services for line in system_of(each.kind).user_code.programs(each))]
+    return [
+        *dict.fromkeys(
+            line for service in spec.services for line in system_of(service.kind).user_code.programs(service)
+        )
+    ]
 
 
 def listed(programs: Sequence[str]) -> str:
     """The end of a sentence that says what is started. Nothing is shortened, or a long line could hide its end."""
-    lines = ", ".join(f'"{visible(each)}"' for each in programs)
+    lines = ", ".join(f'"{visible(program)}"' for program in programs)
     return f"the program{'s' if len(programs) > 1 else ''} {lines} with your privileges, outside the sandbox"
 
 

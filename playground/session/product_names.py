@@ -46,7 +46,7 @@ class ProductNames:
     def value(self, key: str, value: Any) -> Any:
         """The value with our names, if it is the list of services or the kind of one."""
         if key == "services" and isinstance(value, list):
-            return [self._listed(each) if isinstance(each, str) else each for each in value]
+            return [self._listed(item) if isinstance(item, str) else item for item in value]
         if key.partition(".")[2] == "kind" and isinstance(value, str):
             return kind_called(value)
         return value
@@ -59,7 +59,10 @@ class ProductNames:
         if not rest or service == word:
             return key
         # Real names may begin with the product too, and `kafka.session.timeout.ms` is not `broker.session.timeout.ms`.
-        alone = replace(self._spec, services=tuple(each for each in self._spec.services if each.name == service))
+        alone = replace(
+            self._spec,
+            services=tuple(service_spec for service_spec in self._spec.services if service_spec.name == service),
+        )
         ours = f"{table}{service}.{rest}"
         is_real = meanings_of(key, alone) or (why_unmodelled(key, alone) and not meanings_of(ours, alone))
         return key if is_real else ours

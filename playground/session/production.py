@@ -30,7 +30,7 @@ REAL_GRACE = 30 * SECOND
 
 def in_production(demo: Spec) -> Spec:
     """The same nodes, services and application, with the settings and workloads of production."""
-    services = tuple(_with_real_defaults(each.kind) for each in demo.services)
+    services = tuple(_with_real_defaults(service.kind) for service in demo.services)
     application = demo.workload.clients if demo.workload else ()
     spec = demo.with_application(application, [part.workload for _, part in parts_of(demo)])
     edition = editions.LATEST_PRODUCTION
@@ -51,7 +51,7 @@ def with_named_services(spec: Spec, named: Iterable[ServiceSpec], asked: Mapping
     rules = _rules_of(asked.get(editions.PRODUCTION_EDITION, spec.production_edition))
     present = [service.name for service in spec.services]
     application = spec.workload.clients if spec.workload else ()
-    for name, kind in {each.name: each.kind for each in named if each.name not in present}.items():
+    for name, kind in {service.name: service.kind for service in named if service.name not in present}.items():
         part = system_of(kind).production
         if part and part.is_in_edition and part.is_in_edition(rules):
             service = replace(_with_real_defaults(kind), name=name)

@@ -82,9 +82,9 @@ def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> 
     meanings = meanings_of(key, spec, in_service or ours is not None)
     if ours and ours.key == key:
         return _real_word(meanings[0] if len(meanings) == 1 else ours, value)
-    meanings = [each for each in meanings if _may_take(each, value)] or meanings[:1]
+    meanings = [meaning for meaning in meanings if _may_take(meaning, value)] or meanings[:1]
     if len(meanings) > 1:
-        lines = " or ".join(f"{each.full_name}={brief(text_of(value))}" for each in meanings)
+        lines = " or ".join(f"{meaning.full_name}={brief(text_of(value))}" for meaning in meanings)
         raise BadInput(f'"{key}" is ambiguous; use {lines}')
     if (meaning := meanings[0] if meanings else ours) is None:
         return None
@@ -112,12 +112,12 @@ def translated(spec: Spec, readings: Sequence[Reading], cluster: Mapping[str, An
     """Our keys and values, with those that follow from them. They overrule the untranslated. Raises BadInput."""
     found: dict[str, Any] = {}
     for service in spec.services:
-        own = sorted((each for each in readings if each.meaning.service.name == service.name), key=_precedence)
-        fields = {(each.meaning.client, path): field for each in own for path, field in each.fields.items()}
-        wanted = {(each.meaning.client, path) for each in own if each.is_translated for path in each.fields}
+        own = sorted((setting for setting in readings if setting.meaning.service.name == service.name), key=_precedence)
+        fields = {(setting.meaning.client, path): field for setting in own for path, field in setting.fields.items()}
+        wanted = {(setting.meaning.client, path) for setting in own if setting.is_translated for path in setting.fields}
         if wanted and (completed := spelling_of(service.kind).completed):
             values = {path: field for (client, path), field in fields.items() if not client}
-            real = {path: name for each in own if (name := each.meaning.real_name) for path in each.fields}
+            real = {path: name for setting in own if (name := setting.meaning.real_name) for path in setting.fields}
             for path, field in completed(Changes(service, values, real, cluster)).items():
                 fields["", path] = field
                 wanted.add(("", path))
@@ -167,9 +167,9 @@ def conflicts_in(spec: Spec, settings: Sequence[str]) -> tuple[str, ...]:
     remarks: list[str] = []
     for service in spec.services:
         if conflicts := spelling_of(service.kind).conflicts:
-            own = [each for each in meanings if each.service.name == service.name]
+            own = [meaning for meaning in meanings if meaning.service.name == service.name]
             for client in spec.clients:
-                stated = [each.path for each in own if each.client in ("", client)]
+                stated = [meaning.path for meaning in own if meaning.client in ("", client)]
                 remarks += conflicts(service.client_settings(client), stated)
     return tuple(dict.fromkeys(remarks))
 

@@ -68,8 +68,10 @@ def translate_table(cluster: Table, base: Spec | None = None) -> list[str]:
     asked = {entry.key: entry.value for entry in entries}
     base = base or _usual_base(cluster)
     spec = outline(base, asked)
-    unread = {*cluster.texts("services", ())} - {each.name for each in spec.services if real_names_of(each.kind)}
-    read = _readings(cluster, [each for each in entries if each.parts[0] not in unread], spec)
+    unread = {*cluster.texts("services", ())} - {
+        service.name for service in spec.services if real_names_of(service.kind)
+    }
+    read = _readings(cluster, [entry for entry in entries if entry.parts[0] not in unread], spec)
     if not any(reading.is_translated for _, reading in read):
         return []
     # Keys have no order. Ours come first, since they may be those of the cluster that a marker changes.
@@ -125,7 +127,7 @@ def _readings(cluster: Table, entries: list[_Entry], spec: Spec) -> list[tuple[_
 def _reading(cluster: Table, entry: _Entry, spec: Spec) -> Reading | None:
     is_quoted = any("." in part for part in entry.parts)
     in_service = False
-    if entry.parts[1:] and any(entry.parts[0] == each.name for each in spec.services):
+    if entry.parts[1:] and any(entry.parts[0] == service.name for service in spec.services):
         # `session.timeout.ms` below the heading [cluster.broker] is not `broker.session.timeout.ms`.
         in_service = is_quoted or len(entry.parts) == 2 or _place(cluster, entry)[0].path != cluster.path
     reading = read_setting(spec, entry.key, entry.value, in_service)

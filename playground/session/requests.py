@@ -56,7 +56,7 @@ class Answers:
 
     def look(self, world: World) -> None:
         """Record the outcomes that are still in the world."""
-        for request_id in [each for each in self._open if each in world.outcomes]:
+        for request_id in [pending_id for pending_id in self._open if pending_id in world.outcomes]:
             self.ended(request_id, world.outcomes[request_id])
 
     def outcome(self, request_id: int) -> Record | None:
@@ -83,8 +83,8 @@ class Answers:
         """
         self.look(world)
         found = (
-            each
-            for each, ask in reversed(self.requests.items())
+            request_id
+            for request_id, ask in reversed(self.requests.items())
             if (request is None or ask.request == request) and client in ("", ask.client)
         )
         newest = next(found, 0)

@@ -117,7 +117,7 @@ def _splits(key: str, spec: Spec, in_service: bool = False) -> Iterator[_Split]:
 
 
 def _without_prefixes(name: str, kind: str) -> set[str]:
-    return {plain(name), *(plain(name).removeprefix(f"{plain(each)}_") for each in spelling_of(kind).prefixes)}
+    return {plain(name), *(plain(name).removeprefix(f"{plain(prefix)}_") for prefix in spelling_of(kind).prefixes)}
 
 
 def our_meaning(key: str, spec: Spec) -> Meaning | None:
@@ -164,7 +164,7 @@ def why_no_setting(key: str, spec: Spec) -> str:
         return ""
     if any(key in (f"{service.name}.kind", f"{service.name}.members") for service in spec.services):
         return ""
-    for kind in (each for each in IMITATIONS if all(service.kind != each for service in spec.services)):
+    for kind in (imitation for imitation in IMITATIONS if all(service.kind != imitation for service in spec.services)):
         if _without_prefixes(key, kind) & set(map(plain, real_names_of(kind))):
             return f'"{brief(key)}" applies to {_product(kind)}, but this cluster has no service "{kind}"'
     if reason := why_unmodelled(key, spec):
@@ -175,7 +175,11 @@ def why_no_setting(key: str, spec: Spec) -> str:
     if meant := _similar_name(name[:LONGEST], spec):
         return f'unknown setting "{brief(key)}"{did_you_mean(key.removesuffix(name) + meant)}'
     first = name[:LONGEST].partition(".")[0]
-    if name == key and first in other_names() and all(each.kind != other_names()[first] for each in spec.services):
+    if (
+        name == key
+        and first in other_names()
+        and all(service.kind != other_names()[first] for service in spec.services)
+    ):
         return f'this cluster has no service "{first}"; add it to "services"'
     ours = (*OF_THE_CLUSTER, *BUILT_IN, *(service.name for service in spec.services))
     if name.isalnum() or key.removesuffix(name).endswith(CLIENT) or get_close_matches(first, ours, cutoff=0.7):
@@ -198,10 +202,12 @@ def _similar_name(name: str, spec: Spec) -> str:
         return "nodes"
     if name in ("load", "rps", "qps", "throughput"):
         return "traffic"
-    shorthands = [each for service in spec.services for each in system_of(service.kind).machines.shorthands]
+    shorthands = [shorthand for service in spec.services for shorthand in system_of(service.kind).machines.shorthands]
     if f"{name}s" in shorthands:
         return f"{name}s"
-    real = {plain(each): each for service in spec.services for each in reversed(real_names_of(service.kind))}
+    real = {
+        plain(real_name): real_name for service in spec.services for real_name in reversed(real_names_of(service.kind))
+    }
     if NICKNAMES.get(name) in real:
         return real[NICKNAMES[name]]
     unscoped = re.sub(rf".*({'|'.join(SCOPES)})_(properties_)?", "", plain(name))
@@ -230,7 +236,7 @@ def _unmodelled(name: str, kind: str) -> Iterator[tuple[str, str]]:
     names = _without_prefixes(name, kind)
     for patterns, advice in (*spelling.instead.items(), (spelling.unmodelled, "")):
         for pattern in patterns.split():
-            if any(fnmatchcase(each, plain(pattern)) for each in names):
+            if any(fnmatchcase(spelling, plain(pattern)) for spelling in names):
                 yield pattern, advice
 
 

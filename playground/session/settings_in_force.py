@@ -57,8 +57,8 @@ def set_lines(spec: Spec) -> Iterator[str]:
     for key, value in cluster_table(spec).items():
         if key in tables:
             continue
-        settings = {f"{key}.{name}": each for name, each in value.items()} if isinstance(value, dict) else {key: value}
-        yield from (f"set {name}={_written(each)}" for name, each in settings.items())
+        settings = {f"{key}.{name}": item for name, item in value.items()} if isinstance(value, dict) else {key: value}
+        yield from (f"set {name}={_written(item)}" for name, item in settings.items())
     for service in spec.services:
         yield ""
         yield from _lines_of_service(service)

@@ -29,7 +29,7 @@ def without_shorthands(spec: Spec, settings: Sequence[str], where: str) -> list[
         asked = {_name_in(service, key): values[key] for key in keys}
         if "clients" in values:
             asked["clients"] = values["clients"]
-        is_present = any(each.name == service.name for each in spec.services)
+        is_present = any(other_service.name == service.name for other_service in spec.services)
         work = spec.work(service.name) if is_present else None
         spelt_out += system_of(service.kind).machines.spelt_out(service, work, cluster.clients, Table(asked, where))
         used += keys

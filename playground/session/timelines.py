@@ -33,7 +33,7 @@ def state_of(system: System) -> type[ServiceState]:
 
 def title_of(spec: Spec, service: str) -> str:
     """What sentences call a service: "Raft", "the ring", or the name that the user gave it."""
-    system = system_of(next(each.kind for each in spec.services if each.name == service))
+    system = system_of(next(service_spec.kind for service_spec in spec.services if service_spec.name == service))
     return (state_of(system).title if service == system.name else "") or service
 
 
@@ -41,12 +41,14 @@ def timelines_of(world: World, spec: Spec) -> dict[str, Timeline]:
     """A timeline for each service, from the present state on. The caller attaches them."""
     found = {}
     patience = patience_on(spec.network.slowest)
-    for each in spec.services:
-        kind = state_of(system_of(each.kind))
+    for service in spec.services:
+        kind = state_of(system_of(service.kind))
         timeline: type[Timeline] = getattr(kind, "timeline_class", Timeline)
-        found[each.name] = timeline(kind, Servers(world, each.name, spec.clients), under_load(spec, each), patience)
-        found[each.name].name_timeout = partial(timeout_in_words, each)
-        found[each.name].take()
+        found[service.name] = timeline(
+            kind, Servers(world, service.name, spec.clients), under_load(spec, service), patience
+        )
+        found[service.name].name_timeout = partial(timeout_in_words, service)
+        found[service.name].take()
     return found
 
 

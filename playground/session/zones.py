@@ -80,7 +80,11 @@ def _pairs(
 
 def zone_edition_in(release: Release | None, spec: Spec) -> int:
     """The edition of a cluster that names none. `release` has stored it; None if a person wrote it."""
-    if release is not None and release.is_before("0.7.0") and any(_own_zoning(spec, each) for each in spec.services):
+    if (
+        release is not None
+        and release.is_before("0.7.0")
+        and any(_own_zoning(spec, service) for service in spec.services)
+    ):
         return editions.FIRST
     return editions.LATEST_ZONES
 

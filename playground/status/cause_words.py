@@ -94,8 +94,8 @@ def state_label(state: str) -> str:
 def _states(missing: Iterable[Missing], joint: str = "") -> list[str]:
     """A clause for the nodes that are down, one for those that are cut off, and so on. `joint` follows names."""
     alike: dict[tuple[str, tuple[str, ...]], list[str]] = {}
-    for each in missing:
-        alike.setdefault((each.state, each.peers), []).append(each.node)
+    for absentee in missing:
+        alike.setdefault((absentee.state, absentee.peers), []).append(absentee.node)
     clauses = []
     for (state, peers), nodes in alike.items():
         label = state_label(state)

@@ -112,7 +112,7 @@ class Cause(Record, frozen=True):
 
     def includes(self, other: Cause) -> bool:
         """Whether both have one reason, and this one misses at least the other's nodes."""
-        own, others = ({(each.node, each.state) for each in cause.missing} for cause in (self, other))
+        own, others = ({(absentee.node, absentee.state) for absentee in cause.missing} for cause in (self, other))
         return (self.reason, self.subject) == (other.reason, other.subject) and own >= others
 
 
@@ -139,7 +139,7 @@ def common_cause(causes: Iterable[Cause]) -> Cause:
     peers: dict[tuple[str, str], set[str]] = {}
     for cause in counts:
         if replace(cause, missing=()) == rule:
-            for each in cause.missing:
-                peers.setdefault((each.node, each.state), set()).update(each.peers)
+            for absentee in cause.missing:
+                peers.setdefault((absentee.node, absentee.state), set()).update(absentee.peers)
     missing = (Missing(node, state, tuple(sorted(own))) for (node, state), own in peers.items())
     return replace(rule, missing=tuple(sorted(missing)))

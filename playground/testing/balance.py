@@ -64,7 +64,11 @@ def holdings_of(run: CheckedSession, service: str, kind: str | None, group: str 
     """The holdings of this kind, or else of the service's first. Raises BadInput."""
     present = run.balance[service].holdings()
     wanted = _held(kind) if kind else None
-    found = [each for each in present if wanted in (None, each.shares.kind) and group in (None, each.shares.group)]
+    found = [
+        holding
+        for holding in present
+        if wanted in (None, holding.shares.kind) and group in (None, holding.shares.group)
+    ]
     if not found:
         what = f'{wanted or Held.PARTITIONS} of the group "{group}"' if group else wanted or "holdings"
         instead = f"; it has {_choices(present)}" if present else ""
@@ -104,7 +108,7 @@ def moves_of(meter: BalanceMeter, kind: str | None, now: int) -> list[Move]:
 def _whole(steps: Sequence[holdings.Move], now: int) -> Iterator[holdings.Move]:
     """Join the steps of each fail-over or rebalance. It lasts until every partition has a holder again."""
     taken = []
-    for step in (each for each in steps if each.hand_overs):
+    for step in (move for move in steps if move.hand_overs):
         taken.append(step)
         if not step.after.unheld:
             yield _joined(taken)
@@ -115,8 +119,8 @@ def _whole(steps: Sequence[holdings.Move], now: int) -> Iterator[holdings.Move]:
 
 def _joined(steps: Sequence[holdings.Move]) -> holdings.Move:
     move = added_up(steps)
-    changes = tuple(each for each in net_hand_overs(move) if each.old != each.new)
-    return replace(move, hand_overs=changes, gained=Counter(each.new for each in changes if each.new))
+    changes = tuple(transfer for transfer in net_hand_overs(move) if transfer.old != transfer.new)
+    return replace(move, hand_overs=changes, gained=Counter(change.new for change in changes if change.new))
 
 
 def _held(kind: str) -> Held:
@@ -127,8 +131,10 @@ def _held(kind: str) -> Held:
 
 
 def _choices(present: Sequence[Holding]) -> str:
-    shares = (each.shares for each in present)
-    return " or ".join(f'group="{each.group}"' if each.group else f'"{each.kind}"' for each in shares)
+    shares = (holding.shares for holding in present)
+    return " or ".join(
+        f'group="{ownership.group}"' if ownership.group else f'"{ownership.kind}"' for ownership in shares
+    )
 
 
 def _in_seconds(move: holdings.Move) -> Move:
@@ -143,5 +149,5 @@ def _in_seconds(move: holdings.Move) -> Move:
         share=move.share,
         gained=dict(move.gained),
         by_modulo=move.by_modulo,
-        hand_overs=tuple(HandOver(each.item, each.old, each.new) for each in move.hand_overs),
+        hand_overs=tuple(HandOver(transfer.item, transfer.old, transfer.new) for transfer in move.hand_overs),
     )

@@ -89,7 +89,8 @@ class Cluster(TypedFaults):
         self._is_closed = False
 
     def __repr__(self) -> str:
-        return f"<cluster of {', '.join(each.name for each in self.session.spec.services)}, seed {self.session.seed}>"
+        services = ", ".join(service.name for service in self.session.spec.services)
+        return f"<cluster of {services}, seed {self.session.seed}>"
 
     # A system brings its own client, so no attribute can be declared here. `playground.Cluster` does that for type
     # checkers, which would accept every misspelt name if they saw this method.
@@ -119,7 +120,7 @@ class Cluster(TypedFaults):
     @asynccontextmanager
     async def opened(self) -> AsyncIterator[None]:
         """Inside the block the cluster uses Trio's time, and tasks use its network if a service offers sockets."""
-        offers = ((self.session.system(each.name).user_code, each.name) for each in self.session.spec.services)
+        offers = ((self.session.system(service.name).user_code, service.name) for service in self.session.spec.services)
         sockets = (code.sockets(self.host, name, lambda: self.here) for code, name in offers if code.has_sockets)
         self._is_closed = False
         try:
@@ -283,7 +284,7 @@ class Cluster(TypedFaults):
         try:
             step = parse_step(text, names=names_now(self.session, self._names))
         except BadInput:
-            return self.session.spec.script_rules or any(text.split()[:1] == [each.verb] for each in STEPS)
+            return self.session.spec.script_rules or any(text.split()[:1] == [form.verb] for form in STEPS)
         return not is_one_command(step)
 
     async def _play(self, text: str) -> None:

@@ -170,9 +170,9 @@ class EventSource:
         services = [Inquiry(self._session).service(name) for name in _names(service)]
         kinds = _names(kind)
         known = get_args(EventKind)
-        for each in kinds:
-            if each not in known:
-                raise BadInput(f'unknown event kind "{each}"; valid kinds: {", ".join(known)}')
+        for event_kind in kinds:
+            if event_kind not in known:
+                raise BadInput(f'unknown event kind "{event_kind}"; valid kinds: {", ".join(known)}')
         if "data-lost" in kinds and not self._sees_losses:
             raise BadInput('"data-lost" needs to see every write; call `events` first, before any time has passed')
         stream = EventStream(services, kinds)

@@ -53,16 +53,16 @@ def read_markers(
         tables["workload"] = workload
     tables["cluster"] = merged(base.get("cluster", {}), given)
     if chaos is not None:
-        own = (each for each in ("network", "disk", "workload") if each in cluster)
+        own = (section for section in ("network", "disk", "workload") if section in cluster)
         usual = CHAOS_SETTINGS | {"fixed": [*FIXED, *own]} | base.get("chaos", {})
-        tables["chaos"] = usual | {key: each for key, each in chaos.items() if key != "seeds"}
+        tables["chaos"] = usual | {key: value for key, value in chaos.items() if key != "seeds"}
     try:
         if node and not base:
             tables["cluster"] = hosting.cluster_for(node, given)
         found = read_scenario(tomli_w.dumps(tables), name, where)
         return replace(found, spec=hosting.with_node(found.spec, node, lockstep=True)) if node else found, limit
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
-        reasons = (re.sub(rf"^{re.escape(where)}(, line \d+)?: ", "", each) for each in mistakes_in(error))
+        reasons = (re.sub(rf"^{re.escape(where)}(, line \d+)?: ", "", message) for message in mistakes_in(error))
         raise BadInput(f"the {given_as} of {name}: " + "\n".join(reasons)) from None
 
 
@@ -98,5 +98,5 @@ def _node(file: Path, node: object) -> str:
         words = shlex.split(path)
     except ValueError:  # It is refused when it is started.
         return path
-    found = [beside(file, each) for each in words]
+    found = [beside(file, word) for word in words]
     return path if found == words else shlex.join(found)

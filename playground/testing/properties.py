@@ -60,12 +60,12 @@ def prepare(item: pytest.Function) -> None:
     others = (fixtures[name] for name in item._fixtureinfo.argnames if name in fixtures and name != FIXTURE)
     parameters = item.callspec.params if hasattr(item, "callspec") else {}
     # Any other fixture is still shared by all examples, so the warning about that stays.
-    if all(each.scope != "function" or each.argname in (*parameters, "chaos_seed") for each in others):
+    if all(fixture.scope != "function" or fixture.argname in (*parameters, "chaos_seed") for fixture in others):
         suppressed.append(HealthCheck.function_scoped_fixture)
     # The usual deadline is 200 ms of real time, which a simulation meets or misses with the load of the computer.
     deadline = None if given.deadline == settings().deadline else given.deadline
     # The phase `explain` traces every line of the simulator, and then lists some of them as the cause.
-    phases = [each for each in given.phases if each is not Phase.explain]
+    phases = [phase for phase in given.phases if phase is not Phase.explain]
     setattr(test, SETTINGS, settings(given, suppress_health_check=suppressed, deadline=deadline, phases=phases))
 
 

@@ -80,9 +80,9 @@ def _trial(item: pytest.Function, seed: int | None) -> Trial:
 
 
 def _read_schedule(path: Path) -> Schedule:
-    lines = {number: each for number, each in enumerate(read_text(path).splitlines(), 1) if each.split("#")[0].strip()}
-    for number, each in lines.items():
-        if not isinstance(parse_step(each, str(path), number), At):
+    lines = {number: line for number, line in enumerate(read_text(path).splitlines(), 1) if line.split("#")[0].strip()}
+    for number, line in lines.items():
+        if not isinstance(parse_step(line, str(path), number), At):
             raise BadInput(f'{path}, line {number}: each line of a schedule has its time, as in "at 1s kill n1"')
     return tuple(lines.values())
 
@@ -209,7 +209,7 @@ class Inquest:
             yield from advice
             return
         yield f"seed {first.scenario.seed}{f', profile {chaos.profile}' if chaos else ''}"
-        yield from (f"chosen at random: {each}" for each in (swarm_draw.lines() if swarm_draw else ()))
+        yield from (f"chosen at random: {line}" for line in (swarm_draw.lines() if swarm_draw else ()))
         yield f"repeat: {self._repeat}{f' --chaos-schedule {as_argument(given)}' if given else ''}"
         if self._item.config.getoption("usepdb", False):  # Every attempt would open the debugger.
             return
@@ -253,10 +253,10 @@ class Inquest:
 
         while best != before:
             before = best
-            for each in stretches(count):
+            for span in stretches(count):
                 if time.monotonic() >= self._end:
                     return best
-                if trial := self._again(best[: each.start] + best[each.stop :]):
+                if trial := self._again(best[: span.start] + best[span.stop :]):
                     best = trial.schedule
         return best
 
@@ -266,7 +266,7 @@ class Inquest:
             return
         early = " (--chaos-shrink gives it more time)" if time.monotonic() >= self._end else ""
         yield f"schedule, shrunk from {counted(len(self._first.schedule), 'command')} to {len(schedule)}{early}:"
-        yield from (f"  {each}" for each in schedule[:MOST_LINES])
+        yield from (f"  {line}" for line in schedule[:MOST_LINES])
         if len(schedule) > MOST_LINES:
             yield f"  and {len(schedule) - MOST_LINES} more"
 
@@ -278,7 +278,7 @@ class Inquest:
         shown = stem.relative_to(here) if stem.is_relative_to(here) else stem
         stem.parent.mkdir(parents=True, exist_ok=True)
         if schedule is not None:
-            replace(f"{stem}.txt", "".join(f"{each}\n" for each in schedule).encode())
+            replace(f"{stem}.txt", "".join(f"{line}\n" for line in schedule).encode())
             repeat += f" --chaos-schedule {as_argument(f'{shown}.txt')}"
             yield f"repeat that: {repeat}"
         replace(f"{stem}.html", trial.page(repeat))

@@ -29,9 +29,9 @@ class HtmlReport(str):
 def require_checks(running: Run) -> None:
     """Raise ChecksFailed unless all checks pass in a run that has ended."""
     __tracebackhide__ = True
-    if failed := [each for each in running.result().checks if each.verdict != "pass"]:
-        error = ChecksFailed("\n".join(f"{each.name}: {each.printable}" for each in failed))
-        error.checks = tuple(each.name for each in failed)
+    if failed := [check for check in running.result().checks if check.verdict != "pass"]:
+        error = ChecksFailed("\n".join(f"{check.name}: {check.printable}" for check in failed))
+        error.checks = tuple(check.name for check in failed)
         raise error
 
 
@@ -60,15 +60,15 @@ def report_page(running: Run) -> HtmlReport:
 def has_sockets(running: Run) -> bool:
     """Whether tasks use the simulated network. A recording lacks what they send."""
     session = running.session
-    return any(session.system(each.name).user_code.has_sockets for each in session.spec.services)
+    return any(session.system(service.name).user_code.has_sockets for service in session.spec.services)
 
 
 def _result(running: Run) -> RunResult:
     """The code's own assertions take the place of steps. Some checks can decide only after the final healing."""
     result = running.result()
-    checks = tuple(each for each in result.checks if each.name != STEPS)
+    checks = tuple(check for check in result.checks if check.name != STEPS)
     if running.has_ended:
         return replace(result, checks=checks, title="the whole run")
-    decided = tuple(each for each in checks if each.verdict != "unknown")
+    decided = tuple(check for check in checks if check.verdict != "unknown")
     result = replace(result, checks=decided, title="the run so far, without checks that are undecided")
     return replace(result, verdict=result.outcome)

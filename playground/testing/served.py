@@ -31,7 +31,7 @@ def served_for(item: pytest.Item) -> Iterator[Served]:
     """Serve what the test's marker names."""
     marker = item.get_closest_marker("served_cluster")
     what, options = (marker.args, marker.kwargs) if marker else ((), {})
-    cluster = [beside(item.path, each) for each in what]
+    cluster = [beside(item.path, argument) for argument in what]
     with _checked(cluster, options, item.config, f"the marker served_cluster of {item.name}", item.warn) as served:
         yield served
 
@@ -63,7 +63,7 @@ def _checked(
         result = served.finish()
         result = decided(result, _evidence(served, result, bool(given.get("chaos"))))
         if is_ours_to_check and result.verdict != "pass":
-            failed = [f"{each.name}: {each.printable}" for each in result.checks if each.verdict != "pass"]
+            failed = [f"{check.name}: {check.printable}" for check in result.checks if check.verdict != "pass"]
             remedies = ways_out(result.checks, served.run.session.spec, lambda name: f'may_fail=["{name}"]')
             lines = ("The served cluster failed its checks.", *failed, *summary_lines(result), *remedies)
             pytest.fail("\n".join((*lines, how_to_see(served.run.recording))), pytrace=False)
@@ -80,7 +80,7 @@ def _evidence(served: Served, result: RunResult, wants_faults: bool) -> Evidence
 
 def _options(given: Mapping[str, Any], config: pytest.Config) -> dict[str, Any]:
     """The marker `simulated` says `allow`, and the marker `cluster` says `may_fail`. Raises BadInput."""
-    if unknown := [each for each in given if each not in OPTIONS]:
+    if unknown := [option for option in given if option not in OPTIONS]:
         raise BadInput(f'unknown option "{unknown[0]}"; valid options: {", ".join(OPTIONS)}')
     if "allow" in given and "may_fail" in given:
         raise BadInput("allow is another name for may_fail; give only one of them")

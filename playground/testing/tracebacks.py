@@ -25,11 +25,11 @@ def without_our_frames(error: BaseException) -> BaseException:
     done: list[BaseException] = []
     while waiting:
         current = waiting.pop()
-        if any(current is each for each in done):
+        if any(current is exception for exception in done):
             continue
         done.append(current)
         current.__traceback__ = _shortened(current)
-        waiting += [each for each in (current.__cause__, current.__context__) if each is not None]
+        waiting += [cause for cause in (current.__cause__, current.__context__) if cause is not None]
         if isinstance(current, BaseExceptionGroup):
             waiting += current.exceptions
     return error
@@ -38,7 +38,7 @@ def without_our_frames(error: BaseException) -> BaseException:
 def from_call_of(test: Callable[..., object], error: BaseException) -> BaseException:
     """The same error without the frames that lead to the test, whoever has called it."""
     code = inspect.unwrap(test).__code__
-    own = (each for each in _entries(error.__traceback__) if each.tb_frame.f_code is code)
+    own = (entry for entry in _entries(error.__traceback__) if entry.tb_frame.f_code is code)
     if first := next(own, None):
         error.__traceback__ = first
     return error
@@ -51,8 +51,8 @@ def _shortened(error: BaseException) -> TracebackType | None:
     # A frame that hides itself from pytest raises on purpose, as for an unmet `expect`.
     is_deliberate = "__tracebackhide__" in entries[-1].tb_frame.f_locals
     if not (is_deliberate or isinstance(error, (*EXPLAINED, BaseExceptionGroup))):
-        return next((each for each in entries if not _is_ours(each)), entries[0])
-    own = [each for each in entries if not _is_ours(each)]
+        return next((entry for entry in entries if not _is_ours(entry)), entries[0])
+    own = [entry for entry in entries if not _is_ours(entry)]
     shortened = None
     for entry in reversed(own):
         shortened = TracebackType(shortened, entry.tb_frame, entry.tb_lasti, entry.tb_lineno)

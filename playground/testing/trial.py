@@ -102,7 +102,7 @@ class Trial:
                 trio.run(self._main, test, clock=SteppingClock(), instruments=instruments)
             self.running.play()
         except BaseException as error:
-            places = ((each.filename, each.lineno) for each in traceback.extract_tb(error.__traceback__))
+            places = ((frame.filename, frame.lineno) for frame in traceback.extract_tb(error.__traceback__))
             self.error = error
             self.failure = (type(error), *places)
             raise without_our_frames(error) from error.__cause__
@@ -135,7 +135,9 @@ class Trial:
             await host.sleep(at - host.now)
             before = len(session.interventions)
             self._script.advance()
-            self.schedule += tuple(f"at {write_duration(at)} {each.text}" for each in session.interventions[before:])
+            self.schedule += tuple(
+                f"at {write_duration(at)} {intervention.text}" for intervention in session.interventions[before:]
+            )
         if chaos is not None:
             await host.sleep(chaos.start + chaos.duration - host.now)
             session.do("calm", "the end of the random faults")
@@ -162,12 +164,12 @@ class Trial:
         """The verdict, in which the test's exception is a check."""
         result = self.running.result()
         now = self.cluster.world.now
-        checks = tuple(each for each in result.checks if each.name != STEPS)
+        checks = tuple(check for check in result.checks if check.name != STEPS)
         if self.error is None:
             return replace(result, checks=checks)
         text = f"{type(self.error).__name__}: {self.error}".removesuffix(": ")
         own = CheckResult("the test", "fail", text, (Finding(text.partition("\n")[0], now),))
-        return replace(result, checks=(own, *(each for each in checks if each.name != LIVENESS)))
+        return replace(result, checks=(own, *(check for check in checks if check.name != LIVENESS)))
 
 
 class _Lookout(trio.abc.Instrument):
@@ -188,9 +190,9 @@ def _drawn(scenario: Scenario) -> Scenario:
     drawn = scenario.under(scenario.seed)
     if drawn.swarm_draw is None or drawn.chaos is None or profile_of(drawn.chaos).crashes_tests:
         return drawn
-    kinds = tuple(each for each in drawn.swarm_draw.kinds if each != "client-crash")
+    kinds = tuple(kind for kind in drawn.swarm_draw.kinds if kind != "client-crash")
     return replace(drawn, swarm_draw=replace(drawn.swarm_draw, kinds=kinds))
 
 
 def _lines(schedule: Schedule) -> list[Line]:
-    return [Line(0, parse_step(each, "the schedule", number)) for number, each in enumerate(schedule, 1)]
+    return [Line(0, parse_step(line, "the schedule", number)) for number, line in enumerate(schedule, 1)]

@@ -45,7 +45,7 @@ class ScreenLog(EventLog):
     ) -> None:
         services = tuple(services)
         super().__init__(services, MAX_LINES)
-        self.displays = {each.name: display_of(each.kind) for each in services}
+        self.displays = {service.name: display_of(service.kind) for service in services}
         """How each service is shown, by its name."""
         self.marks: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
         """Important events: when, of which sort, and in which service (empty for none)."""
@@ -63,7 +63,9 @@ class ScreenLog(EventLog):
     @classmethod
     def of(cls, spec: Spec) -> ScreenLog:
         """The log of a whole cluster."""
-        return cls(spec.services, spec.clients, tuple(each.name for each in spec.services if spec.work(each.name)))
+        return cls(
+            spec.services, spec.clients, tuple(service.name for service in spec.services if spec.work(service.name))
+        )
 
     def __call__(self, seen: Observation) -> None:
         self.changes.observe(seen)
@@ -138,6 +140,6 @@ class ScreenLog(EventLog):
         nodes = {node for node, _ in self.last_turns}
         words = []
         for part in text.split(","):
-            names = [each for each in part.split() if each in nodes or each in self.services or each[0] == "-"]
-            words += [*names, " ".join(each for each in part.split() if each not in names)]
+            names = [word for word in part.split() if word in nodes or word in self.services or word[0] == "-"]
+            words += [*names, " ".join(word for word in part.split() if word not in names)]
         return Selection(words, self.services, nodes)

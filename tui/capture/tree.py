@@ -105,9 +105,9 @@ def rows_of(entries: Iterable[Entry], opened: Mapping[Path, bool], above: Path =
         shows_changes = entry.is_changed and path not in opened
         if is_open or shows_changes or entry.main:
             children = list(_children(entry, parts))
-            main = [each for name in entry.main for each in children if each.name == name]
-            rest = (each for each in children if each.name not in entry.main)
-            shown = (each for each in rest if is_open or (shows_changes and each.is_changed))
+            main = [child for name in entry.main for child in children if child.name == name]
+            rest = (child for child in children if child.name not in entry.main)
+            shown = (child for child in rest if is_open or (shows_changes and child.is_changed))
             yield from rows_of((*main, *shown), opened, path)
 
 
@@ -121,7 +121,7 @@ def _parts(value: object) -> Mapping[object, object]:
     """A record that has a text of its own, such as a ballot, has no parts."""
     match value:
         case Pairs(pairs):
-            return {each.key: each.value for each in pairs}
+            return {pair.key: pair.value for pair in pairs}
         case Struct() if type(value).__str__ is object.__str__:
             return {name.replace("_", " "): part for name, part in asdict(value).items()}
         case Mapping():
@@ -135,7 +135,7 @@ def _parts(value: object) -> Mapping[object, object]:
 def _names(items: Sequence[object]) -> Sequence[object]:
     """Records of one type go by their first field, such as a peer's name, if that tells them apart."""
     if len(set(map(type, items))) == 1 and isinstance(items[0], Record):
-        names = [_first(each) for each in items if isinstance(each, Record)]
+        names = [_first(record) for record in items if isinstance(record, Record)]
         if len(set(names)) == len(names) and max(map(len, names)) <= LONGEST_NAME:
             return names
     return range(len(items))
@@ -175,10 +175,10 @@ def _words(value: object, depth: int = 2) -> str:
         case Enum():
             return str(value.value)
         case Pairs(pairs):
-            return clip("  ".join(f"{each.key}={each.value}" for each in pairs[:MAX_CHILDREN]), LONGEST) or "empty"
+            return clip("  ".join(f"{pair.key}={pair.value}" for pair in pairs[:MAX_CHILDREN]), LONGEST) or "empty"
         case Struct() if type(value).__str__ is object.__str__:
             return f"{type(value).__name__}: {_fields(value, 0, depth - 1)}".rstrip(": ") if depth > 0 else "..."
-        case [*items] if len(items) < 10 and all(isinstance(each, str | int) for each in items):
+        case [*items] if len(items) < 10 and all(isinstance(item, str | int) for item in items):
             return clip(" ".join(map(str, items)), LONGEST)
         case tuple() | list() | Mapping():
             return f"{len(value):,} {'item' if len(value) == 1 else 'items'}"
@@ -298,7 +298,7 @@ def message_entry(log: ScreenLog, packet: Arrival, left: int | None, is_own: boo
 
 
 def _timers(node: Node, service: str, now: int) -> Iterator[Entry]:
-    for (owner, name), timer in sorted(node.timers.items(), key=lambda each: each[1].due):
+    for (owner, name), timer in sorted(node.timers.items(), key=lambda entry: entry[1].due):
         if owner == service:
             which = f"{service}: {write_key(name)} on {node.name}"
             left = f"{duration(timer.due - now)} left of {duration(timer.due - timer.set_at)}"
@@ -310,9 +310,9 @@ def _disk(node: Node, service: str) -> Entry:
     saved = node.disk.durable.saved(service)
     file = node.disk.files.get(service)
     synced = [Entry(cell.name, cell.value) for cell in saved.cells]
-    synced += [Entry(each.name, dict(enumerate(each.records, each.first))) for each in saved.journals]
+    synced += [Entry(journal.name, dict(enumerate(journal.records, journal.first))) for journal in saved.journals]
     unsynced = [*file.unsynced, *file.blocked] if file is not None else []
-    waiting = [each for each in node.waiting.get(service, ()) if not isinstance(each, Fence)]
+    waiting = [effect for effect in node.waiting.get(service, ()) if not isinstance(effect, Fence)]
     parts = {"not synced": unsynced, "effects waiting for sync": waiting, "synced": synced}
     words = f"{len(unsynced)} not synced" if unsynced else "all synced"
     return Entry("disk", [Entry(name, part, starts_open=True) for name, part in parts.items()], words)

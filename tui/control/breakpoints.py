@@ -35,7 +35,7 @@ class BreakpointControl:
         points = run.breakpoints
         run.settle()
         numbers = [points.add(text, run.session, run.violation_count)] if text else list(points.all)
-        return "\n".join(f"breakpoint {each}: {points.all[each]}" for each in numbers) or "no breakpoints set"
+        return "\n".join(f"breakpoint {number}: {points.all[number]}" for number in numbers) or "no breakpoints set"
 
     def _unbreak(self, which: str) -> str:
         if not which:

@@ -90,7 +90,7 @@ class ConsoleControl:
         run = self._playback.run
         run.settle()
         machines = [name for name in run.session.world.names if name not in idle_clients(run.session)]
-        forms = [each for each in (*TRAVEL, *INSTRUMENTS) if run.can_go_back or each.verb not in TIME_TRAVEL]
+        forms = [form for form in (*TRAVEL, *INSTRUMENTS) if run.can_go_back or form.verb not in TIME_TRAVEL]
         if run.can_go_back:  # A lesson has a `wait` of its own.
             forms.append(WAIT)
         return Situation(run.session, self._selection.service, machines, run.watched, forms + self.forms, self.keys)

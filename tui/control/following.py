@@ -225,7 +225,9 @@ class FollowControl:
         self._selection.look_at(services[0])
         self._travel.go_to_moment(max(0, began - 1))
         run = self._playback.run
-        commands = (number for number, each in enumerate(run.branches.current.interventions) if each.at == began)
+        commands = (
+            number for number, intervention in enumerate(run.branches.current.interventions) if intervention.at == began
+        )
         run.run_to(max(0, began - 1))
         number = next(commands, None)
         following = run.following = Following(run.session, number, services[0], began, run.monitor)
@@ -261,7 +263,9 @@ class FollowControl:
         present = self._way_back()
         story = self._playback.run.story
         left = story.left if isinstance(story, Remembered) else ()
-        return present is not None and any(not each.is_request and each.at <= present.at for each in left)
+        return present is not None and any(
+            not intervention.is_request and intervention.at <= present.at for intervention in left
+        )
 
     def _look_at_replay(self, following: Following) -> None:
         """A replay that reaches the present goes on as a walk, or ends there if no step is near."""

@@ -51,7 +51,7 @@ class Growth:
         """Let the selected consumer leave its group, or else the last one."""
         session = self._playback.run.session
         node = self._selection.node
-        name = node if any(each.name == node for each in actions.consumers(session)) else ""
+        name = node if any(consumer.name == node for consumer in actions.consumers(session)) else ""
         self._do(lambda session: actions.remove_consumer(session, name))
 
     def action_more_load(self) -> None:

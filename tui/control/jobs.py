@@ -32,7 +32,7 @@ class Jobs:
 
         app = self._screen.app
         voice = self._voice
-        if any(isinstance(each, Waiting) for each in app.screen_stack):
+        if any(isinstance(screen, Waiting) for screen in app.screen_stack):
             raise CannotNow("an earlier query is still running")
         job = Job(work)
         if job.has_ended(within=Waiting.after):

@@ -42,7 +42,9 @@ class Partitions:
         service = self._selection.able("elect") or self._selection.service
         machines = machines_of(session)
         leader = session.timelines[service].leader
-        servers, clients = (tuple(n for n in machines if (n in session.spec.clients) == each) for each in (False, True))
+        servers, clients = (
+            tuple(n for n in machines if (n in session.spec.clients) == is_client) for is_client in (False, True)
+        )
 
         def label(side: tuple[str, ...]) -> str:
             return str(side_label(voting(session, (service, *self._playback.run.watched)), side, is_planned=True))

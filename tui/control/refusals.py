@@ -10,7 +10,7 @@ from playground.session.spec import Spec
 
 def starts_programs(spec: Spec) -> bool:
     """Whether the cluster needs processes or sockets."""
-    return any(each.kind in IN_PROCESSES for each in spec.services) or bool(programs_of(spec))
+    return any(service.kind in IN_PROCESSES for service in spec.services) or bool(programs_of(spec))
 
 
 def refuse_programs(spec: Spec, what: str) -> None:

@@ -131,7 +131,7 @@ class Selection:
 
     def action_service(self, distance: int = 1) -> None:
         """Select the next service."""
-        names = [each.name for each in self._playback.run.session.spec.services]
+        names = [service.name for service in self._playback.run.session.spec.services]
         if len(names) < 2:
             self.is_on_node = False
             self._voice.warn(f"{names[0]} is the only service in this cluster")

@@ -185,8 +185,8 @@ class Touring:
         self._holds_time &= run.paused
         new = run.session.interventions[self._commands :]
         self._commands = len(run.session.interventions)
-        new = [each for each in new if (each.at, each.text) not in self._known]
-        self._known.update((each.at, each.text) for each in new)
+        new = [intervention for intervention in new if (intervention.at, intervention.text) not in self._known]
+        self._known.update((intervention.at, intervention.text) for intervention in new)
         for command in new:
             tour.acted(command.text, run, command.at)
         if self._was_covered and not run.is_covered:

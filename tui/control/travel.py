@@ -118,7 +118,11 @@ class Travel:
 
     def go_forth(self) -> None:
         """Jump to the next command that was given, or to the latest moment."""
-        known = [each.at for each in self._run.story.left] if isinstance(self._run.story, Remembered) else []
+        known = (
+            [intervention.at for intervention in self._run.story.left]
+            if isinstance(self._run.story, Remembered)
+            else []
+        )
         later = [at for at in (*known, self._run.end) if at > self._run.now]
         if not later:
             raise CannotNow("Already at the latest point in the run.")
@@ -152,7 +156,7 @@ class Travel:
             if acted_at := given_at(run, run.monitor.episode.acted_at):
                 return self.go_to_moment(acted_at - 1, action=action_at(run, acted_at))
             # Any later fault would be an action. A search would replay the whole run to learn that.
-            if run.now and any(not each.is_void for each in past_of(run.session).faults):
+            if run.now and any(not fault.is_void for fault in past_of(run.session).faults):
                 return self.go_to_moment(0)
             raise BadInput(nothing)
         run.note_branch()
@@ -177,10 +181,10 @@ class Travel:
         choices = tuple(
             Choice(
                 str(number) if number < 10 else " ",
-                f"{'*' if each is branches.current else ' '} {'  ' * depth}{each}",
-                each.name,
+                f"{'*' if branch is branches.current else ' '} {'  ' * depth}{branch}",
+                branch.name,
             )
-            for number, (depth, each) in enumerate(branches.tree(), 1)
+            for number, (depth, branch) in enumerate(branches.tree(), 1)
         )
         self._menus.open("branches", choices, lambda choice: self._voice.attempt(lambda: self._switch(choice.command)))
 
@@ -189,7 +193,7 @@ class Travel:
     def read(self, text: str) -> str | None:
         """Carry out a line that begins with a verb of `TRAVEL`, and return the answer; None for other lines."""
         verb, _, argument = text.partition(" ")
-        form = next((each for each in TRAVEL if each.verb == verb), None)
+        form = next((candidate for candidate in TRAVEL if candidate.verb == verb), None)
         if form is None:
             return None
         argument = argument.strip().strip('"') if argument.lstrip().startswith('"') else argument.strip()
@@ -201,7 +205,7 @@ class Travel:
     def _setting(self, text: str) -> str:
         self._refuse_in_a_lesson()
         run = self._run
-        settings = [each for each in text.split() if each != "--as-decided"]
+        settings = [word for word in text.split() if word != "--as-decided"]
         as_decided = "--as-decided" in text.split()
         service = self._selection.service
         remake = partial(run.branches.with_settings, run.session, settings or [""], as_decided, service)
@@ -217,7 +221,9 @@ class Travel:
         if way in ("next", "previous"):
             return self._jump(way, unit.strip())
         if place in PLACES:
-            commands = [each.at for each in run.session.interventions if not is_socket_line(each.text)]
+            commands = [
+                intervention.at for intervention in run.session.interventions if not is_socket_line(intervention.text)
+            ]
             if place == "before" and not any(commands):
                 raise BadInput("no commands were run before this point")
             return self.go_to_moment(0 if place == "start" else run.end if place == "end" else commands[-1] - 1)

@@ -71,4 +71,4 @@ class Mounts:
         """Wait until all that `show` was given is on the screen."""
         while self._mounting:
             await (first := self._mounting[0])
-            self._mounting = [each for each in self._mounting if each is not first]
+            self._mounting = [mount for mount in self._mounting if mount is not first]

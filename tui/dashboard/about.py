@@ -55,12 +55,12 @@ class _Entry(NamedTuple):
 def description_of(scenario: Scenario) -> str:
     """Its story or else its title, with each paragraph in one line. A script's question comes before its story."""
     text = f"{scenario.title}\n\n{scenario.story}" if scenario.question else scenario.story or scenario.title
-    return "\n\n".join(" ".join(each.split()) for each in re.split(r"\n\s*\n", text.strip()))
+    return "\n\n".join(" ".join(paragraph.split()) for paragraph in re.split(r"\n\s*\n", text.strip()))
 
 
 def paragraphs(description: str, width: int) -> list[str]:
     """The rows of a description, with an empty one between its paragraphs."""
-    rows = [row for each in description.split("\n\n") for row in ("", *wrap(each, width))]
+    rows = [row for paragraph in description.split("\n\n") for row in ("", *wrap(paragraph, width))]
     return rows[1:]
 
 
@@ -90,10 +90,10 @@ def draw_about(canvas: Canvas, picture: Picture) -> None:
     inner = canvas.part(2, border, canvas.width - 4, canvas.height - 2 * border)
     for outcomes in (MOST_OUTCOMES, 1, 0):
         entries = _entries(picture, outcomes)
-        if sum(len(_rows(each, inner.width)) for each in entries) <= inner.height:
+        if sum(len(_rows(entry, inner.width)) for entry in entries) <= inner.height:
             break
     if not border:  # The plan would take all the rows.
-        entries = [each for each in entries if each.number or each.is_next or each is entries[-1]]
+        entries = [entry for entry in entries if entry.number or entry.is_next or entry is entries[-1]]
     first, last = _window(entries, inner.width, inner.height)
     y = 0
     for entry in entries[first:last]:
@@ -108,7 +108,7 @@ def draw_about(canvas: Canvas, picture: Picture) -> None:
             inner.text(INDENT, y, text, color, bold=entry.is_next)
             y += 1
     hidden = {"earlier step": entries[:first], "more step": entries[last:]}
-    counts = {noun: sum(1 for each in some if each.number) for noun, some in hidden.items()}
+    counts = {noun: sum(1 for entry in some if entry.number) for noun, some in hidden.items()}
     if border:
         draw_hint(canvas, canvas.height - 1, *(counted(count, noun) for noun, count in counts.items() if count))
     color_names(canvas.page, picture.servers, canvas.look)
@@ -120,8 +120,8 @@ def _rows(entry: _Entry, width: int) -> tuple[str, ...]:
 
 def _window(entries: list[_Entry], width: int, height: int) -> tuple[int, int]:
     """Whole entries: the next one, the one before it, and then as many later and earlier ones as fit."""
-    has_begun = any(each.is_done and each.number for each in entries)
-    middle = next((place for place, each in enumerate(entries) if each.is_next), len(entries) - 1 if has_begun else 0)
+    has_begun = any(entry.is_done and entry.number for entry in entries)
+    middle = next((place for place, entry in enumerate(entries) if entry.is_next), len(entries) - 1 if has_begun else 0)
     first = last = max(0, middle)
     for place in (middle, middle - 1, *range(middle + 1, len(entries)), *range(middle - 2, -1, -1)):
         if 0 <= place < len(entries) and place in (first - 1, last):
@@ -144,16 +144,20 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     if waits_to_start(run):  # A scenario opens a microsecond before its first action, when the wait is as good as over.
         ended += _wait_that_ends(script, run.now + 1)
     outcomes = _outcomes(run.monitor.story) if most_outcomes and scenario.chaos is None else []
-    entries = [_Entry(0, each, True) for each in _background(scenario)]
+    entries = [_Entry(0, sentence, True) for sentence in _background(scenario)]
     number = 0
     has_next = not run.now
     foreseen = run.finale.opening.nodes if run.finale is not None and not run.branches.current.typed else {}
     told = captions_so_far(scenario.lines, script, run.session, foreseen)
-    times = [ended[each.place] for each in told if each.acts and each.place < len(ended)]
-    asked = {each.line: each.request_id for each in script.asked if each.line}
-    requests = [asked.get(scenario.lines[each.place].number) for each in told if each.acts]
+    times = [ended[caption.place] for caption in told if caption.acts and caption.place < len(ended)]
+    asked = {request.line: request.request_id for request in script.asked if request.line}
+    requests = [asked.get(scenario.lines[caption.place].number) for caption in told if caption.acts]
     # What follows a command of the user's may have come of that.
-    typed = [each.at for place, each in enumerate(run.session.interventions) if place in run.branches.current.typed]
+    typed = [
+        intervention.at
+        for place, intervention in enumerate(run.session.interventions)
+        if place in run.branches.current.typed
+    ]
     for caption in told:
         is_done = caption.place < len(ended)
         is_next = not is_done and not has_next
@@ -169,11 +173,11 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
         if caption.acts and is_done and not caption.is_skipped:
             until = min([run.now + 1, *times[number : number + 1], *typed])
-            caused = [each for at, each in outcomes if times[number - 1] <= at < until]
+            caused = [outcome for at, outcome in outcomes if times[number - 1] <= at < until]
             for service in picture.shown if scenario.cluster in SCREENS else run.monitor.services:
-                own = [each for each in caused if each.service == service]
-                worst = sorted(own, key=lambda each: each.health is Health.DOWN)[-most_outcomes:]
-                entries += [_outcome(picture, each) for each in own if each in worst]
+                own = [outcome for outcome in caused if outcome.service == service]
+                worst = sorted(own, key=lambda outcome: outcome.health is Health.DOWN)[-most_outcomes:]
+                entries += [_outcome(picture, outcome) for outcome in own if outcome in worst]
     if way_back := _way_to_result(picture):
         entries.append(_Entry(0, way_back, True))
     return entries or [_Entry(0, "The scenario has no more steps. You have control.", True)]
@@ -225,11 +229,11 @@ def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence
     """
     last = 0
     under_way = max(times[step], end - LAST_HOPS * typical(session.spec.network.latency))
-    for each in (each for each in range(step + 1, len(times)) if times[each] < end):
-        ask = session.answers.requests.get(requests[each] or 0)
-        is_before = times[each] <= under_way and not (ask and times[each] == times[step])
+    for later_step in (index for index in range(step + 1, len(times)) if times[index] < end):
+        ask = session.answers.requests.get(requests[later_step] or 0)
+        is_before = times[later_step] <= under_way and not (ask and times[later_step] == times[step])
         if is_before or (ask and verb_of(ask.request) == "get"):
-            last = each + 1
+            last = later_step + 1
     return last
 
 
@@ -237,16 +241,16 @@ def _background(scenario: Scenario) -> list[str]:
     """What is meant to go on beside the steps. The user may kill a client, or change the load."""
     spec = scenario.spec
     found = []
-    works = [work for each in spec.services if (work := spec.work(each.name)) is not None]
-    if rates := {each.rate if each.kind == "open" else 0 for each in works}:
-        busy = [name for name in spec.clients if any(name in (each.clients or spec.clients) for each in works)]
+    works = [work for service in spec.services if (work := spec.work(service.name)) is not None]
+    if rates := {workload.rate if workload.kind == "open" else 0 for workload in works}:
+        busy = [name for name in spec.clients if any(name in (workload.clients or spec.clients) for workload in works)]
         who = "each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
         how_many = f"{max(rates):g} requests per second" if len(rates) == 1 and all(rates) else "requests"
         if spec.load.traffic and all(rates):
             how_many = f"a share of {spec.load.traffic:,} requests per second"
-        is_alike = len(works) == len(spec.services) > 1 and len({each.clients for each in works}) == 1
-        start = min(each.start for each in works)
-        ends = [each.until for each in works]
+        is_alike = len(works) == len(spec.services) > 1 and len({workload.clients for workload in works}) == 1
+        start = min(workload.start for workload in works)
+        ends = [workload.until for workload in works]
         until = f", until {lasting(max(ends))} at the latest" if all(ends) else ""  # The steps may end before.
         when = (f" from {lasting(start)} on" if start else "") + until
         found.append(f"Workload: {who} {how_many}{' to each service' if is_alike else ''}{when}.")

@@ -163,10 +163,10 @@ class Board:
     def _all_flights(self, run: LiveRun, service: str) -> list[Flight]:
         """The service's own messages, then those of the others, which have their service's name for words."""
         others = [
-            each._replace(words=name if each.words else "", message=None)
+            flight._replace(words=name if flight.words else "", message=None)
             for name in run.log.services
             if name != service
-            for each in self._flights(run, name)
+            for flight in self._flights(run, name)
         ]
         return [*self._flights(run, service), *others]
 
@@ -176,16 +176,16 @@ class Board:
         kind = display.kind
         flights = list[Flight]()
         names = cache(partial(ShortNames, run, service))
-        for due, each in world.in_flight():
-            if each.service == service and each.source != each.target:
-                message = each.message
-                lasts = due - each.sent or 1
+        for due, packet in world.in_flight():
+            if packet.service == service and packet.source != packet.target:
+                message = packet.message
+                lasts = due - packet.sent or 1
                 is_readable = lasts >= READABLE * self._time.stride and not display.is_quiet(message)
                 words = display.words(message) if is_readable and len(flights) < MOST_WORDS else ""
                 words = words and names().in_text(words)
-                progress = (world.now - each.sent) / lasts
+                progress = (world.now - packet.sent) / lasts
                 flights.append(
-                    Flight(each.source, each.target, kind(message), progress, False, each.number, words, message)
+                    Flight(packet.source, packet.target, kind(message), progress, False, packet.number, words, message)
                 )
         for lost in reversed(run.log.lost):
             age = self._time.age(lost.at) / LOSS
@@ -246,4 +246,4 @@ def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -
 
 def service_in(name: str, view: Viewpoint) -> str:
     """The service that this part shows; empty if it is no tile."""
-    return next((each for place, each in enumerate(view.tiles) if layout.tile_id(place) == name), "")
+    return next((service for place, service in enumerate(view.tiles) if layout.tile_id(place) == name), "")

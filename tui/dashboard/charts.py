@@ -37,8 +37,8 @@ def draw_charts(canvas: Canvas, picture: Picture) -> None:
     report = report_so_far(run, tuple(run.monitor.services), widths)
 
     below_strips = len(report.headline) + len(report.faults) + len(report.strips) + 2
-    rebalanced = [each for each in report.holdings if each.is_rebalanced]
-    others = [each for each in report.holdings if not each.is_rebalanced]
+    rebalanced = [history for history in report.holdings if history.is_rebalanced]
+    others = [history for history in report.holdings if not history.is_rebalanced]
     top = below_strips + rows_of_bars(rebalanced, width)
     below_timeline = top + len(report.timeline)
     table_top = top if is_wide else below_timeline + 1

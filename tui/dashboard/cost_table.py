@@ -153,7 +153,7 @@ def _draw_totals(row: Canvas, picture: Picture, columns: Sequence[Column]) -> No
             continue
         wordings = list(_wordings_of(totals))
         parts = next(
-            (each for each in wordings if len(", ".join(text for _, text in each)) <= cell.width), wordings[-1]
+            (wording for wording in wordings if len(", ".join(text for _, text in wording)) <= cell.width), wordings[-1]
         )
         end = 0
         for label, text in parts:

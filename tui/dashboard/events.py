@@ -66,7 +66,7 @@ def folded(lines: Sequence[Happening], count: int) -> tuple[Happening, ...]:
             stretch[key] = []
             groups.append(stretch[key])
         stretch[key].append(line)
-    return tuple(replace(group[0], more=sum(each.more + 1 for each in group) - 1) for group in reversed(groups[:count]))
+    return tuple(replace(group[0], more=sum(line.more + 1 for line in group) - 1) for group in reversed(groups[:count]))
 
 
 def rows_of(lines: Sequence[Happening], width: int, rows: int, picked: int, has_tags: bool) -> tuple[Shown, ...]:
@@ -123,7 +123,7 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
     if view.keys and view.focus == "events":
         draw_hint(canvas, canvas.height - 1, *_hints(place, view.keys))
     color_names(
-        canvas.page, tuple(name for name, each in picture.machines.items() if each.hue is not None), canvas.look
+        canvas.page, tuple(name for name, machine in picture.machines.items() if machine.hue is not None), canvas.look
     )
 
 

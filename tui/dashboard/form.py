@@ -49,7 +49,7 @@ class Form:
         self.has_faults = has_faults
         self._base = spec_of(present.base)
         self.before = spec_of(present.applied())
-        self.fields = tuple(each for each in fields_of(self.before, self._base) if each.service in ("", *shown))
+        self.fields = tuple(field for field in fields_of(self.before, self._base) if field.service in ("", *shown))
         self.is_scenario = isinstance(present.base, Scenario)
         steps = present.base.lines if isinstance(present.base, Scenario) else ()
         self._words = {word for line in steps for word in write_step(line.step).split()}
@@ -120,7 +120,7 @@ class Form:
     def type(self, character: str) -> None:
         """The first digit replaces a number, and further ones extend it. A choice is taken by its first character."""
         field = self.fields[self.selected]
-        if choice := next((each for each in field.choices if each.startswith(character)), None):
+        if choice := next((option for option in field.choices if option.startswith(character)), None):
             self._enter(choice)
         elif character.isdecimal() and not field.choices:
             number = int(f"{self.value(field) if self._is_typing else ''}{character}")
@@ -177,9 +177,9 @@ class Form:
     def _without_needless(self, whole: WhatIf) -> WhatIf:
         """A field that is back at its first value needs no setting. Raises BadInput."""
         spec = spec_of(whole.applied(WHERE))
-        for field in (each for each in self._edits if each.value_in(self._base) == each.value_in(spec)):
+        for field in (edit for edit in self._edits if edit.value_in(self._base) == edit.value_in(spec)):
             keys = set(map(key_of, self._settings_of(field, self._edits[field])))
-            others = tuple(each for each in whole.settings if key_of(each) not in keys)
+            others = tuple(setting for setting in whole.settings if key_of(setting) not in keys)
             fewer = replace(whole, settings=others)
             with suppress(BadInput):
                 whole = fewer if spec_of(fewer.applied()) == spec else whole

@@ -51,7 +51,7 @@ class Field:
             return self._of_the_cluster(spec)
         if self.variable.key == "members":
             return len(spec.members(self.service))
-        service = next(each for each in spec.services if each.name == self.service)
+        service = next(candidate for candidate in spec.services if candidate.name == self.service)
         *path, name = self.key.split(".")
         is_of_clients = path[1:] == ["client"]
         record = service.client if is_of_clients else spec.work(self.service) if path[1:] else service.settings

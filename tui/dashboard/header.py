@@ -153,7 +153,7 @@ def _passing(count: int) -> str:
 def _harm(picture: Picture) -> str:
     """The worst that a service has lost or wrongly served stale, also if it has no tile."""
     services = picture.run.monitor.services
-    name = max(services, key=lambda each: (services[each].harm.lost, services[each].harm.alarms))
+    name = max(services, key=lambda service: (services[service].harm.lost, services[service].harm.alarms))
     words = services[name].harm.alarm
     where = "" if name in picture.shown else " (tile hidden)"
     return f"{words} in {picture.run.monitor.title(name)}{where}" if words and len(services) > 1 else words

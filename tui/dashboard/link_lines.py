@@ -65,11 +65,11 @@ def draw_links(canvas: Canvas, links: Sequence[BrokenLink], columns: Mapping[str
 
 def _plan(links: Sequence[BrokenLink], columns: Mapping[str, range], room: Room) -> list[_Line]:
     """Short lines come first, and so lie inside the long ones. Empty unless all have room."""
-    if not all(each.source in columns and each.target in columns for each in links):
+    if not all(link.source in columns and link.target in columns for link in links):
         return []
     lines: list[_Line] = []
     taken: set[Cell] = set()
-    for link in sorted(links, key=lambda each: abs(columns[each.source].start - columns[each.target].start)):
+    for link in sorted(links, key=lambda link: abs(columns[link.source].start - columns[link.target].start)):
         for y in (BELOW, BORDER, ABOVE):
             line = _line_in(y, link, columns)
             if line.label and all(cell not in taken and room.is_free(*cell) for cell in line.cells):
@@ -83,14 +83,14 @@ def _plan(links: Sequence[BrokenLink], columns: Mapping[str, range], room: Room)
 
 def _line_in(y: int, link: BrokenLink, columns: Mapping[str, range]) -> _Line:
     """Its label is empty if even the shortest is too long."""
-    first, last = sorted((columns[link.source], columns[link.target]), key=lambda each: each.start)
+    first, last = sorted((columns[link.source], columns[link.target]), key=lambda column: column.start)
     left = first[len(first) // 2]
     right = last[(len(last) - 1) // 2]
     if y == BORDER:  # The stems pass outside the corners of a line in the row above.
         left -= 1
         right += 1
     labels = _labels(link, points_right=first == columns[link.source])
-    return _Line(link, left, right, y, next((each for each in labels if len(each) < right - left), ""))
+    return _Line(link, left, right, y, next((label for label in labels if len(label) < right - left), ""))
 
 
 def _labels(link: BrokenLink, points_right: bool) -> Iterator[str]:
@@ -126,6 +126,6 @@ def _draw_line(canvas: Canvas, line: _Line) -> None:
 def _draw_summary(canvas: Canvas, links: Sequence[BrokenLink]) -> None:
     row = canvas.part(2, BORDER, canvas.width - 4, 1)
     wordings = summaries(links)
-    words = next((each for each in wordings if len(each) + 2 <= row.width), wordings[-1])
-    color = canvas.colors.vermilion if any(each.is_cut for each in links) else canvas.colors.gold
+    words = next((wording for wording in wordings if len(wording) + 2 <= row.width), wordings[-1])
+    color = canvas.colors.vermilion if any(link.is_cut for link in links) else canvas.colors.gold
     row.fitted(0, 0, f" {words} ", color, bold=True)

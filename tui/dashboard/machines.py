@@ -253,7 +253,7 @@ def _zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) -> No
         right = edges[after]
         first = after
         if zone:
-            words = next((each for each in (f" zone {zone} ", f" {zone} ") if len(each) <= right - left - 2), zone)
+            words = next((label for label in (f" zone {zone} ", f" {zone} ") if len(label) <= right - left - 2), zone)
             y, ends = (canvas.height - 1, "└┘") if group.label else (0, "┌┐")
             bracket = f"{ends[0]}{words[: right - left - 2].center(right - left - 2, '─')}{ends[1]}"
             canvas.text(left, y, bracket if right - left > 2 else zone[:1], canvas.colors.text)

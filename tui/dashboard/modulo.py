@@ -21,15 +21,15 @@ def draw_modulo(canvas: Canvas, counts: tuple[int, ...]) -> None:
     inner = canvas.part((canvas.width - width * max(counts)) // 2, 0, canvas.width, canvas.height)
     top = max(0, (inner.height + 1 - len(counts) * (rows + 4)) // 2)
     for count in counts:
-        moved = [each for each in HASHES if each % count != each % counts[0]]
+        moved = [key_hash for key_hash in HASHES if key_hash % count != key_hash % counts[0]]
         what = f"{len(moved)} of {len(HASHES)} hashes move (*)" if moved else f"the hashes 0 to {HASHES[-1]}"
         inner.fitted(0, top, f"hash mod {count}: {what}", colors.bright, bold=True)
         for remainder in range(count):
             bucket = inner.part(remainder * width, top + 1, width - 1, rows + 2)
             draw_box(bucket, "")
             bucket.chip(2, 0, f"n{remainder + 1}")
-            for number, each in enumerate(HASHES[remainder::count]):
+            for number, key_hash in enumerate(HASHES[remainder::count]):
                 row, column = divmod(number, columns)
-                mark, color = ("*", colors.gold) if each in moved else ("", colors.text)
-                bucket.text(2 + pitch * column, 1 + row, f"{each}{mark}", color)
+                mark, color = ("*", colors.gold) if key_hash in moved else ("", colors.text)
+                bucket.text(2 + pitch * column, 1 + row, f"{key_hash}{mark}", color)
         top += rows + 4

@@ -33,12 +33,16 @@ SEARCHED = 2_000
 def lines_of(run: LiveRun, services: tuple[str, ...]) -> Iterator[Line]:
     """The sentences about these services and about what was done to the cluster, the latest first."""
     told = (line for line in reversed(run.monitor.story) if not line.service or line.service in services)
-    given = (each for each in reversed(run.session.interventions[-SEARCHED:]) if not is_socket_line(each.text))
+    given = (
+        intervention
+        for intervention in reversed(run.session.interventions[-SEARCHED:])
+        if not is_socket_line(intervention.text)
+    )
     by_time = attrgetter("at")
     for _, group in groupby(merge(told, islice(given, RECENT), key=by_time, reverse=True), by_time):
         instant = list(group)[::-1]
-        commands = [each for each in instant if isinstance(each, Intervention)]
-        yield from reversed(_in_order(run, commands, [each for each in instant if isinstance(each, Line)]))
+        commands = [event for event in instant if isinstance(event, Intervention)]
+        yield from reversed(_in_order(run, commands, [event for event in instant if isinstance(event, Line)]))
 
 
 def is_action(line: Line) -> bool:
@@ -52,7 +56,7 @@ def given_at(run: LiveRun, at: int) -> int:
     if any(line.at == at and not line.service for line in recent):
         return at
     commands = reversed(run.session.interventions[-SEARCHED:])
-    return next((each.at for each in commands if each.at <= at and not is_socket_line(each.text)), at)
+    return next((command.at for command in commands if command.at <= at and not is_socket_line(command.text)), at)
 
 
 def action_at(run: LiveRun, at: int) -> Line | None:
@@ -60,7 +64,11 @@ def action_at(run: LiveRun, at: int) -> Line | None:
     recent = takewhile(lambda line: line.at >= at, lines_of(run, ()))
     lines = [line for line in recent if line.at == at]
     if len(lines) > 1:  # Keys that were pressed while time stood have a line each, and may fit into one.
-        commands = [each for each in run.session.interventions[-RECENT:] if each.at == at and not each.is_request]
+        commands = [
+            intervention
+            for intervention in run.session.interventions[-RECENT:]
+            if intervention.at == at and not intervention.is_request
+        ]
         if commands and not any(line.kind is LineKind.MACHINE_ADDED for line in lines):
             lines = _fault_lines(run, commands)[:1] or lines
     return max(reversed(lines), key=is_action, default=None)
@@ -138,16 +146,18 @@ def actor_of(run: LiveRun, line: Line) -> str:
         return line.actor
     own, others = _commands_at(run, line.at)
     # The user may act in the very instant at which a scenario has stopped. A line that joins both is the user's.
-    unexplained = set(line.faults).difference(*(_faults_in(each.text) for each in others))
+    unexplained = set(line.faults).difference(*(_faults_in(other_command.text) for other_command in others))
     if own and (unexplained or not line.faults):
         return "you"
-    causes = [each for each in others if not set(line.faults).isdisjoint(_faults_in(each.text))]
+    causes = [
+        other_command for other_command in others if not set(line.faults).isdisjoint(_faults_in(other_command.text))
+    ]
     return _source_of(run, causes or others)
 
 
 def _giver_of(run: LiveRun, command: Intervention) -> str:
     own, _ = _commands_at(run, command.at)
-    return "you" if any(each is command for each in own) else _source_of(run, [command])
+    return "you" if any(intervention is command for intervention in own) else _source_of(run, [command])
 
 
 def _commands_at(run: LiveRun, at: int) -> tuple[list[Intervention], list[Intervention]]:
@@ -163,10 +173,10 @@ def _source_of(run: LiveRun, commands: Sequence[Intervention]) -> str:
     """Who gave commands that did not come from this screen."""
     scenario = run.branches.scenario
     if scenario is not None and scenario.chaos is not None:
-        return "step" if any((each.typed or each.text) in run.branches.steps for each in commands) else "chaos"
+        return "step" if any((command.typed or command.text) in run.branches.steps for command in commands) else "chaos"
     if scenario is not None or run.actor == "step":
         return "step"
-    return run.actor if run.actor and any(not each.is_request for each in commands) else "you"
+    return run.actor if run.actor and any(not command.is_request for command in commands) else "you"
 
 
 @lru_cache(maxsize=2 * RECENT)

@@ -284,7 +284,7 @@ class Picture(Struct, frozen=True):
     @property
     def servers(self) -> tuple[str, ...]:
         """The machines that have a colour of their own."""
-        return tuple(name for name, each in self.machines.items() if each.hue is not None)
+        return tuple(name for name, machine in self.machines.items() if machine.hue is not None)
 
     @property
     def shown(self) -> tuple[str, ...]:
@@ -327,7 +327,7 @@ def topology_on_screen(session: Session, machines: Mapping[str, Machine]) -> Top
 def gateways_of(session: Session, service: str) -> list[WithClients]:
     """The machines at which real clients of the service connect."""
     machines: list[object] = [session.world.machine(node, service) for node in session.spec.gateways]
-    return [each for each in machines if isinstance(each, WithClients)]
+    return [machine for machine in machines if isinstance(machine, WithClients)]
 
 
 def health_color(canvas: Canvas, health: Health) -> str:

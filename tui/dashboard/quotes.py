@@ -22,23 +22,30 @@ def quoted(
     display = run.log.displays[service]
     moving = flights()
     held = [
-        Flight(each.source, each.target, display.kind(each.message), 0.5, number=each.number, message=each.message)
-        for each in run.session.world.held
-        if each.service == service
+        Flight(
+            packet.source,
+            packet.target,
+            display.kind(packet.message),
+            0.5,
+            number=packet.number,
+            message=packet.message,
+        )
+        for packet in run.session.world.held
+        if packet.service == service
     ]
     spoken = [
-        each._replace(quote=quote)
-        for each in (*moving, *held)
-        if each.message is not None and (quote := display.quote(each.message, staging.messages))
+        flight._replace(quote=quote)
+        for flight in (*moving, *held)
+        if flight.message is not None and (quote := display.quote(flight.message, staging.messages))
     ]
     # An answer with a name of its own, such as Promise, is here only if the caption names it.
-    requests = [each for each in spoken if not is_named_response(each.message)]
+    requests = [flight for flight in spoken if not is_named_response(flight.message)]
     if requests or "messages" not in view.hidden:
         spoken = requests
-    spoken = [each for each in spoken if run.session.world.node(each.target).up] or spoken
-    spoken = [*{(each.source, each.target, each.quote): each for each in spoken}.values()]
-    numbers = {each.number for each in spoken}
-    others = [each for each in moving if each.number not in numbers]
+    spoken = [flight for flight in spoken if run.session.world.node(flight.target).up] or spoken
+    spoken = [*{(flight.source, flight.target, flight.quote): flight for flight in spoken}.values()]
+    numbers = {flight.number for flight in spoken}
+    others = [flight for flight in moving if flight.number not in numbers]
     if "messages" in view.hidden and run.following is None:  # Only a sign that moves explains itself.
-        others = [] if run.standing else [each._replace(words="") for each in others]
+        others = [] if run.standing else [flight._replace(words="") for flight in others]
     return [*spoken, *others]

@@ -246,5 +246,5 @@ def grid(room: Region, tiles: int) -> Iterator[Region]:
 
 def _row(room: Region, tiles: int) -> Iterator[Region]:
     for place in range(tiles):
-        left, right = (-(-room.width * each // tiles) for each in (place, place + 1))
+        left, right = (-(-room.width * edge // tiles) for edge in (place, place + 1))
         yield Region(room.x + left, room.y, right - left, room.height)

@@ -40,7 +40,9 @@ def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now
     past = known if now is None else (now - since) * row.width // (until - since) + 1
     slices = history.slices(row.width, since, until)[: max(0, known)]
     x = 0
-    for (quality, is_past), same in groupby((each, place < past) for place, each in enumerate(slices)):
+    for (quality, is_past), same in groupby(
+        (slice_quality, place < past) for place, slice_quality in enumerate(slices)
+    ):
         sign, meaning = SIGNS[quality]
         color = color_of(row, quality)
         if not is_past:

@@ -24,8 +24,8 @@ def draw_bars(canvas: Canvas, found: Sequence[Development]) -> None:
     stride = (canvas.width + GAP) // across
     y = 0
     for band in _bands(found, canvas.width):
-        for place, each in enumerate(band):
-            _draw_block(canvas.part(place * stride, y, stride - GAP, _height(band)), each)
+        for place, history in enumerate(band):
+            _draw_block(canvas.part(place * stride, y, stride - GAP, _height(band)), history)
         y += _height(band)
 
 
@@ -40,27 +40,27 @@ def _bands(found: Sequence[Development], width: int) -> list[Sequence[Developmen
 
 def _height(band: Sequence[Development]) -> int:
     """With an empty row and the titles above the bars."""
-    return 2 + max(len(_nodes(each)) for each in band)
+    return 2 + max(len(_nodes(history)) for history in band)
 
 
-def _nodes(each: Development) -> list[str]:
+def _nodes(history: Development) -> list[str]:
     """An empty name stands for those that are left out."""
-    if len(each.nodes) <= MOST_NODES:
-        return each.nodes
-    counts = each.after.counts
+    if len(history.nodes) <= MOST_NODES:
+        return history.nodes
+    counts = history.after.counts
     ranked = sorted(counts, key=counts.__getitem__, reverse=True)
     return ranked if len(ranked) <= MOST_NODES else [*ranked[:EXTREMES], "", *ranked[-EXTREMES:]]
 
 
-def _draw_block(canvas: Canvas, each: Development) -> None:
-    counts = each.after.counts
-    canvas.fitted(0, 1, each.label, canvas.colors.bright, bold=True)
-    ratio = f"max/mean {each.after.imbalance}%"
-    if each.after.kind.has_imbalance and len(f"{each.label} {ratio}") <= canvas.width:
+def _draw_block(canvas: Canvas, history: Development) -> None:
+    counts = history.after.counts
+    canvas.fitted(0, 1, history.label, canvas.colors.bright, bold=True)
+    ratio = f"max/mean {history.after.imbalance}%"
+    if history.after.kind.has_imbalance and len(f"{history.label} {ratio}") <= canvas.width:
         canvas.right(1, ratio, canvas.colors.dim)
-    nodes = _nodes(each)
+    nodes = _nodes(history)
     left = max(map(len, nodes)) + 1
-    length = max(1, canvas.width - left - max(len(change_of(each, name)) for name in nodes) - 1)
+    length = max(1, canvas.width - left - max(len(change_of(history, name)) for name in nodes) - 1)
     for y, name in enumerate(nodes, 2):
         if not name:
             canvas.text(left, y, f"{len(counts) - 2 * EXTREMES:,} more", canvas.colors.dim)
@@ -68,4 +68,4 @@ def _draw_block(canvas: Canvas, each: Development) -> None:
         color = canvas.color_of(name) if canvas.is_up(name) else canvas.colors.grey
         canvas.name(0, y, name)
         canvas.bar(left, y, length, counts.get(name, 0) / max(counts.values()), color)
-        canvas.right(y, change_of(each, name), canvas.colors.text)
+        canvas.right(y, change_of(history, name), canvas.colors.text)

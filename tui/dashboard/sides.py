@@ -155,7 +155,7 @@ def leader_minority(session: Session, leader: str) -> set[str]:
     across = {leader}
     last_first = servers[::-1]
     for name in sorted(last_first, key=state.servers.runs):
-        rest = [each for each in servers if each not in across and each != name]
+        rest = [server for server in servers if server not in across and server != name]
         if 2 * (len(across) + 1) < len(servers) and (not state.voters or state.has_quorum(rest)):
             across.add(name)
     work = session.spec.workload
@@ -212,7 +212,7 @@ def _edges(parts: list[Side], width: int) -> list[int]:
     """The columns between the sides. They are equally wide, unless the names of one need more."""
     needs = [max(8, *(sum(len(name) + 1 for name in names) + 3 for names in side)) for side in parts]
     weights = needs if max(needs) > width // len(parts) else [1] * len(parts)
-    return [width * each // sum(weights) for each in accumulate(weights, initial=0)]
+    return [width * offset // sum(weights) for offset in accumulate(weights, initial=0)]
 
 
 def _apart(row: Canvas, sides: Sides) -> None:

@@ -69,17 +69,17 @@ def draw_diagram(canvas: Canvas, plot: Plot) -> None:
     look = canvas.look
     colors = canvas.colors
     title = " · ".join(filter(None, ("space-time", diagram.only)))
-    flights = [each for each in diagram.flights if each.sender.node != each.target]
+    flights = [flight for flight in diagram.flights if flight.sender.node != flight.target]
     stride = len(flights) // MOST_LINES + 1
     draw_box(canvas, title)
     draw_hint(canvas, 0, f"{len(flights):,} messages" + (f", 1 in {stride} drawn" if stride > 1 else ""))
-    kinds = sorted({each.kind for each in flights})
+    kinds = sorted({flight.kind for flight in flights})
     hues = {kind: look.hue(place % 5) for place, kind in enumerate(kinds)}
     _lanes(canvas, plot)
-    _lines(canvas, plot, {each: hues[each.kind] for each in flights[::stride]})
-    lost = [each for each in flights if each.loss]
-    for each in lost:
-        at, row = diagram.end_of(each)
+    _lines(canvas, plot, {flight: hues[flight.kind] for flight in flights[::stride]})
+    lost = [flight for flight in flights if flight.loss]
+    for flight in lost:
+        at, row = diagram.end_of(flight)
         row = round(row) if plot.is_tight else row  # Just short of the target is then the line of its neighbour.
         if plot.holds(x := int(plot.x(at)), y := int(plot.y(row))):
             canvas.put(x, y, look.glyphs.lost, look.on_panel(colors.vermilion))
@@ -160,16 +160,16 @@ def _points(canvas: Canvas, plot: Plot, kinds: list[str]) -> None:
     """A letter for an arrival, a dot for a turn with a remark, and the words of each fault."""
     look = canvas.look
     colors = canvas.colors
-    points = sorted(plot.diagram.points, key=lambda each: bool(each.notes))
-    on_top = {plot.cell(each): place for place, each in enumerate(points)}
+    points = sorted(plot.diagram.points, key=lambda point: bool(point.notes))
+    on_top = {plot.cell(point): place for place, point in enumerate(points)}
     for place in sorted(on_top.values()):
-        x, y = plot.cell(each := points[place])
-        if each.turn is None:
-            text = f"│{each.command} "
+        x, y = plot.cell(drawn_point := points[place])
+        if drawn_point.turn is None:
+            text = f"│{drawn_point.command} "
             color = colors.vermilion
         elif plot.holds(x, y):
-            kind = each.received.kind if each.received else ""
-            text = "•" if each.notes else _letter(kinds.index(kind)) if kind in kinds else "+"
+            kind = drawn_point.received.kind if drawn_point.received else ""
+            text = "•" if drawn_point.notes else _letter(kinds.index(kind)) if kind in kinds else "+"
             color = colors.dim
         else:
             continue

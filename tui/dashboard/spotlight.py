@@ -58,15 +58,15 @@ def places_of(canvas: Canvas, name: str) -> list[tuple[int, int]]:
 def _light(canvas: Canvas, name: str) -> None:
     """A machine gets the mark of a walk. It also turns gold, like a key, unless its colour says something."""
     lit = ink(canvas.colors.ink, canvas.colors.gold, bold=True, underline=canvas.look.monochrome)
-    places = [each for each in canvas.marks.targets if (each.kind, each.value) == ("node", name)]
+    places = [target for target in canvas.marks.targets if (target.kind, target.value) == ("node", name)]
     if not places:
         cells = places_of(canvas, name)
         for x, y in cells if len(cells) <= MOST_LIT else ():
             canvas.put(x, y, name, lit)
         return
     machine = canvas.machines.get(name)
-    widest = max(each.width for each in places)
-    for x, y, width, *_ in (each for each in places if each.width == widest):
+    widest = max(target.width for target in places)
+    for x, y, width, *_ in (target for target in places if target.width == widest):
         if machine is None or (machine.hue is None and machine.up and not machine.paused):
             canvas.page.styles[y][x : x + width] = [lit] * width
         elif _is_empty(canvas, x - 1, y):

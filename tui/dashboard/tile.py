@@ -107,7 +107,7 @@ def _is_calm(canvas: Canvas, picture: Picture) -> bool:
 def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:
     """By the id of each real client that is connected to the service: its servers."""
     gateways = gateways_of(picture.run.session, service)
-    return {name: servers for each in gateways for name, servers in each.clients().items()}
+    return {name: servers for gateway in gateways for name, servers in gateway.clients().items()}
 
 
 def _connected(canvas: Canvas, clients: dict[str, list[str]]) -> None:

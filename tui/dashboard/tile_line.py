@@ -27,7 +27,7 @@ def draw_line(tile: Canvas, picture: Picture, service: str) -> int:
     """Draw the line at the bottom of a tile's inside. Returns how many rows are kept for it."""
     rows = rows_of_line(tile.width, tile.height, picture.view.is_lesson or picture.followed is not None)
     wordings, color = _wordings_and_color(tile, picture, service)
-    wording = next((each for each in wordings if len(wrap(each, tile.width)) <= rows), wordings[-1])
+    wording = next((candidate for candidate in wordings if len(wrap(candidate, tile.width)) <= rows), wordings[-1])
     for y, text in enumerate(wrapped(wording, tile.width, rows), tile.height - rows):
         tile.text(0, y, text, color, bold=True)
     return rows

@@ -44,7 +44,7 @@ def _patterns(labels: Labels) -> list[tuple[re.Pattern[str], str]]:
     """The longest labels come first, because they may contain shorter ones."""
     patterns = []
     for english, translation in sorted(labels, key=lambda pair: -len(pair[0])):
-        words = [re.escape(each) for each in GAP.split(english)[::2]]
+        words = [re.escape(fragment) for fragment in GAP.split(english)[::2]]
         label = f"({VALUE})".join(words)
         again = f"(?= {VALUE.join(words)})"  # As in "offset 0 offset 1".
         patterns.append((re.compile(f"{BEFORE}{label}(?:{AFTER}|{again})", re.ASCII), translation))

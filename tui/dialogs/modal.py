@@ -56,8 +56,8 @@ class Modal(ModalScreen[T], SteadyScreen[T]):
     def _dimmed(self, y: int, segments: list[Segment], shade: Color) -> Strip:
         if y not in self._backdrop or self._backdrop[y][0] != (segments, shade):
             strip = Strip([Segment(text, _shaded(style, shade)) for text, style, _ in segments])
-            for each in self.get_line_filters():
-                strip = strip if type(each) is ANSIToTruecolor else strip.apply_filter(each, shade)
+            for line_filter in self.get_line_filters():
+                strip = strip if type(line_filter) is ANSIToTruecolor else strip.apply_filter(line_filter, shade)
             self._backdrop[y] = (segments, shade), strip
         return self._backdrop[y][1]
 

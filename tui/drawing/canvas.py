@@ -107,8 +107,8 @@ class Canvas:
         for row in range(min(self.height, other.height - y)):
             self.page.chars[self.top + row][here] = other.page.chars[y + row][there]
             self.page.styles[self.top + row][here] = other.page.styles[y + row][there]
-        for each in other.marks.targets:
-            self.target(each.x - x, each.y - y, each.width, each.kind, each.value)
+        for target in other.marks.targets:
+            self.target(target.x - x, target.y - y, target.width, target.kind, target.value)
         self.marks.legend.update(other.marks.legend)
 
     # ------------------------------------------------------------ text
@@ -214,8 +214,8 @@ class Canvas:
 
     def names(self, x: int, y: int, names: Iterable[str]) -> int:
         """Write the names of several machines, each followed by a space."""
-        for each in names:
-            x = self.name(x, y, each) + 1
+        for name in names:
+            x = self.name(x, y, name) + 1
         return x
 
     # ------------------------------------------------------------ bars

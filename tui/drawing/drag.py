@@ -18,7 +18,7 @@ def draw_drag(canvas: Canvas, start: Cell, end: Cell) -> None:
         return
     dots = Dots()
     dots.line((start[0] + 0.5, start[1] + 0.5), (end[0] + 0.5, end[1] + 0.5), color, gap=0.5)
-    for each in canvas.marks.targets:  # The line passes behind the machines.
-        if each.kind == "node":
-            dots.erase(each.x, each.y, each.width)
+    for target in canvas.marks.targets:  # The line passes behind the machines.
+        if target.kind == "node":
+            dots.erase(target.x, target.y, target.width)
     dots.draw(canvas)

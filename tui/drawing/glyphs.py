@@ -185,7 +185,7 @@ class Glyphs(Struct, frozen=True, eq=False):
 
     def otherwise(self, refused: int, unknown: int) -> str:
         """Both numbers, to follow the number of successful requests."""
-        return "".join(f" {each}" for each in (self.refused(refused), self.unknown(unknown)) if each)
+        return "".join(f" {label}" for label in (self.refused(refused), self.unknown(unknown)) if label)
 
 
 UNICODE = Glyphs(

@@ -86,11 +86,11 @@ class _Prose(Markdown):
 def caption_lines(passages: Iterable[Passage], width: int, inks: Inks = NO_INKS, is_airy: bool = False) -> list[Strip]:
     """Set a caption with short options or values side by side. If it `is_airy`, an empty row precedes those."""
     lines: list[Strip] = []
-    for kind, neighbours in groupby(passages, lambda each: SIDE_BY_SIDE.get(each.tone)):
+    for kind, neighbours in groupby(passages, lambda passage: SIDE_BY_SIDE.get(passage.tone)):
         if kind and is_airy and lines:
             lines.append(Strip([]))
-        own = [_with_button(each, typeset(each, width, inks)) for each in neighbours]
-        lines += _side_by_side(own, width) if kind else [line for each in own for line in each]
+        own = [_with_button(passage, typeset(passage, width, inks)) for passage in neighbours]
+        lines += _side_by_side(own, width) if kind else [line for block in own for line in block]
     return lines
 
 
@@ -103,7 +103,7 @@ def _with_button(passage: Passage, lines: Sequence[Strip]) -> Sequence[Strip]:
 
 def _side_by_side(items: Sequence[Sequence[Strip]], width: int) -> list[Strip]:
     """All in one row if they fit, or else in pairs, or else below each other."""
-    lines = [line for each in items for line in each]
+    lines = [line for block in items for line in block]
     if len(lines) > len(items):
         return lines
     for count in (len(lines), 2):
@@ -133,7 +133,7 @@ def typeset(passage: Passage, width: int, inks: Inks) -> tuple[Strip, ...]:
                 if number
                 else Segment(margin.plain, console.get_style(margin.style or "none"))
             )
-            lines.append(Strip([left, *(_printable(each, inks) for each in line)]))
+            lines.append(Strip([left, *(_printable(segment, inks) for segment in line)]))
     return tuple(lines)
 
 
@@ -164,4 +164,4 @@ def _console(inks: Inks) -> Console:
     styles = {"heading": f"bold {inks.code}", "markdown.code": inks.code, "markdown.table.header": "bold"}
     styles["markdown.em"] = styles["markdown.emph"] = f"bold {inks.accent}"  # Rich has renamed it.
     quiet = ("item.bullet", "item.number", "block_quote", "table.border", "link", "link_url")
-    return Console(file=StringIO(), theme=Theme(styles | {f"markdown.{each}": inks.muted for each in quiet}))
+    return Console(file=StringIO(), theme=Theme(styles | {f"markdown.{element}": inks.muted for element in quiet}))

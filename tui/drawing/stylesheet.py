@@ -53,17 +53,21 @@ class _Rules:
         path = node.css_path_nodes
         if names not in self._candidates:
             rules = (rule for rule in self.rules if rule.selector_names & names)
-            self._candidates[names] = [_candidate(each.selectors) for rule in rules for each in rule.selector_set]
-        classes = set[str]().union(*[each._classes for each in path])
+            self._candidates[names] = [
+                _candidate(selector_set.selectors) for rule in rules for selector_set in rule.selector_set
+            ]
+        classes = set[str]().union(*[ancestor._classes for ancestor in path])
         return names, tuple(
             place
-            for place, each in enumerate(self._candidates[names])
-            if each.classes <= classes and _check_selectors(each.selectors, path)
+            for place, candidate in enumerate(self._candidates[names])
+            if candidate.classes <= classes and _check_selectors(candidate.selectors, path)
         )
 
 
 def _candidate(selectors: list[Selector]) -> _Candidate:
-    return _Candidate(selectors, frozenset(each.name for each in selectors if each.type is SelectorType.CLASS))
+    return _Candidate(
+        selectors, frozenset(selector.name for selector in selectors if selector.type is SelectorType.CLASS)
+    )
 
 
 @lru_cache(maxsize=32)

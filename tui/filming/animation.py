@@ -70,7 +70,7 @@ def pictures() -> Iterator[Paper]:
     board = Board()
     keys = {key.action: key.shown for key in KEYS}
     run.session.run_until(START)
-    run.watched = tuple(each.name for each in run.session.spec.services[:3])
+    run.watched = tuple(service.name for service in run.session.spec.services[:3])
     service = next(name for name in run.watched if "elect" in run.log.displays[name].actions)
     tour = Tour(service, keys)
     view = Viewpoint(run.watched, service=service, keys=keys)
@@ -173,7 +173,7 @@ def row_as_svg(row: Row) -> tuple[Svg, ...]:
         text = "".join(char for char, _ in run)
         color = _name(style.color)
         if shape:
-            places = [(x, len(text))] if shape in LEVEL else [(x + each, 1) for each in range(len(text))]
+            places = [(x, len(text))] if shape in LEVEL else [(x + offset, 1) for offset in range(len(text))]
             shapes[color] = shapes.get(color, "") + "".join(f"M{at * WIDTH} 0{outline(shape, n)}" for at, n in places)
         elif words := text.strip():
             left = (x + text.index(words)) * WIDTH

@@ -89,7 +89,7 @@ class TileCamera:
         if replicas is not None:
             size = ONE_KEY
         self._tiles = [_Reel(layout.tile_id(place), size, name) for place, name in enumerate(services)]
-        self._strips = [_Reel(layout.MACHINES, each) for each in STRIPS]
+        self._strips = [_Reel(layout.MACHINES, size) for size in STRIPS]
         self._calm = max(SHORTEST_CALM, self._span // CALM_PICTURES, 4 * self._span * len(services) // most)
         self._rows: dict[tuple[str | int, ...], int] = {}
         self._inks: dict[Style, int] = {}
@@ -133,7 +133,7 @@ class TileCamera:
         seconds = FRAME
         while not (speed := run.tempo(FRAME).speed):
             seconds += FRAME
-        is_lively = any(each.latest.episode for each in run.monitor.services.values())
+        is_lively = any(monitor.latest.episode for monitor in run.monitor.services.values())
         self._due = run.now + (max(1, round(FRAME * speed * 1e6)) if is_lively else self._calm)
         self._beats.append((run.now, min(LONGEST_HOLD, max(seconds, FRAME if is_lively else CALM_FRAME))))
 

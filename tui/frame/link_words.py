@@ -79,7 +79,7 @@ class BrokenLink(NamedTuple):
 def broken_links(network: Network, topology: Topology) -> list[BrokenLink]:
     """The faults of links between the machines of `topology`, without the cuts that its sides show already."""
     names = topology.machines
-    cut = {pair for each in topology.cuts for pair in product(each.sources, each.targets)}
+    cut = {pair for link_cut in topology.cuts for pair in product(link_cut.sources, link_cut.targets)}
     found: dict[tuple[str, str], BrokenLink] = {}
     for source in names:
         for target, link in network.links_from[source].items():
@@ -94,7 +94,7 @@ def broken_links(network: Network, topology: Topology) -> list[BrokenLink]:
             links.append(there)
         elif names.index(source) < names.index(target):
             links.append(there._replace(is_one_way=False))
-    return sorted(links, key=lambda each: (names.index(each.source), names.index(each.target)))
+    return sorted(links, key=lambda link: (names.index(link.source), names.index(link.target)))
 
 
 def _one_direction(link: Link) -> BrokenLink:
@@ -124,18 +124,18 @@ def summaries(links: Sequence[BrokenLink]) -> list[str]:
 def _named(links: Sequence[BrokenLink]) -> str:
     if len(links) > MOST_NAMES:
         return _counted(links)
-    return f"{'link' if len(links) == 1 else 'links'} {listed([each.ends for each in links])}"
+    return f"{'link' if len(links) == 1 else 'links'} {listed([link.ends for link in links])}"
 
 
 def _counted(links: Sequence[BrokenLink]) -> str:
     """With the node that all of them share, if there is one. All are one-way, or none is."""
     count = counted(len(links), "link")
     first = links[0]
-    if first.is_one_way and all(each.source == first.source for each in links):
+    if first.is_one_way and all(link.source == first.source for link in links):
         return f"{count} from {first.source}"
-    if first.is_one_way and all(each.target == first.target for each in links):
+    if first.is_one_way and all(link.target == first.target for link in links):
         return f"{count} to {first.target}"
     for name in (first.source, first.target):
-        if all(name in (each.source, each.target) for each in links):
+        if all(name in (link.source, link.target) for link in links):
             return f"{count} of {name}"
     return count

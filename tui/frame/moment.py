@@ -82,5 +82,5 @@ def timer_of(now: int, node: Node, service: str, *first: str) -> Bar | None:
     timers = [(timer.due, name, timer) for (owner, name), timer in node.timers.items() if owner == service]
     if not timers:
         return None
-    due, name, timer = min(timers, key=lambda each: (each[1] not in first, each[0]))
+    due, name, timer = min(timers, key=lambda entry: (entry[1] not in first, entry[0]))
     return Bar(name, due - now, due - timer.set_at)

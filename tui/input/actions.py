@@ -38,9 +38,9 @@ def add_machine(session: Session) -> NewMachine:
     ordered = welcomes(session, name)
     if not ordered or not ordered[0].creates_node:
         raise CannotNow("No service in this cluster supports adding nodes.")
-    commands = tuple(line for each in ordered for line in each.key_commands or each.commands)
+    commands = tuple(line for plan in ordered for line in plan.key_commands or plan.commands)
     _possible(session, commands[0])
-    remark = " ".join(each.sentence for each in ordered[1:] if each.commands)
+    remark = " ".join(plan.sentence for plan in ordered[1:] if plan.commands)
     return NewMachine(name, commands, remark)
 
 
@@ -48,7 +48,9 @@ def consumers(session: Session) -> tuple[Consumer, ...]:
     """The consumers of all services, those that are down included. This is cheap enough for every frame."""
     services = session.spec.services
     return tuple(
-        consumer for each in services for consumer in system_of(each.kind).inspection.consumers(session.world, each)
+        consumer
+        for service in services
+        for consumer in system_of(service.kind).inspection.consumers(session.world, service)
     )
 
 
@@ -56,8 +58,10 @@ def idle_clients(session: Session) -> tuple[str, ...]:
     """The client machines that only wait to become consumers. The screen leaves them out until they do."""
     spec = session.spec
     busy = {client for client, _ in busy_clients(spec)}
-    spares = {each.client for service in spec.services for each in service.special} - busy if busy else set()
-    consuming = {each.name for each in consumers(session)} if spares else set()
+    spares = (
+        {client_spec.client for service in spec.services for client_spec in service.special} - busy if busy else set()
+    )
+    consuming = {consumer.name for consumer in consumers(session)} if spares else set()
     return tuple(name for name in spec.clients if name in spares and name not in consuming)
 
 
@@ -73,7 +77,7 @@ def add_consumer(session: Session) -> str:
 
 def remove_consumer(session: Session, name: str = "") -> str:
     """Let this consumer, or else the last one, leave its group cleanly."""
-    service = next((f"{each.service}: " for each in consumers(session) if each.name == name), "")
+    service = next((f"{consumer.service}: " for consumer in consumers(session) if consumer.name == name), "")
     return _possible(session, f"{service}remove consumer {name}".rstrip())
 
 
@@ -82,7 +86,7 @@ def change_load(session: Session, up: bool) -> str:
     if not busy_clients(session.spec):
         raise CannotNow("This cluster has no background workload, so there is no load to change.")
     now = load_of(session.world, session.spec)
-    further = [each for each in LOADS if each > now] if up else [each for each in reversed(LOADS) if each < now]
+    further = [load for load in LOADS if load > now] if up else [load for load in reversed(LOADS) if load < now]
     if not further:
         raise CannotNow(f'The load is at its {"highest" if up else "lowest"} step. Use "load FACTOR" for other values.')
     return write(SetLoad(further[0]))

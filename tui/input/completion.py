@@ -85,13 +85,13 @@ def instrument_completions(text: str, spec: Spec, world: World | None = None) ->
         if head.endswith(") "):
             lines.append(f"{head}changes")
         elif head.endswith((" when ", " and ", " or ", " not ")):
-            roles = (role for each in spec.services for role in system_of(each.kind).inspection.roles)
+            roles = (role for service in spec.services for role in system_of(service.kind).inspection.roles)
             lines += [f"{head}{name}(" for name in (*roles, *(question.name for question in language().questions))]
     else:
         verbs = [form.verb for form in console_forms()]
         arguments = {"break": ["when", "on violation"], "unbreak": ["all"], "load": all_names(), "help": verbs}
         verb, space, _ = text.partition(" ")
-        lines = [f"{verb} {word}" for word in arguments.get(verb, ())] if space else [each.verb for each in INSTRUMENTS]
+        lines = [f"{verb} {word}" for word in arguments.get(verb, ())] if space else [form.verb for form in INSTRUMENTS]
     return [line for line in dict.fromkeys(lines) if line.startswith(text) and line != text]
 
 
@@ -101,7 +101,7 @@ def travel_completions(text: str, branches: Branches) -> list[str]:
     arguments = dict.fromkeys(("switch", "prune", "compare"), branches.names)
     arguments |= {"go": [*PLACES, *branches.bookmarks, *jumps], "why": ["violation", *branches.current.spec.nodes]}
     verb, space, _ = text.partition(" ")
-    lines = [f"{verb} {word}" for word in arguments.get(verb, ())] if space else [each.verb for each in TRAVEL]
+    lines = [f"{verb} {word}" for word in arguments.get(verb, ())] if space else [form.verb for form in TRAVEL]
     return [line for line in dict.fromkeys(lines) if line.startswith(text) and line != text]
 
 
@@ -115,7 +115,7 @@ def completions(text: str, spec: Spec, world: World | None = None, start: str = 
 
 def last_word(text: str) -> str:
     """The word being typed; may be empty."""
-    return text[max(text.rfind(each) for each in BOUNDARIES) + 1 :]
+    return text[max(text.rfind(boundary) for boundary in BOUNDARIES) + 1 :]
 
 
 def hint(text: str) -> Form | None:

@@ -171,7 +171,7 @@ def _is_scripted(fault: LastFault, branches: Branches) -> bool:
 
 def _instant_in(new: Branch, fault: LastFault, old: Branch) -> int:
     """When a scenario's fault comes in the new branch."""
-    count = sum(each.at <= fault.at for each in old.interventions)
+    count = sum(intervention.at <= fault.at for intervention in old.interventions)
     is_last = fault == last_fault(old.interventions, old.spec)
     repeated = last_fault(new.interventions if is_last else new.interventions[:count], new.spec)
     return repeated.at if repeated.kind is fault.kind else fault.at + new.end - old.end
@@ -181,9 +181,9 @@ def _watch(runs: Sequence[Aftermath], longest: int, count: Count | None) -> dict
     """Go on until the runs have differed and both have come to rest, or for the `longest` time."""
     times = range(SHORTEST - SECOND, longest + SECOND, SECOND)
     for earlier, effects in pairwise(_both(runs, time) for time in times):
-        found = [each for both in effects.values() for each in differences(*both, count)]
+        found = [difference for both in effects.values() for difference in differences(*both, count)]
         # A fault can take seconds to show, and a mere difference in latency is there without it.
-        has_shown = any(each.topic is not Topic.LATENCY for each in found)
+        has_shown = any(difference.topic is not Topic.LATENCY for difference in found)
         pairs = (pair for name in effects for pair in zip(earlier[name], effects[name], strict=True))
         if has_shown and all(_is_at_rest(*pair, count) for pair in pairs):
             break

@@ -58,13 +58,15 @@ def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Di
         return [_throughput(old.load, new.load)]  # Other counts would mislead: who serves fewer has fewer slow ones.
     asked = _recovery(old, new, count) if count else ()
     others = (
-        each for kind in old.figures.recovery for each in _recovery(old, new, Count(kind, measure_of(kind).label))
+        difference
+        for kind in old.figures.recovery
+        for difference in _recovery(old, new, Count(kind, measure_of(kind).label))
     )
     of_clients = (*_harm(old, new), *_waiting(old, new), *_reading(old, new), *_latency(old, new))
-    moved = (each for kind in (MOVED_COPIES, STOPPED_PARTITIONS) for each in _recovery(old, new, kind))
+    moved = (difference for kind in (MOVED_COPIES, STOPPED_PARTITIONS) for difference in _recovery(old, new, kind))
     found: dict[Topic, Difference] = {}
-    for each in (*asked, *of_clients, *moved, *others):
-        found.setdefault(each.topic, each)
+    for difference in (*asked, *of_clients, *moved, *others):
+        found.setdefault(difference.topic, difference)
     return list(found.values())
 
 
@@ -73,8 +75,12 @@ def sentence(old: Effect, new: Effect, found: list[Difference]) -> str:
     if not found:
         return _alike(old, new)
     first, *others = found
-    opposite = [each for each in others if each.is_worse != first.is_worse and each.topic is not Topic.RECOVERY]
-    text = ", but ".join(each.clause for each in (first, *opposite[:1]))
+    opposite = [
+        difference
+        for difference in others
+        if difference.is_worse != first.is_worse and difference.topic is not Topic.RECOVERY
+    ]
+    text = ", but ".join(difference.clause for difference in (first, *opposite[:1]))
     return f"{text[0].upper()}{text[1:]}."
 
 
@@ -89,7 +95,7 @@ def _alike(old: Effect, new: Effect) -> str:
         if old.outage.is_open and new.outage.is_open:
             return f"No difference in {watched}: the outage is ongoing in both runs."
         return f"Too soon to tell: after {watched}, the outage has ended in only one of the runs."
-    requests = min(each.figures.requests for each in (old, new))
+    requests = min(effect.figures.requests for effect in (old, new))
     if requests < FEWEST_REQUESTS:
         return f"Not enough data: clients sent {counted(requests, 'request')} in {watched}."
     if old.outage and new.outage:

@@ -193,7 +193,11 @@ class Aftermath:
             meter.begin(since)
 
     def _has_started(self) -> bool:
-        return all(each.meter.rate(self._now) for name, each in self._meters.items() if self._session.spec.work(name))
+        return all(
+            effect_meter.meter.rate(self._now)
+            for name, effect_meter in self._meters.items()
+            if self._session.spec.work(name)
+        )
 
     def _play_to(self, at: int) -> None:
         with crash_handler(self._session.spec, self._session.seed) as handler:

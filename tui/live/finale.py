@@ -47,7 +47,9 @@ class Finale(Struct):
         """Note the end, which the `monitor` has just watched."""
         self.at = now
         self.branch = branch
-        self.ending = ending._replace(seen={name: copy(each.harm) for name, each in monitor.services.items()})
+        self.ending = ending._replace(
+            seen={name: copy(service_monitor.harm) for name, service_monitor in monitor.services.items()}
+        )
 
     def is_at(self, branches: Branches, now: int) -> bool:
         """Whether the moment on the screen is the end."""

@@ -75,7 +75,7 @@ class Following(Walk):
         assert self.follower is not None, "Only what has begun is followed again."
         began = self.follower.began
         commands = self._session.interventions[self.number : self.number + 1]
-        has_number = not self.service or any(each.at == began for each in commands)
+        has_number = not self.service or any(command.at == began for command in commands)
         other = Following(session, self.number if has_number else None, self.service, began, monitor)
         other.count = self.count
         other.present = self.present
@@ -110,7 +110,7 @@ class Following(Walk):
         """Call this after each instant. Returns whether a message has set out that the frame must not run past."""
         if not super().look() or self.follower is None:
             return False
-        labels = {(len(self.follower.steps), each.label) for each in self.follower.carriers()}
+        labels = {(len(self.follower.steps), carrier.label) for carrier in self.follower.carriers()}
         if labels <= self._seen:
             return False
         self._seen = self._seen | labels

@@ -416,8 +416,8 @@ class LiveRun:
     def waiting(self) -> bool:
         """Whether only periodic messages are under way, so that there is nothing to watch."""
         is_quiet = self.log.is_quiet
-        under_way = (each for each in self.session.world.agenda.packets() if each.source != each.target)
-        return all(is_quiet(each.service, each.message) for each in under_way)
+        under_way = (packet for packet in self.session.world.agenda.packets() if packet.source != packet.target)
+        return all(is_quiet(packet.service, packet.message) for packet in under_way)
 
     def work(self, seconds: float) -> bool:
         """Run towards the goal for `seconds` of real time. Returns True once it is reached or the run has ended."""

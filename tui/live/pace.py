@@ -130,8 +130,8 @@ def gentle(latency: Latency) -> float:
 def typical(latency: Latency) -> float:
     """The mean of a latency, microseconds."""
     match latency:
-        case Constant(each):
-            return each
+        case Constant(fixed):
+            return fixed
         case Uniform(shortest, longest):
             return (shortest + longest) / 2
         case Exponential(mean, floor):

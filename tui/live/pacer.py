@@ -266,7 +266,7 @@ class Pacer:
 
     def _is_repeated(self, line: Line) -> bool:
         gist = line.service, NUMBER.sub("", line.text)
-        recent = {each: at for each, at in self._told.items() if line.service and at > line.at - MEMORY}
+        recent = {key: at for key, at in self._told.items() if line.service and at > line.at - MEMORY}
         self._told = recent | {gist: line.at}
         return gist in recent
 

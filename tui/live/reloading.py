@@ -42,10 +42,10 @@ class ClassFile:
         run.branches.keyframes.kept.clear()
         for _, branch in run.branches.tree():
             trial = Session(run.session.spec, run.session.seed)
-            for each in branch.interventions:
-                trial.run_until(each.at)
+            for intervention in branch.interventions:
+                trial.run_until(intervention.at)
                 with suppress(BadInput):
-                    trial.do(each.text)
+                    trial.do(intervention.text)
             branch.interventions = tuple(trial.interventions)
             branch.seen = Chronicle()
         # Leaving the run notes its commands in the branch once more.

@@ -12,7 +12,7 @@ from tui.live.live import LiveRun
 
 def reacting(run: LiveRun, services: Sequence[str], at: int) -> list[str]:
     """The services that have reacted to the action of this instant, in the order of their first outcomes."""
-    asked = [_addressee(each) for each in run.session.interventions if each.at == at]
+    asked = [_addressee(intervention) for intervention in run.session.interventions if intervention.at == at]
     if asked and all(asked):
         # What the other services have done since then is left over from an earlier action.
         return [name for name in services if name in asked]

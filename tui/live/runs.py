@@ -58,7 +58,7 @@ def go_to_work(run: LiveRun) -> None:
     not ready by `LONGEST_START` is shown as it is then.
     """
     run.put_off_keyframes(0.3)  # They would delay the first picture, and the start is quick to replay.
-    services = deque(each.name for each in run.session.spec.services)
+    services = deque(service.name for service in run.session.spec.services)
     while run.now < LONGEST_START and not _are_ready(run, services):
         run.session.world.run_until(run.now + LOOK)  # Without the host, which takes a third longer.
         checkpoint(run.now)
@@ -125,7 +125,7 @@ def go_to_result(run: LiveRun, recording: Recording, origin: Origin | None) -> N
 
 def _remember(run: LiveRun, recording: Recording) -> None:
     branch = run.branches.current
-    branch.interventions = tuple(replace(each, reason="") for each in recording.interventions)
+    branch.interventions = tuple(replace(intervention, reason="") for intervention in recording.interventions)
     branch.end = recording.until
     run.story = Remembered(run.session, branch)
     run.paused = True
@@ -166,9 +166,9 @@ def keep_branches(run: LiveRun) -> Path | None:
     """
     run.note_branch()
     branches = run.branches
-    if not any(each.typed if branches.scenario is not None else each.interventions for each in branches.all):
+    if not any(branch.typed if branches.scenario is not None else branch.interventions for branch in branches.all):
         return None
-    paths = {each: keep_recording(each.recording(run.session.seed)) for each in branches.all}
+    paths = {branch: keep_recording(branch.recording(run.session.seed)) for branch in branches.all}
     return paths[branches.current]
 
 

@@ -65,8 +65,8 @@ class Ending:
         if not again:
             self.leave()
             return
-        for each in NUMBERS:  # If even this fails to return, the system's own handling ends the process.
-            signal.signal(each, signal.SIG_DFL)
+        for signal_number in NUMBERS:  # If even this fails to return, the system's own handling ends the process.
+            signal.signal(signal_number, signal.SIG_DFL)
         self.abandon()
         os._exit(self.code)
 

@@ -40,14 +40,14 @@ def change_sentence(run: LiveRun, change: Change) -> str:
 
 def _turn_sentence(run: LiveRun, turn: Turn) -> str:
     """The machine's own note, or else its messages."""
-    if note := next((each for each in turn.effects if type(each) is Note), None):
+    if note := next((effect for effect in turn.effects if type(effect) is Note), None):
         return note_sentence(run.session.system(turn.service).name, turn.node, note)
     words = run.log.displays[turn.service].words
     clauses = []
     if type(turn.event) is Received:
         clauses.append(f'receives "{words(turn.event.message)}" from {turn.event.source}')
-    if sent := [each for each in turn.effects if type(each) is Send]:
+    if sent := [effect for effect in turn.effects if type(effect) is Send]:
         what = words(sent[0].message)
-        targets = dict.fromkeys(each.target for each in sent if words(each.message) == what)
+        targets = dict.fromkeys(send.target for send in sent if words(send.message) == what)
         clauses.append(f'sends "{what}" to {listed(list(targets))}')
     return f"{turn.node} {', and '.join(clauses)}." if clauses else f"{turn.node}: {turn_words(run.log, turn)}."

@@ -79,7 +79,7 @@ class Remembered:
     @property
     def left(self) -> tuple[Intervention, ...]:
         """The commands that are still to come, without the bytes of real clients."""
-        return tuple(each for each in self._left if not is_socket_line(each.text))
+        return tuple(intervention for intervention in self._left if not is_socket_line(intervention.text))
 
     def due(self) -> int | None:
         if self._left:
@@ -112,6 +112,8 @@ class Remembered:
 
     def next_step(self) -> NextStep | None:
         """The next command that happens again, or else the script's."""
-        if each := next((each for each in self._left if not is_socket_line(each.text)), None):
-            return NextStep(command_words(parse(each.text)), each.at)
+        if upcoming := next(
+            (intervention for intervention in self._left if not is_socket_line(intervention.text)), None
+        ):
+            return NextStep(command_words(parse(upcoming.text)), upcoming.at)
         return coming_step(self._branch.script) if self._branch.script is not None else None

@@ -18,5 +18,5 @@ class Verdict(Struct, frozen=True):
 
 def verdict_of(watchers: Sequence[Watcher]) -> Verdict:
     """What they have found so far."""
-    violation = next((each for watcher in watchers for each in watcher.violations), "")
+    violation = next((violation for watcher in watchers for violation in watcher.violations), "")
     return Verdict(sum(watcher.rules for watcher in watchers), str(violation))

@@ -45,7 +45,7 @@ class WhatIf:
 
     def with_further(self, settings: Sequence[str]) -> WhatIf:
         """These settings replace any with the same keys."""
-        by_key = {key_of(each): each for each in (*self.settings, *settings)}
+        by_key = {key_of(setting): setting for setting in (*self.settings, *settings)}
         return WhatIf(self.base, tuple(by_key.values()))
 
     @property
@@ -59,7 +59,7 @@ class WhatIf:
     def heading(self) -> str:
         """For the header; empty if nothing is changed. A named cluster is where one starts from, and no change."""
         cluster = asked_by(self.settings).get(USE)
-        changes = [each for each in self.settings if key_of(each) != USE]
+        changes = [setting for setting in self.settings if key_of(setting) != USE]
         parts = [str(cluster)] if cluster else []
         if changes:
             parts.append(f"{WHAT_IF} {in_words(changes)}")
@@ -81,17 +81,17 @@ def suggestions(run: LiveRun, present: WhatIf, fault: LastFault, services: Seque
     in_turn = chain.from_iterable(zip_longest(*(_questions(run, fault, name) for name in services)))
     offered: list[Question] = []
     clusters = [run.session.spec]
-    of_systems = sorted(filter(None, in_turn), key=lambda each: not each.is_about_stale_reads)
+    of_systems = sorted(filter(None, in_turn), key=lambda question: not question.is_about_stale_reads)
     for question in (*compared, *on_load, *of_systems):
         try:
             cluster = spec_of(present.with_further(question.settings).applied())
         except BadInput:
             continue
         is_new = cluster not in clusters or question in on_load
-        if is_new and all(question.words != each.words for each in offered):
+        if is_new and all(question.words != suggestion.words for suggestion in offered):
             clusters.append(cluster)
             offered.append(question)
-    needed = sum(each in compared or each in on_load for each in offered)
+    needed = sum(suggestion in compared or suggestion in on_load for suggestion in offered)
     return offered[: min(max(OFFERED, needed), MOST_OFFERED)]
 
 
@@ -125,8 +125,8 @@ def _seen_episode(run: LiveRun, service: str, cost: Cost) -> SeenEpisode:
     watched = run.monitor.services[service]
     commands = run.session.interventions
     # An episode can begin with an action that is no fault, such as a change of the load.
-    instants = (each.at for each in commands if each.at >= cost.since)
-    faults = (last_fault([each for each in commands if each.at <= at], run.session.spec) for at in instants)
+    instants = (command.at for command in commands if command.at >= cost.since)
+    faults = (last_fault([command for command in commands if command.at <= at], run.session.spec) for at in instants)
     first = next((fault for fault in faults if fault.at >= cost.since), LastFault())
     history = replace(watched.measurement.history(run.now), until=run.monitor.episode.until or run.now)
     return SeenEpisode(first, cost, history)
@@ -140,7 +140,9 @@ def concerned(one: Spec, other: Spec, shown: Sequence[str]) -> list[str]:
     if _without_services(one) != _without_services(other):
         return list(shown)
     changed = [
-        each.name for each in one.services if each not in other.services or one.work(each.name) != other.work(each.name)
+        service.name
+        for service in one.services
+        if service not in other.services or one.work(service.name) != other.work(service.name)
     ]
     return [name for name in shown if name in changed] or list(shown)
 

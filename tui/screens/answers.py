@@ -38,10 +38,10 @@ Answer = tuple[Callable[[Controls], Screen[None]], str]
 def _played_past(graph: Graph, at: int) -> Graph:
     """Play beyond the instant `at` (us), until the messages whose packets were lost then have met their fate."""
     points = graph.play()
-    next((each for each in points if each.at > at), None)
-    held_up = [each for each in graph.flights.values() if at in each.setbacks]
+    next((point for point in points if point.at > at), None)
+    held_up = [flight for flight in graph.flights.values() if at in flight.setbacks]
     for _ in points:
-        if all(each.receiver or each.loss for each in held_up):
+        if all(flight.receiver or flight.loss for flight in held_up):
             graph.recording = graph.recording.up_to(graph.session.world.now)
             break
     return graph
@@ -85,7 +85,11 @@ class Answers:
         proof = "\n".join((rule, *filter(None, check.detail.splitlines()[1:])))
         finding = check.violations[0]
         moments = [finding.at or self._run.until, *(lead.at for lead in finding.leads)]
-        moments += (each.invoked_at for each in finding.evidence if isinstance(each, Operation) and each.invoked_at)
+        moments += (
+            operation.invoked_at
+            for operation in finding.evidence
+            if isinstance(operation, Operation) and operation.invoked_at
+        )
         since = min(moments) - LOOK_BACK
         until = self._run.until if finding.lasting else max(moments) + LATER
         answer = self._traced(since, until, check.service, lambda graph: of_violation(graph.complete(), check))

@@ -104,12 +104,12 @@ class Causes(Sheet):
         if self._only.strip() or self._is_unfolded:
             choice.add(everything(stretch))
         heading = [visible(in_all(self.answer.heading))] if self.answer else []
-        choice.preface = [names.in_text(each) for each in choice.preface]
+        choice.preface = [names.in_text(line) for line in choice.preface]
         diagram = arranged(stretch, choice)
         for row in diagram.rows:
             if not isinstance(row, Fold):
                 row.words = names.in_text(words_of(row))
-        self.rows = SequenceList(diagram, [names.in_text(each) for each in (*heading, *self._proof)])
+        self.rows = SequenceList(diagram, [names.in_text(line) for line in (*heading, *self._proof)])
         if at is not None:
             self.rows.select_at(at)
 
@@ -129,7 +129,9 @@ class Causes(Sheet):
     def draw(self, canvas: Canvas) -> None:
         colors = canvas.colors
         lines = [
-            line for each in (HELP if self._shows_help else self._details()) for line in wrap(each, canvas.width - 2)
+            line
+            for paragraph in (HELP if self._shows_help else self._details())
+            for line in wrap(paragraph, canvas.width - 2)
         ]
         room = canvas.height // 2 if self._has_more_details else max(2, min(6, canvas.height // 7))
         if self._shows_help:
@@ -168,7 +170,11 @@ class Causes(Sheet):
             return ""
         is_from_boot = graph.start is None and point.number < MOST_CLOCKED
         points = graph.between(graph.since if is_from_boot else stretch.since, point.at)
-        turns = [each for each in points if each.service == point.service and each.number <= point.number]
+        turns = [
+            other_point
+            for other_point in points
+            if other_point.service == point.service and other_point.number <= point.number
+        ]
         if point not in turns[-1:] or len(turns) > MOST_CLOCKED:
             return ""
         *_, (_, lamport, vector) = clocks(turns)
@@ -229,7 +235,7 @@ class Causes(Sheet):
             case "d" if self.answer is not None:
                 self._tell_more(self.answer, at)
             case "enter" if isinstance(row, Fold):
-                self._unfolded.add(Choice({each.flight for each in row.arrows}, row.marks))
+                self._unfolded.add(Choice({arrow.flight for arrow in row.arrows}, row.marks))
                 self._arrange(at)
             case "enter" if row is not None:
                 self._go_there(row)
@@ -298,7 +304,7 @@ class Causes(Sheet):
     def _next_service(self) -> None:
         """Select the next service, and draw its reaction to the last action."""
         run = self.controls.run
-        names = [each.name for each in run.session.spec.services]
+        names = [service.name for service in run.session.spec.services]
         service = names[(names.index(self._service) + 1) % len(names)]
         self.controls.selection.look_at(service)
         work = partial(latest_reaction, run.session.recording(), run.branches.keyframes, service)

@@ -92,7 +92,7 @@ class Side(NamedTuple):
         service = service if service in run.log.services else recording.spec.services[0].name
         run.stop_checking(but=service)
         play_again(run.session, recording, max(0, at + self.delay))
-        last = next((each for each in reversed(run.log.lines) if each.service in ("", service)), None)
+        last = next((line for line in reversed(run.log.lines) if line.service in ("", service)), None)
         # It is one of two tiles, so on a small screen it is as calm as those of the dashboard.
         picture = Board().take(run, Viewpoint((service, service), service=service))
         return Glimpse(picture, f"{last.at / 1e6:.3f} {sentence(last)}" if last else "")
@@ -142,8 +142,12 @@ class Pair:
 def _parting(sides: Sequence[Side]) -> Divergence | None:
     one, other = (side.recording for side in sides)
     kept = sides[0].keyframes.kept if sides[0].keyframes is sides[1].keyframes else []
-    earlier = (each for each in reversed(kept) if each.at <= min(one.until, other.until))
-    shared = (each for each in earlier if each.is_part_of(one.interventions) and each.is_part_of(other.interventions))
+    earlier = (keyframe for keyframe in reversed(kept) if keyframe.at <= min(one.until, other.until))
+    shared = (
+        keyframe
+        for keyframe in earlier
+        if keyframe.is_part_of(one.interventions) and keyframe.is_part_of(other.interventions)
+    )
     return divergence(one, other, decimals=3, start=next(shared, None))
 
 
@@ -195,7 +199,7 @@ class BothRuns(Sheet):
 
     def services(self) -> tuple[str, ...]:
         """The services that the key `v` shows in turn."""
-        return tuple(each.name for each in self.sides[0].recording.spec.services)
+        return tuple(service.name for service in self.sides[0].recording.spec.services)
 
     def remarks(self, name: str) -> list[str]:
         """A sentence on the commands that the second run, which has this `name`, did not repeat to the letter."""

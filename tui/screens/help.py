@@ -78,13 +78,13 @@ class Help(Finder):
         if words in (SYMBOLS, SIGNS):
             about = _heading(f"On the screen: {self._part.title}"), Content(self._part.text)
             return [*map(Entry, (*about, _heading("\nSymbols on the screen"))), *self._signs("")]
-        found = [each for each in self._everything() if has_all(words, f"{each.key} {each.title} {each.help}")]
-        found.sort(key=lambda each: (each.key != words, not has_all(words, each.title)))
+        found = [entry for entry in self._everything() if has_all(words, f"{entry.key} {entry.title} {entry.help}")]
+        found.sort(key=lambda entry: (entry.key != words, not has_all(words, entry.title)))
         return [*map(self._entry, found), *self._signs(words)]
 
     def _signs(self, words: str) -> list[Entry]:
-        found = (each for each in self._legend if has_all(words, f"{each[0]} {each[2]}"))
-        return [Entry(_sign_line(*each, self.line_width)) for each in found]
+        found = (sign for sign in self._legend if has_all(words, f"{sign[0]} {sign[2]}"))
+        return [Entry(_sign_line(*sign, self.line_width)) for sign in found]
 
     def _first_page(self) -> Iterator[Content]:
         """Its rows, with two groups side by side if they fit. It leaves out keys that mean something else here."""
@@ -163,7 +163,7 @@ def legend_of(screen: Screen[Any]) -> list[Explained]:
     """What the widgets in sight say of their signs, from top to bottom. Each meaning comes once."""
     visible = screen._compositor.visible_widgets
     found: dict[str, Explained] = {}
-    for widget in sorted(visible, key=lambda each: visible[each][0].offset.transpose):
+    for widget in sorted(visible, key=lambda widget: visible[widget][0].offset.transpose):
         for sign, style, meaning in getattr(widget, "legend", tuple)():
             found.setdefault(meaning, (sign, style, meaning))
     return list(found.values())

@@ -35,7 +35,10 @@ def _with_heading(heading: str, answer: Answer) -> Answer:
 
 def _ends_with_typed_request(run: LiveRun, cell: Cell) -> bool:
     """Whether the user has sent a request since the cell's action. It has no row, but is the latest news."""
-    return any(each.is_request and each.at >= cell.time.start + PATIENCE for each in run.session.interventions[-1:])
+    return any(
+        intervention.is_request and intervention.at >= cell.time.start + PATIENCE
+        for intervention in run.session.interventions[-1:]
+    )
 
 
 class Inquiry:
@@ -57,7 +60,7 @@ class Inquiry:
         self._controls.playback.stand_still()
         run = self._controls.run
         about = run.session.recording(), run.branches, self._selection.service, past_of(run.session)
-        harm = " and ".join(filter(None, (each.harm.words for each in run.monitor.services.values())))
+        harm = " and ".join(filter(None, (monitor.harm.words for monitor in run.monitor.services.values())))
         result = run.finale.known_at(run.branches, run.now) if run.finale is not None else None
 
         def work() -> Answer:

@@ -95,7 +95,7 @@ class LessonScreen(MainScreen):
     def _buttons(self) -> tuple[Button, ...]:
         """The keys that a goal needs come first. In a full footer, they give way after the lesson's least ones."""
         rounds = {action: number for number, action in enumerate(FOR_A_GOAL, len(GIVE_WAY) + 1)}
-        usual = (each._replace(gives_way=rounds[each.action]) for each in super()._buttons())
+        usual = (button._replace(gives_way=rounds[button.action]) for button in super()._buttons())
         return *usual, *self.lesson.buttons()
 
     def on_tutor_moved(self) -> None:
@@ -159,7 +159,7 @@ class LessonHelp(Help):
         self._first = (*own, *self._first)
         self._terms = terms_of(controls.run.session.spec)
         self._used = terms_in(
-            " ".join(f"{each.label} {each.text}" for part in sheet(player) for each in part), self._terms
+            " ".join(f"{passage.label} {passage.text}" for part in sheet(player) for passage in part), self._terms
         )
 
     def entries(self, words: str) -> list[Entry]:

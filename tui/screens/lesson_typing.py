@@ -71,7 +71,9 @@ class CommandTyping:
         is_in_a_line = screen.focused is not None and screen.focused.check_consume_key("a", "a")
         if is_in_a_line or not screen.is_active:
             return False
-        return "wait".startswith(letters) or any(each.startswith(letters) for each in screen.console.offer(letters))
+        return "wait".startswith(letters) or any(
+            completion.startswith(letters) for completion in screen.console.offer(letters)
+        )
 
     def _stop_waiting(self) -> None:
         if self._timer is not None:

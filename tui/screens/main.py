@@ -263,7 +263,7 @@ class MainScreen(SteadyScreen[None]):
         """Send what the panes have painted to the terminal now. Textual's timer for that may wait behind a frame."""
         if self.is_active and not self.app._batch_count:
             panes = self._compositor.visible_widgets
-            self._compositor.update_widgets({each for each in panes if isinstance(each, Part)})
+            self._compositor.update_widgets({pane for pane in panes if isinstance(pane, Part)})
             self._compositor_refresh()
 
     # ------------------------------------------------------------ keys and messages

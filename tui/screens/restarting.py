@@ -196,8 +196,8 @@ class Restarting:
         if not self._tools.has_library:
             self._voice.warn(f"The cluster cannot be replaced here: {self._tools.irreplaceable}.")
             return
-        runs = {str(number): each for number, each in enumerate(reversed(earlier), 1)}
-        choices = (Choice(key, f"Back to {each}", "") for key, each in runs.items())
+        runs = {str(number): run for number, run in enumerate(reversed(earlier), 1)}
+        choices = (Choice(key, f"Back to {run}", "") for key, run in runs.items())
 
         def go(choice: Choice) -> None:
             from tui.live.what_if import WhatIf

@@ -36,7 +36,7 @@ class SequenceList:
     @property
     def legend(self) -> str:
         """What the signs in sight mean."""
-        return self._layout.legend([self.diagram.rows[each] for each in set(self.places.values())])
+        return self._layout.legend([self.diagram.rows[index] for index in set(self.places.values())])
 
     def select_at(self, at: int) -> None:
         """Select the first row at or after this instant (us), or else the last, and scroll it to the top."""
@@ -66,7 +66,9 @@ class SequenceList:
         colors = canvas.colors
         if self._layout.width != canvas.width - 1:
             self._layout = Layout(self.diagram, canvas.width - 1)
-        preface = [line for each in self._preface for line in wrap(each, canvas.width - 2, subsequent_indent="  ")]
+        preface = [
+            line for paragraph in self._preface for line in wrap(paragraph, canvas.width - 2, subsequent_indent="  ")
+        ]
         self._scroll(len(preface), canvas.height - 1)
         preface = preface[self._skipped :]
         for y, text in enumerate(preface):
@@ -103,7 +105,7 @@ class SequenceList:
         if self._top:
             self._skipped = preface
         elif self.place:
-            needed = sum(len(self._layout.lines(each)) for each in self.diagram.rows[: self.place + 1])
+            needed = sum(len(self._layout.lines(row)) for row in self.diagram.rows[: self.place + 1])
             self._skipped = max(self._skipped, preface + needed - room)
 
     def _first_that_fits(self, last: int, room: int) -> int:

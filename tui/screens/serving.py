@@ -187,6 +187,6 @@ class Serving:
 
 def _numbers(group: Sequence[Port]) -> str:
     """`6379-6381`, in the order of the servers."""
-    numbers = [each.address[1] for each in group]
+    numbers = [port.address[1] for port in group]
     is_range = len(numbers) > 1 and numbers == list(range(numbers[0], numbers[0] + len(numbers)))
     return f"{numbers[0]}-{numbers[-1]}" if is_range else " ".join(map(str, numbers))

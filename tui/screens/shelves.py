@@ -91,7 +91,7 @@ Shelves = Mapping[Heading, tuple[Item, ...]]
 def shelves() -> Shelves:
     """Everything, with the lessons first on each shelf."""
     order = (OWN, FIRST, GOES_WRONG, QUESTIONS, TOGETHER, *HEADINGS.values())
-    found: dict[Heading, list[Item]] = {each: [] for each in order}
+    found: dict[Heading, list[Item]] = {heading: [] for heading in order}
     if IN_BROWSER:
         found[OWN] = own_items(COURSE)
     course = Course()
@@ -116,13 +116,13 @@ def shelves() -> Shelves:
 @cache
 def short_list() -> Shelves:
     """What the library opens on: a teacher's own items, the first steps with the examples, and practice."""
-    built = (item for each in shelves().values() for item in each if not item.folder and not item.topics)
+    built = (item for shelf in shelves().values() for item in shelf if not item.folder and not item.topics)
     items = {(item.number > 0, item.name): item for item in built}
     steps: dict[Heading, tuple[Item, ...]] = {}
     for heading, some in FIRST_STEPS.items():
         if not some[0].is_lesson:  # The examples are the first scenarios.
             steps.setdefault(QUESTIONS, tuple(item._replace(line=item.title) for item in shelves()[QUESTIONS]))
-        steps[Heading(*heading)] = tuple(items[each.is_lesson, each.name]._replace(line=each.line) for each in some)
+        steps[Heading(*heading)] = tuple(items[step.is_lesson, step.name]._replace(line=step.line) for step in some)
     steps[EXAM] = (ALL_PRACTICE,)
     return {OWN: shelves()[OWN], **steps} if OWN in shelves() else steps
 

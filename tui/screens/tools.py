@@ -221,7 +221,7 @@ class Tools:
 
         output = _new_file("export", path)
         run = self._controls.run
-        runs = {each.name: each.recording(run.session.world.seed) for each in run.branches.all}
+        runs = {branch.name: branch.recording(run.session.world.seed) for branch in run.branches.all}
 
         def write(html: str) -> str:
             output.write(html.encode())

@@ -166,7 +166,7 @@ class Display:
         alias = self.alias(message)
         full_name = alias if alias in types else type(self.unwrap(message) or message).__name__
         name = full_name.removesuffix("Request").removesuffix("Response")
-        if not any(each in types for each in (name, name.upper(), full_name)):
+        if not any(spelling in types for spelling in (name, name.upper(), full_name)):
             return ""
         content = self.says(message) or self.speech.short(message) or self.words(message)
         heading = "Answer" if is_named_response(message) else name

@@ -64,7 +64,7 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
     """The servers' cards, and as much of their logs as fits."""
     graph = consensus.graph._replace(written=pair_written)
     if not scene.shows("table"):
-        graph = graph._replace(members=[_with_store(scene, consensus, each) for each in graph.members])
+        graph = graph._replace(members=[_with_store(scene, consensus, member) for member in graph.members])
     if not scene.shows("logs"):
         _draw_without_logs(canvas, scene, graph)
     elif scene.is_calm and scene.followed is None:
@@ -132,8 +132,8 @@ def _draw_with_table(canvas: Canvas, scene: Scene, graph: Graph, consensus: Cons
     if is_detailed and canvas.height >= wanted + servers + 2 + ROOMY_GRAPH:
         wanted += servers + 2  # For an empty row above each log.
     least = (rows + scene.shows("table"), rows)  # With the key, or else without it.
-    for each in least:
-        if draw_with_graph(canvas, scene, graph, draw_panel, each, wanted, is_long=True, painter=CARDS):
+    for minimum in least:
+        if draw_with_graph(canvas, scene, graph, draw_panel, minimum, wanted, is_long=True, painter=CARDS):
             return
     cards = CardRows(canvas, scene, graph)
     if cards.room < NARROWEST_GRID:
@@ -183,7 +183,7 @@ def unsynced(node: Node, service: str) -> list[Append]:
     if file is None:
         return []
     writes = [*file.unsynced[max(0, len(file.unsynced) - (file.written - file.synced)) :], *file.blocked]
-    return [each for each in writes if isinstance(each, Append)]
+    return [write for write in writes if isinstance(write, Append)]
 
 
 def payload_words(payload: object, room: int) -> str:

@@ -49,5 +49,5 @@ def change_voters(world: World, service: str, node: str, clients: tuple[str, ...
         raise CannotNow("only a leader can change the voters: wait for an election")
     if voters == (node,):
         raise CannotNow(f"{node} is the last voter and cannot be removed")
-    wanted = [each for each in voters if each != node] if node in voters else [*voters, node]
+    wanted = [voter for voter in voters if voter != node] if node in voters else [*voters, node]
     return f"{service}: members {' '.join(wanted)}"

@@ -36,13 +36,13 @@ def _text(value: object) -> str:
             return "yes" if value else "no"
         case Enum():
             return _text(value.value)
-        case tuple() if all(isinstance(each, str) for each in value) and sum(map(len, value)) < LONGEST:
+        case tuple() if all(isinstance(item, str) for item in value) and sum(map(len, value)) < LONGEST:
             return " ".join(value)
         case tuple():
             return str(len(value))
         case Record():
             return clip(
-                " ".join(filter(None, (_text(getattr(value, each)) for each in value.__struct_fields__))), LONGEST
+                " ".join(filter(None, (_text(getattr(value, field)) for field in value.__struct_fields__))), LONGEST
             )
         case _:
             return clip(str(value), LONGEST)

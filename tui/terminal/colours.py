@@ -108,7 +108,7 @@ def change(old: Pen | None, new: Pen) -> str:
     if old is None or not set(old.attributes) <= set(new.attributes):
         codes = ["0", *new.attributes, new.foreground, new.background]
     else:
-        codes = [each for each in new.attributes if each not in old.attributes]
+        codes = [attribute for attribute in new.attributes if attribute not in old.attributes]
         if new.foreground != old.foreground:
             codes.append(new.foreground or "39")
         if new.background != old.background:

@@ -105,10 +105,10 @@ def _same_blank(one: Pen, other: Pen) -> bool:
 @lru_cache(maxsize=4_096)
 def _cells_of(text: str) -> tuple[str, ...]:
     cells: list[str] = []
-    for each in text:
-        if width := cell_len(each):
-            cells += [each, *[""] * (width - 1)]
+    for character in text:
+        if width := cell_len(character):
+            cells += [character, *[""] * (width - 1)]
         elif cells:
-            cells[-1 if cells[-1] else -2] += each  # An accent belongs to the character before it.
+            cells[-1 if cells[-1] else -2] += character  # An accent belongs to the character before it.
     # Rich measures a sequence of emoji as a whole, and the layout follows that.
     return tuple([*cells, *" " * len(text)][: cell_len(text)])

@@ -27,7 +27,7 @@ def draw_case(canvas: Canvas, rows: tuple[tuple[str, ...], ...]) -> None:
     """In the middle of the canvas, with empty rows between if there is room. The first row has the headings."""
     headings, *body = rows
     if 2 * len(rows) <= canvas.height:
-        body = [each for row in body for each in (("",) * len(row), row)]
+        body = [line for row in body for line in (("",) * len(row), row)]
     width = sum(max(map(len, column)) + GAP for column in zip(*rows, strict=True)) - GAP
     middle = canvas.part((canvas.width - width) // 2, (canvas.height - len(body)) // 2, canvas.width, canvas.height)
     draw_columns(middle, headings, body)

@@ -48,9 +48,9 @@ class Campaign(NamedTuple):
 
 def refusals_of(scene: Scene, campaigns: Sequence[Campaign], reasons: Reasons) -> dict[str, Refusal]:
     """By voter that is up: its refusal in a campaign that goes on, or has just ended without a successor."""
-    going = {each.name: each for each in campaigns}
-    began = min((each.since for each in campaigns), default=scene.world.now + 1)
-    newest = max((each.since for each in campaigns), default=-1)
+    going = {campaign.name: campaign for campaign in campaigns}
+    began = min((campaign.since for campaign in campaigns), default=scene.world.now + 1)
+    newest = max((campaign.since for campaign in campaigns), default=-1)
     won_at = scene.timeline.elected[-1].since if scene.timeline.elected else -1
     found: dict[str, Refusal] = {}
     for line in scene.latest_lines():
@@ -77,7 +77,7 @@ def _refusal(words: Words | None, reasons: Reasons) -> Refusal | None:
     why: Words = words.values.get("reason", words)
     if why.rule not in reasons:
         return None
-    brief, reason = (filled(each, why.values) for each in reasons[why.rule])
+    brief, reason = (filled(template, why.values) for template in reasons[why.rule])
     return Refusal(words.values["candidate"], brief, reason, why.values.get("leader", ""))
 
 
@@ -124,7 +124,7 @@ def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[s
         if names[1:]:  # "It" would be taken for the candidate.
             verb = "reject"
             reason = re.sub("^its ", "each one's ", re.sub("^it ", "each ", reason))
-        if all(each.name != refusal.candidate for each in campaigns):
+        if all(campaign.name != refusal.candidate for campaign in campaigns):
             verb = "rejected"
         flow.line(2).say(f"{listed(names, len(names))} {verb} {refusal.candidate}:", colors.vermilion)
         flow.say(f"{reason}.", colors.text)

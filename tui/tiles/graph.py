@@ -112,7 +112,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     places = parted(*room, may_swap=scene.moment.aim.is_staged) or arrange(*room)
     assert places is not None, "The caller has asked whether the graph fits."
     points = scene.memory.glide.towards(dict(places.points), scene.time.step, (canvas.width, canvas.height))
-    members = [as_shown(scene, each) for each in (*graph.members, *clients) if each.name in points]
+    members = [as_shown(scene, member) for member in (*graph.members, *clients) if member.name in points]
     members = _spelled_out(members, places)
     taken: set[Cell] = set()
     traffic = Traffic(scene, points, places.walls, taken)
@@ -124,7 +124,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
         wall_column(canvas, x, top, canvas.height - top)
     links = BrokenLinks(scene, points)
     links.draw_lines(canvas)
-    if 0 < (hidden := sum(each.name not in points for each in clients)) < len(clients):
+    if 0 < (hidden := sum(client.name not in points for client in clients)) < len(clients):
         canvas.text(0, canvas.height - 1, f"+{counted(hidden, 'client')}")
     for member in members:
         _card(canvas, member, points[member.name], places, taken)
@@ -145,9 +145,13 @@ GRAPH = Painter(fits, draw_graph)
 
 def _spelled_out(members: list[Member], places: Places) -> list[Member]:
     """With `term 2` in place of `t2`, if all have room for that and for a leader's sign."""
-    if any(len(f" ♛{each.name}  {each.badge}") > places.widths[each.name] for each in members if each.short_badge):
+    if any(
+        len(f" ♛{member.name}  {member.badge}") > places.widths[member.name] for member in members if member.short_badge
+    ):
         return members
-    return [each._replace(short_badge=each.badge, badge_noun="") if each.short_badge else each for each in members]
+    return [
+        member._replace(short_badge=member.badge, badge_noun="") if member.short_badge else member for member in members
+    ]
 
 
 def _in_a_corner(canvas: Canvas, text: str, taken: set[Cell]) -> None:
@@ -168,17 +172,19 @@ def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
         draw_remarks(canvas, scene)
         return
     members = [*clients_shown(scene, graph, is_roomy=True), *graph.members]
-    if sum(len(each.name) + 3 for each in members) > canvas.width:
+    if sum(len(member.name) + 3 for member in members) > canvas.width:
         members = list(graph.members)
-    has_chips = sum(len(each.name) + 3 for each in members) <= canvas.width
-    members = members[: canvas.width // (1 + max(len(each.name) for each in members))]
-    columns = {each.name: (2 * place + 1) * canvas.width // (2 * len(members)) for place, each in enumerate(members)}
+    has_chips = sum(len(member.name) + 3 for member in members) <= canvas.width
+    members = members[: canvas.width // (1 + max(len(member.name) for member in members))]
+    columns = {
+        member.name: (2 * place + 1) * canvas.width // (2 * len(members)) for place, member in enumerate(members)
+    }
     lane = canvas.part(0, 1, canvas.width, canvas.height - 1)
     first = min(columns.values())
     last = max(columns.values())
     lane.text(first, 0, canvas.look.glyphs.thin * (last - first + 1), canvas.colors.line)
     draw_lane(lane, scene, columns, is_upright=False)
-    room = canvas.width // len(members) * (2 if sum(each.loud for each in members) == 1 else 1)
+    room = canvas.width // len(members) * (2 if sum(member.loud for member in members) == 1 else 1)
     for member in members:
         if not has_chips:
             canvas.name(canvas.start_of(columns[member.name], len(member.name)), 0, member.name)
@@ -197,19 +203,21 @@ def clients_shown(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member
     if not scene.shows("clients"):
         return ()
     if aim.is_staged and is_roomy and len(aim.clients) <= FEW_CLIENTS:
-        known = {each.name: each for each in (clients_of(scene) if graph.clients is None else graph.clients)}
+        known = {client.name: client for client in (clients_of(scene) if graph.clients is None else graph.clients)}
         clients = [known.get(name, Member(name, "client")) for name in aim.clients]
         if graph.written is None or scene.shows("messages"):
             return clients
-        return [with_answer(scene, each, graph.written) for each in clients]
+        return [with_answer(scene, client, graph.written) for client in clients]
     if scene.followed is not None and scene.is_walk:
         acting = {name for step in scene.followed.steps for name in step.nodes}
-        acting |= {each.node for each in scene.followed.remarks}
-        acting |= {name for each in scene.flights() if carried(scene, each) for name in (each.source, each.target)}
-        known = {each.name: each for each in graph.clients or ()}
+        acting |= {remark.node for remark in scene.followed.remarks}
+        acting |= {
+            name for flight in scene.flights() if carried(scene, flight) for name in (flight.source, flight.target)
+        }
+        known = {client.name: client for client in graph.clients or ()}
         return [known.get(name, Member(name)) for name in scene.moment.aim.clients if name in acting]
     if scene.followed is not None:
-        involved = (scene.followed.client, *(each.node for each in scene.followed.remarks))
+        involved = (scene.followed.client, *(remark.node for remark in scene.followed.remarks))
         return [Member(name) for name in dict.fromkeys(involved) if name in scene.moment.aim.clients]
     if not is_roomy:
         return ()
@@ -221,7 +229,7 @@ def spokes_of(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, P
     blocked = scene.world.network.blocked
     lines = []
     if graph.has_mesh and len(graph.members) <= MESH:
-        pairs = combinations((each.name for each in graph.members if canvas.is_up(each.name)), 2)
+        pairs = combinations((member.name for member in graph.members if canvas.is_up(member.name)), 2)
         lines += [(points[a], points[b], canvas.colors.line, 1.6) for a, b in pairs if not blocked(a, b)]
     for source, target, is_strong in graph.spokes:
         if is_strong and not scene.shows("votes"):
@@ -286,9 +294,9 @@ def _client(name: str, view: Record | None) -> Member | None:
     if not hasattr(view, "done"):
         return Member(name)
     waiting = getattr(view, "outstanding", None) or getattr(view, "waiting", ())
-    if isinstance(waiting, tuple) and any(getattr(each, "tries", 1) > 1 for each in waiting):
+    if isinstance(waiting, tuple) and any(getattr(request, "tries", 1) > 1 for request in waiting):
         return Member(name, remark="retrying", tone="waiting")
-    if any(getattr(view, each, 0) for each in ("done", "failed", "unknown")):
+    if any(getattr(view, outcome, 0) for outcome in ("done", "failed", "unknown")):
         return Member(name, "client")
     return Member(name, "waiting") if waiting else None
 
@@ -376,7 +384,7 @@ def _on_ellipse(names: Names, width: int, height: int, card: int, rows: int) -> 
     count = len(names)
     if width > 2 * card:
         turns = [2 * math.pi * place / count for place in range(count)]
-        across, down = [round(math.sin(each), 6) for each in turns], [round(-math.cos(each), 6) for each in turns]
+        across, down = [round(math.sin(angle), 6) for angle in turns], [round(-math.cos(angle), 6) for angle in turns]
     else:
         across, down = [float(place % 2) if count > 2 else 0.0 for place in range(count)], [*map(float, range(count))]
     levels = sorted(set(down))
@@ -403,7 +411,7 @@ def _apart(x: int, side: float, middle: int, least: int) -> int:
 def _spread(values: list[float], low: int, high: int) -> list[int]:
     least = min(values)
     span = max(values) - min(values)
-    return [round(low + (high - low) * ((each - least) / span if span else 0.5)) for each in values]
+    return [round(low + (high - low) * ((value - least) / span if span else 0.5)) for value in values]
 
 
 def _beside(x: int, wall: int, width: int) -> int:

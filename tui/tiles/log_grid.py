@@ -286,7 +286,7 @@ class LogGrid:
             meaning = "not on disk yet"
         elif entry.is_final is None:
             meaning = f"possibly {terms.final} (no nodes are running)"
-            if any(index <= each.compacted for each in self._logs.copies.values()):
+            if any(index <= replica.compacted for replica in self._logs.copies.values()):
                 meaning = "older than another node's snapshot"
             meaning = meaning if terms.final else "in the log"
         elif not entry.is_final:

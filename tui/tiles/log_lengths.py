@@ -74,7 +74,7 @@ def _length(canvas: Canvas, logs: Logs, name: str) -> Length:
     if log is None:
         return Length(entries=0, missing=0, open=0, words=("no log", "none"))
     # A log is not behind for lacking entries that may still be lost, such as those of a leader that is cut off.
-    final = max(each.last - each.open_tail for each in logs.copies.values())
+    final = max(replica.last - replica.open_tail for replica in logs.copies.values())
     lag = max(0, final - log.last)
     tail = log.open_tail
     is_in_conflict = name in logs.conflicts(log.last)

@@ -68,7 +68,7 @@ class Logs(NamedTuple):
     @property
     def last(self) -> int:
         """The end of the longest copy."""
-        return max((each.last for each in self.copies.values()), default=0)
+        return max((log.last for log in self.copies.values()), default=0)
 
     def entries(self, index: int) -> dict[str, Entry]:
         """By server, for those that have an entry at this index."""

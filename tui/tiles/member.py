@@ -103,13 +103,13 @@ def leaders(canvas: Canvas, state: ServiceState, word: str = "leader", quorum: s
     crown = canvas.look.glyphs.roles[Role.LEADER]
     found = {}
     latest = state.timeline.elected[-1:]  # It may be down by now.
-    for each in state.leaders:
-        member = Member(each.node, word, crown, f"a {word}", loud=True)
-        if each.term < state.leaders[0].term or (not each.works and any(it.term > each.term for it in latest)):
+    for leader in state.leaders:
+        member = Member(leader.node, word, crown, f"a {word}", loud=True)
+        if leader.term < state.leaders[0].term or (not leader.works and any(it.term > leader.term for it in latest)):
             member = member._replace(caption=f"old {word}", ill=True)
-        elif not each.works and state.servers.runs(each.node):
+        elif not leader.works and state.servers.runs(leader.node):
             member = member._replace(remark=f"no {quorum}", tone="bad")
-        found[each.node] = member
+        found[leader.node] = member
     return found
 
 
@@ -145,14 +145,14 @@ def as_shown(scene: Scene, member: Member) -> Member:
 def fitting(text: str, width: int) -> str:
     """A caption or a remark in its longest wording that fits. Only one that has no shorter wording loses letters."""
     tight = text.partition(", ")[0].replace(" of ", "/")
-    wordings = (text, text.partition(", ")[0], tight, *(tight.replace(*each) for each in SHORTER))
+    wordings = (text, text.partition(", ")[0], tight, *(tight.replace(*substitution) for substitution in SHORTER))
     wordings += ("pre-vote",) if tight.endswith("pre-votes") else ()  # A bare count would be taken for votes.
     wordings += (tight.split()[0],) if tight[:1].isdigit() and "/" in tight else ()
     wordings += (text.removeprefix("no: "),) if text.startswith("no: voted") else ()
     wordings += ("says no",) if text.startswith("no: ") else ()
     wordings += ("on disk",) if "=" in text and text.endswith(" on disk") else ()
     wordings += (text.rpartition(": ")[2],)  # A client's state without its request.
-    return next((each for each in wordings if cell_len(each) <= width), clip(text, width))
+    return next((wording for wording in wordings if cell_len(wording) <= width), clip(text, width))
 
 
 def draw_chip(canvas: Canvas, middle: int, y: int, member: Member, badge: str) -> tuple[int, int]:
@@ -194,7 +194,7 @@ def countdown_words(left: int, width: int) -> str:
     """When a server will call a vote, in the longest wording that fits."""
     time = f"{ceil(left / 1_000)} ms" if left < 999_000 else f"{left / 1e6:.1f} s"
     wordings = (f"vote in {time}", f"vote: {time}", f"vote: {time.replace(' ', '')}")
-    return next((each for each in wordings if len(each) <= width), time)
+    return next((wording for wording in wordings if len(wording) <= width), time)
 
 
 def draw_countdown(canvas: Canvas, x: int, y: int, words: str, member: Member) -> int:

@@ -75,7 +75,7 @@ class Floor:
             spots = [spot for spot in spots if abs(spot[0] - x) > self.card or abs(spot[1] - y) >= rows]
 
         def merit(spot: Point) -> tuple[bool, float, float]:
-            room = min([2 * self.card, *(_distance(spot, each) for each in self._servers(taken))])
+            room = min([2 * self.card, *(_distance(spot, position) for position in self._servers(taken))])
             is_beside_clients = bool(self.clients) and spot[1] < CLIENT_ROWS
             return spot[1] in levels and not is_beside_clients, room, -_distance(spot, self.homes[name])
 

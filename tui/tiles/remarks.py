@@ -22,9 +22,9 @@ def draw_remarks(canvas: Canvas, scene: Scene) -> None:
             by_label.setdefault(label, []).append(flight)
     rows = list(by_label.items())[: canvas.height // 2]
     for y, (label, flights) in enumerate(rows):
-        x = canvas.names(0, y, dict.fromkeys(each.source for each in flights))
+        x = canvas.names(0, y, dict.fromkeys(flight.source for flight in flights))
         draw_carrier(canvas, x, y, label, "→", flights[0])
-        canvas.names(x + cell_len(label) + 4, y, dict.fromkeys(each.target for each in flights))
+        canvas.names(x + cell_len(label) + 4, y, dict.fromkeys(flight.target for flight in flights))
     by_remark: dict[tuple[str, str], list[str]] = {}
     for remark in scene.followed.remarks if scene.followed is not None else ():
         color = as_shown(scene, Member(remark.node)).remark_color(canvas)

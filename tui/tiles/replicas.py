@@ -78,13 +78,13 @@ def draw_list(canvas: Canvas, scene: Scene, graph: Graph, heading: str | Panel, 
     The messages travel up and down in a lane before the names. Spare rows below say who has voted for whom.
     Returns the rows used.
     """
-    members = {each.name: as_shown(scene, each) for each in graph.members}
+    members = {member.name: as_shown(scene, member) for member in graph.members}
     state = _width_of_state(canvas)
     headed = int(canvas.height > len(members) + len(scene.topology.sides) - 1)
     table = canvas.part(LANE, headed, canvas.width, canvas.height)
     column = LANE + max(map(len, members), default=0) + 1
     if headed:
-        canvas.text(column, 0, "timer" if any(each.has_bare_timer for each in members.values()) else "role")
+        canvas.text(column, 0, "timer" if any(member.has_bare_timer for member in members.values()) else "role")
         draw_heading = (lambda row: row.fitted(0, 0, heading)) if isinstance(heading, str) else heading
         scene.steady(canvas.part(column + state, 0, canvas.width, 1), "heading", draw_heading)
 
@@ -98,7 +98,7 @@ def draw_list(canvas: Canvas, scene: Scene, graph: Graph, heading: str | Panel, 
         if members[name].acts:
             mark_acting(canvas, LANE - 1, y)
     below = max(places.values(), default=0) + 1 if len(places) == len(members) else canvas.height
-    counting = [each for each in members.values() if each.tally]
+    counting = [member for member in members.values() if member.tally]
     for y, member in enumerate(counting, below):
         draw_voters(canvas.part(LANE, y, canvas.width, 1), member)
     draw_lane(canvas.part(0, 0, LANE, canvas.height), scene, places, is_upright=True)

@@ -21,7 +21,7 @@ MOST_ROWS = 6
 def draw_facts(canvas: Canvas, scene: Scene, facts: Mapping[str, Facts]) -> None:
     """Draw the servers with their `facts`, which are names and values. The fact `role` becomes a server's caption."""
     leading = scene.lately(canvas, lambda: leaders(canvas, scene.state))
-    others = {name: [each for each in own if each[0] != "role"] for name, own in facts.items()}
+    others = {name: [fact for fact in own if fact[0] != "role"] for name, own in facts.items()}
 
     def member(name: str) -> Member:
         role = dict(facts.get(name, ())).get("role", "") if canvas.is_up(name) else Role.DOWN.value

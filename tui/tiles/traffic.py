@@ -66,9 +66,9 @@ class Traffic:
         self._points = points
         self._walls = walls
         self._taken = taken
-        flights = [each for each in scene.flights() if each.source in points and each.target in points]
-        self._carriers = [(each, label) for each in flights if (label := carried(scene, each)) is not None]
-        self._others = [each for each in flights if carried(scene, each) is None][:MOST_FLIGHTS]
+        flights = [flight for flight in scene.flights() if flight.source in points and flight.target in points]
+        self._carriers = [(flight, label) for flight in flights if (label := carried(scene, flight)) is not None]
+        self._others = [flight for flight in flights if carried(scene, flight) is None][:MOST_FLIGHTS]
 
     def add_trails(self, canvas: Canvas, dots: Dots) -> None:
         """The whole way of a followed message, and the way that a vote has come."""
@@ -89,11 +89,13 @@ class Traffic:
         """Draw the other messages; with `wording`, those that are slow enough have words."""
         firsts = {label: flight for flight, label in reversed(self._carriers)}
         # If not all labels have room, each kind of message gets one before any gets a second.
-        for flight, label in sorted(self._carriers, key=lambda each: each[0] is not firsts[each[1]]):
+        for flight, label in sorted(self._carriers, key=lambda carrier: carrier[0] is not firsts[carrier[1]]):
             if not flight.quote:
                 self._carrier(canvas, flight, label, is_first=flight is firsts[label])
-        worded = (each for each in self._others if each.words and each.kind not in UNSPOKEN)
-        spoken = [*{(each.source, each.target, each.words): each for each in worded}.values()]  # Repeats stay silent.
+        worded = (flight for flight in self._others if flight.words and flight.kind not in UNSPOKEN)
+        spoken = [
+            *{(flight.source, flight.target, flight.words): flight for flight in worded}.values()
+        ]  # Repeats stay silent.
         if wording is None or self._scene.followed is not None or len(spoken) > MOST_LABELS:
             spoken = []
         for flight in self._others:
@@ -233,8 +235,8 @@ def draw_lane(canvas: Canvas, scene: Scene, places: Mapping[str, int], is_uprigh
 
     Where the lane is two cells wide, each direction has its own.
     """
-    flights = [each for each in scene.flights() if each.source in places and each.target in places]
-    for flight in sorted(flights, key=lambda each: carried(scene, each) is not None)[-MOST_FLIGHTS:]:
+    flights = [flight for flight in scene.flights() if flight.source in places and flight.target in places]
+    for flight in sorted(flights, key=lambda flight: carried(scene, flight) is not None)[-MOST_FLIGHTS:]:
         start = places[flight.source]
         end = places[flight.target]
         label = carried(scene, flight)

@@ -59,7 +59,7 @@ class DashboardView:
         self._voice = controls.voice
         run = controls.run
         glyphs = SETS[controls.config.glyphs]
-        self._services = tuple(each.name for each in run.session.spec.services)
+        self._services = tuple(service.name for service in run.session.spec.services)
         self.wanted: tuple[str, ...] = ()
         """The tiles that the user has chosen; empty for as many as look good."""
         scenario = run.branches.scenario
@@ -219,7 +219,7 @@ class DashboardView:
     def _usual(self) -> tuple[str, ...]:
         """The services, first those that real clients have used."""
         session = self._controls.run.session
-        used = [name for name in self._services if any(each.was_used() for each in gateways_of(session, name))]
+        used = [name for name in self._services if any(gateway.was_used() for gateway in gateways_of(session, name))]
         return tuple(dict.fromkeys((*used, *self._services)))
 
     def _regions(self, size: Size) -> dict[str, Region]:
@@ -432,7 +432,7 @@ class DashboardView:
         """Returns False if the service's tile is out of sight, or has no items."""
         name = layout.tile_id(self.viewpoint.tiles.index(service))
         marks = self.parts[name].marks if name in self._placed else Marks()
-        drawn = {each.value for each in marks.targets if each.kind == "item"}
+        drawn = {target.value for target in marks.targets if target.kind == "item"}
         items = marks.items or sorted(drawn, key=lambda item: (len(item), item))
         if items:
             before = self._selection.chosen.get(service, "")
@@ -460,7 +460,7 @@ class DashboardView:
         name = choice.command
         size = self.widget.size
         if name in shown:
-            self.wanted = tuple(each for each in shown if each != name) or shown
+            self.wanted = tuple(tile for tile in shown if tile != name) or shown
         else:
             self.wanted = (*shown[: layout.most_tiles(size.width, size.height) - 1], name) if name else ()
         if self._selection.service not in (self.wanted or self._usual()[: self._usual_count(size)]):
@@ -518,7 +518,7 @@ class DashboardView:
             case "line":
                 lines = lines_of(controls.run, view.watched)
                 view.focus = STORY
-                view.line = next((each for each in lines if f"{each.at} {each.text}" == value), None)
+                view.line = next((line for line in lines if f"{line.at} {line.text}" == value), None)
             case "instant":
                 at = min(controls.run.end, int(value) * (x - target.x) // target.width)
                 self._voice.attempt(lambda: controls.travel.go_to_moment(at))

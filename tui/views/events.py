@@ -94,7 +94,7 @@ class EventBrowser:
         """Select the line `by` after that of this number, and its node. After the last one, follow again."""
         place = self._place
         lines = self._place.shown.lines
-        index = max(0, next((index for index, each in enumerate(lines) if each.number == number), len(lines)) + by)
+        index = max(0, next((index for index, line in enumerate(lines) if line.number == number), len(lines)) + by)
         if index >= len(lines):
             self.follow()
             return
@@ -115,14 +115,16 @@ class EventBrowser:
         lines = self._place.shown.lines
         (width, height) = self._part.size
         last = len(lines) - 1 - index
-        for each in range(max(back, last - height), last):
-            rows = rows_of(lines[: len(lines) - each], width - 3, height - 2, self._place.picked, self._has_tags)
+        for offset in range(max(back, last - height), last):
+            rows = rows_of(lines[: len(lines) - offset], width - 3, height - 2, self._place.picked, self._has_tags)
             if any(row.line is lines[index] and not row.part for row in rows):
-                return each
+                return offset
         return max(0, last)
 
 
 def _without(found: Happenings, run: LiveRun, hidden: Collection[Detail]) -> Happenings:
     """The lines that are not about a detail which a lesson hides."""
-    rules = {rule for each in run.log.displays.values() for rule, detail in each.details.items() if detail in hidden}
+    rules = {
+        rule for display in run.log.displays.values() for rule, detail in display.details.items() if detail in hidden
+    }
     return replace(found, lines=tuple(line for line in found.lines if line.rule not in rules))

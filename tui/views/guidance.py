@@ -10,8 +10,8 @@ TILES = "tiles"
 TIME = "time"
 
 ABOUTS = {
-    each.name: each
-    for each in (
+    about.name: about
+    for about in (
         About(
             TILES,
             "dashboard",

@@ -222,9 +222,9 @@ class LessonView:
         if question or slide.kind in ("score", "play"):
             return question
         pages = player.lesson.pages[player.lesson.opening(player.number) : player.number]
-        own = [each.text for each in self._slides[: self.index]]
+        own = [slide.text for slide in self._slides[: self.index]]
         if is_tall:
-            return (*(each.text for page in pages for each in paragraphs_of(page.text)), *own)
+            return (*(paragraph.text for page in pages for paragraph in paragraphs_of(page.text)), *own)
         if own and lesson_layout.depends_on(slide, self._slides[self.index - 1], self._board.viewpoint):
             return (own[-1],)
         return ()
@@ -252,7 +252,9 @@ class LessonView:
         self._commands = len(given)
         if new:
             self._board.past = None
-        asked = (command.service for each in reversed(new) if isinstance(command := parse(each.text), Ask))
+        asked = (
+            command.service for intervention in reversed(new) if isinstance(command := parse(intervention.text), Ask)
+        )
         is_named = self.player.page.focus.service and self.player.is_running
         if (service := next(asked, None)) and not is_named:
             self._selection.look_at(service)
@@ -345,7 +347,7 @@ def _step(step: Step, number: int, say: Phrases) -> Passage:
 
 def _bets(task: Passages) -> str:
     """The open questions with the reader's bets."""
-    return " ".join(f"{each.label} {each.text}".strip() for each in task if each.tone in ("ask", "chosen"))
+    return " ".join(f"{passage.label} {passage.text}".strip() for passage in task if passage.tone in ("ask", "chosen"))
 
 
 def _gist(slide: Slide) -> Passages:
@@ -353,4 +355,4 @@ def _gist(slide: Slide) -> Passages:
     if slide.kind != "goal":
         return slide.passages
     order = (("bad",), ("good",), ("met", "unmet"), ("plain",), ("muted",))
-    return tuple(each for tones in order for each in slide.passages if each.tone in tones)
+    return tuple(passage for tones in order for passage in slide.passages if passage.tone in tones)

@@ -141,5 +141,5 @@ def _pictures(area: Region, view: Viewpoint) -> dict[str, Region]:
         return {tile: left, layout.NODE: right}
     most = area.width // layout.NARROWEST * max(1, area.height // 12)
     if not view.zoom and len(view.tiles) <= most:
-        return {layout.tile_id(place): each for place, each in enumerate(grid(area, len(view.tiles)))}
+        return {layout.tile_id(place): region for place, region in enumerate(grid(area, len(view.tiles)))}
     return {tile if view.zoom in ("", layout.TILE) else view.zoom: area}

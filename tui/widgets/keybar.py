@@ -104,10 +104,10 @@ class KeyBar(Widget):
         rows = _rows(self._buttons, self.size.width)
         width = self.size.width
         pitch = min(24, width // max(1, len(rows[0])))
-        pitch = pitch if len(rows) > 1 and all(each.width <= pitch for row in rows for each in row) else 0
+        pitch = pitch if len(rows) > 1 and all(button.width <= pitch for row in rows for button in row) else 0
         ink = Style(bold=True, color=Color.parse(self.app.theme_variables["text-accent"]).rich_color)
         row = rows[y] if y < len(rows) else ()
-        segments = [part for each in row for part in each.segments(ink, pitch or each.width + _air(width))]
+        segments = [part for button in row for part in button.segments(ink, pitch or button.width + _air(width))]
         return Strip([Segment(" "), *segments]).adjust_cell_length(width).apply_style(self.rich_style)
 
     async def on_click(self, event: events.Click) -> None:
@@ -124,8 +124,8 @@ def _rows(buttons: tuple[Button, ...], width: int) -> list[Sequence[Button]]:
     if width < TWO_ROWS:
         return _even_rows(buttons, width, least=-(-len(buttons) // max(1, width // USUAL_WIDTH)))
     most = 1 if width >= ONE_ROW else 2
-    for last in sorted({0, *(each.gives_way for each in buttons)}):
-        rows = _even_rows([each for each in buttons if not 0 < each.gives_way <= last], width, least=most)
+    for last in sorted({0, *(button.gives_way for button in buttons)}):
+        rows = _even_rows([button for button in buttons if not 0 < button.gives_way <= last], width, least=most)
         if len(rows) <= most:
             break
     return rows
@@ -143,4 +143,4 @@ def _even_rows(buttons: Sequence[Button], width: int, least: int) -> list[Sequen
 
 def _fits(row: Sequence[Button], width: int) -> bool:
     """A space comes before the first button, and the last one needs no gap."""
-    return sum(each.width for each in row) + _air(width) * (len(row) - 1) <= width + 1
+    return sum(button.width for button in row) + _air(width) * (len(row) - 1) <= width + 1

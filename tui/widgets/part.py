@@ -162,7 +162,7 @@ class Part(Widget):
         if (
             not fits
             or crop.bottom > len(strips)
-            or any(type(each) is not ANSIToTruecolor for each in self.get_line_filters())
+            or any(type(line_filter) is not ANSIToTruecolor for line_filter in self.get_line_filters())
         ):
             return super().render_lines(crop)
         if crop.size == self.outer_size:

@@ -29,7 +29,11 @@ class Regions(Layout):
 
     def arrange(self, parent: Widget, children: list[Widget], size: Size, greedy: bool = True) -> ArrangeResult:
         placed = ((region, self._widgets[name]) for name, region in self._regions(size).items())
-        return [WidgetPlacement(region, NULL_OFFSET, NULL_SPACING, each) for region, each in placed if each in children]
+        return [
+            WidgetPlacement(region, NULL_OFFSET, NULL_SPACING, widget)
+            for region, widget in placed
+            if widget in children
+        ]
 
 
 class Parts(Widget):

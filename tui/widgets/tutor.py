@@ -110,7 +110,7 @@ class Tutor(Widget):
         height = self.size.height
         inks = self._inks
         lines = caption_lines(self._captions.present, width, inks, is_airy=True)
-        latest = sum(len(caption_lines(each, width, inks)) + 1 for each in self._captions.earlier[-1:])
+        latest = sum(len(caption_lines(caption, width, inks)) + 1 for caption in self._captions.earlier[-1:])
         if latest + len(lines) >= height:
             lines = caption_lines(self._captions.present, width, inks)
         lines = [Strip(self._colored(line)) for line in lines]
@@ -138,8 +138,8 @@ class Tutor(Widget):
     @property
     def _inks(self) -> Inks:
         variables = self.app.theme_variables
-        colours = [Color.parse(variables[f"text-{each}"]) for each in ("accent", "primary", "success", "error")]
-        accent, code, good, bad = (each.rich_color.name for each in colours)
+        colours = [Color.parse(variables[f"text-{role}"]) for role in ("accent", "primary", "success", "error")]
+        accent, code, good, bad = (colour.rich_color.name for colour in colours)
         return Inks(accent, code, good, bad, self._faded(0.3), self._is_ascii)
 
     def render_line(self, y: int) -> Strip:

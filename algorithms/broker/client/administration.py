@@ -71,7 +71,7 @@ class Administration:
 
     @property
     def commands(self) -> list[Record]:
-        return [each.command for each in self._operations.values()]
+        return [operation.command for operation in self._operations.values()]
 
     def begin(self, request_id: int, command: Record) -> None:
         timeout = command.wait if isinstance(command, ReassignWhenReady) else self._session.settings.default_api_timeout
@@ -98,9 +98,9 @@ class Administration:
     def _follows_another(self, operation: Operation) -> bool:
         """Whether an earlier reassignment of the same partition still waits. Its retry would undo this one."""
         own = operation.command
-        earlier = (each.command for each in self._operations.values() if each.request_id < operation.request_id)
+        earlier = (other.command for other in self._operations.values() if other.request_id < operation.request_id)
         return isinstance(own, ReassignWhenReady) and any(
-            isinstance(each, ReassignWhenReady) and each.partition == own.partition for each in earlier
+            isinstance(command, ReassignWhenReady) and command.partition == own.partition for command in earlier
         )
 
     def _ask_leader(self, operation: Operation, command: AbortHangingTransaction | DeleteRecords) -> None:
@@ -120,7 +120,7 @@ class Administration:
     def _take_producers(self, operation: Operation, producers: tuple[ProducerState, ...]) -> None:
         command = operation.command
         assert isinstance(command, AbortHangingTransaction), f"{command} needs to know no producers"
-        found = (each for each in producers if command.start_offset in (-1, each.start_offset))
+        found = (producer for producer in producers if command.start_offset in (-1, producer.start_offset))
         operation.hanging = next(found, None)
         if operation.hanging is None:
             what = f"{command.partition} has no open transaction"
@@ -136,7 +136,7 @@ class Administration:
             return
         error = response.error
         if isinstance(response, WriteTxnMarkersResponse):
-            error = next((each.error for each in response.partitions), error)
+            error = next((result.error for result in response.partitions), error)
         if isinstance(operation.command, AbortHangingTransaction | DeleteRecords) and error.is_retriable:
             operation.silent |= error is Error.REQUEST_TIMED_OUT
             self._session.refresh()

@@ -46,7 +46,7 @@ class Commits:
         membership = self._membership
         if request is None or (request.group, request.generation) != (membership.group, membership.generation):
             return None
-        return next(each for each in request.offsets if each.partition == partition)
+        return next(offset for offset in request.offsets if offset.partition == partition)
 
     def begin(self) -> None:
         """Start committing at an interval, if `enable_auto_commit` is set."""
@@ -61,9 +61,13 @@ class Commits:
                 self.now(tuple(self._fetcher.positions))
 
     def _due(self, partitions: tuple[TopicPartition, ...]) -> tuple[CommittedOffset, ...]:
-        positions = (self._fetcher.positions[each] for each in partitions if each in self._fetcher.positions)
+        positions = (
+            self._fetcher.positions[partition] for partition in partitions if partition in self._fetcher.positions
+        )
         return tuple(
-            each.to_commit(each.processed) for each in positions if each.processed not in (UNKNOWN, each.committed)
+            position.to_commit(position.processed)
+            for position in positions
+            if position.processed not in (UNKNOWN, position.committed)
         )
 
     def now(self, partitions: tuple[TopicPartition, ...]) -> bool:
@@ -125,13 +129,13 @@ class Commits:
         request = pending.request
         assert isinstance(request, OffsetCommitRequest), f"{request} is no commit"
         if response.error is Error.NONE:
-            refused = [each.partition for each in response.partitions]
-            committed = [each for each in request.offsets if each.partition not in refused]
-            for each in committed:
-                position = self._fetcher.positions.get(each.partition)
+            refused = [result.partition for result in response.partitions]
+            committed = [offset for offset in request.offsets if offset.partition not in refused]
+            for entry in committed:
+                position = self._fetcher.positions.get(entry.partition)
                 if position is not None:
-                    position.committed = each.offset
-            offsets = tuple(PartitionOffset(each.partition, each.offset, each.topic_id) for each in committed)
+                    position.committed = entry.offset
+            offsets = tuple(PartitionOffset(entry.partition, entry.offset, entry.topic_id) for entry in committed)
             self._end(pending, OffsetsCommitted(request.generation, offsets))
         else:
             # Offsets that were refused only for now may have been committed from another copy of the request.
@@ -148,11 +152,11 @@ class Commits:
         command = self._out.pop(operation, None)
         request = pending.request
         assert isinstance(request, OffsetCommitRequest), f"{request} is no commit"
-        for each in request.offsets:
+        for offset in request.offsets:
             if isinstance(outcome, Unknown):
-                self._in_doubt[each.partition] = request
+                self._in_doubt[offset.partition] = request
             elif isinstance(outcome, OffsetsCommitted):
-                self._in_doubt.pop(each.partition, None)
+                self._in_doubt.pop(offset.partition, None)
         if command is not None:
             assert not isinstance(outcome, Ok), "a commit ends with what it has committed"
             self._outcomes.answer(operation, command, outcome)

@@ -325,7 +325,7 @@ class Consumer:
         before = self._fetcher.positions
         membership.state = "stable"
         membership.remember(partitions)
-        revoked = [each for each in before if each not in partitions]
+        revoked = [partition for partition in before if partition not in partitions]
         if self._session.settings.exact_auto_commit:
             self._commits.begin()
         elif revoked:
@@ -334,18 +334,20 @@ class Consumer:
             self._session.explain(rules.REVOKE, partitions=tuple(revoked))
             membership.must_join = membership.is_cooperative
         self._fetcher.positions = {}
-        for each in partitions:
-            if each in before:
-                self._fetcher.positions[each] = before[each]
+        for partition in partitions:
+            if partition in before:
+                self._fetcher.positions[partition] = before[partition]
             else:
-                self._fetcher.assign(each)
-        self._needs_offsets = any(each.position == UNKNOWN for each in self._fetcher.positions.values())
+                self._fetcher.assign(partition)
+        self._needs_offsets = any(position.position == UNKNOWN for position in self._fetcher.positions.values())
         self._session.timer("consumer heartbeat", self._session.settings.heartbeat_interval)
         self._answer_first(membership.generation)
         self.metadata_changed()  # It may have changed during the rebalance.
 
     def _ask_offsets(self) -> None:
-        wanted = tuple(each.partition for each in self._fetcher.positions.values() if each.position == UNKNOWN)
+        wanted = tuple(
+            position.partition for position in self._fetcher.positions.values() if position.position == UNKNOWN
+        )
         self._needs_offsets = False
         if wanted:
             # The answer to an earlier request may be from before other members' commits, and would set this one back.
@@ -356,7 +358,7 @@ class Consumer:
             self._needs_offsets = True
 
     def _begin_at(self, response: OffsetFetchResponse, wanted: tuple[TopicPartition, ...]) -> None:
-        committed = {each.partition: each for each in response.offsets}
+        committed = {offset.partition: offset for offset in response.offsets}
         for partition in wanted:
             position = self._fetcher.positions.get(partition)
             if position is None or position.position != UNKNOWN:
@@ -523,7 +525,8 @@ class Consumer:
                 self._commits.on_timer(self._is_on and not self._delivery.is_held)
             case "consumer again" if self.group and self._membership.state == "stable":
                 self._needs_offsets = any(
-                    each.position == UNKNOWN and not each.is_resetting for each in self._fetcher.positions.values()
+                    position.position == UNKNOWN and not position.is_resetting
+                    for position in self._fetcher.positions.values()
                 )
             case _:
                 self._reads.on_timer(timer)

@@ -41,10 +41,10 @@ class Delivery:
         if self.is_held or self.is_busy:
             return
         positions = self._fetcher.positions
-        buffered = [each for each in positions.values() if each.buffer]
+        buffered = [position for position in positions.values() if position.buffer]
         if not buffered or not (records := self.poll_now()):
             return
-        fresh = tuple(each.partition for each in buffered if each.is_fresh)
+        fresh = tuple(position.partition for position in buffered if position.is_fresh)
         for partition in fresh:
             positions[partition].is_fresh = False
         command = Poll(group)
@@ -54,7 +54,7 @@ class Delivery:
 
     def poll_again_soon(self) -> None:
         """Make another turn if records are left. A member that cannot choose its heartbeat interval has too few."""
-        is_left = any(each.buffer and not each.is_revoked for each in self._fetcher.positions.values())
+        is_left = any(position.buffer and not position.is_revoked for position in self._fetcher.positions.values())
         if is_left and not self.is_held and not self.is_busy:
             self._session.timer("consumer poll", NEXT_POLL)
 
@@ -62,8 +62,8 @@ class Delivery:
         """Take buffered records, at most `max_poll_records`."""
         limit = self._session.settings.max_poll_records
         records: list[Consumed] = []
-        for each in self._fetcher.in_order_of_delivery():
-            records += each.take_records(limit - len(records))
+        for position in self._fetcher.in_order_of_delivery():
+            records += position.take_records(limit - len(records))
         self.count += len(records)
         return tuple(records)
 
@@ -82,31 +82,31 @@ class Delivery:
     def finished(self) -> None:
         """The application has processed its last poll. What a transaction has polled since is finished by its commit
         alone, or an automatic commit would skip the input of one that aborts."""
-        for each in self._fetcher.positions.values():
-            if self.auto_store and not each.is_in_transaction:
-                each.processed = each.consumed
+        for position in self._fetcher.positions.values():
+            if self.auto_store and not position.is_in_transaction:
+                position.processed = position.consumed
 
     # ------------------------------------------------------------ transactions
 
     def poll_for_transaction(self) -> tuple[Consumed, ...]:
         """Take buffered records, which stay unfinished until the transaction commits."""
         records = self.poll_now()
-        for each in records:
-            self._fetcher.positions[each.partition].is_in_transaction = True
+        for record in records:
+            self._fetcher.positions[record.partition].is_in_transaction = True
         return records
 
     def transaction_ended(self) -> None:
         """No record belongs to an open transaction any more."""
-        for each in self._fetcher.positions.values():
-            each.is_in_transaction = False
+        for position in self._fetcher.positions.values():
+            position.is_in_transaction = False
 
     def to_commit(self) -> tuple[CommittedOffset, ...]:
         """What has been delivered and is not committed."""
         due = []
-        for each in self._fetcher.positions.values():
-            offset = each.consumed if self.auto_store or each.is_in_transaction else each.processed
-            if offset not in (UNKNOWN, each.committed):
-                due.append(each.to_commit(offset))
+        for position in self._fetcher.positions.values():
+            offset = position.consumed if self.auto_store or position.is_in_transaction else position.processed
+            if offset not in (UNKNOWN, position.committed):
+                due.append(position.to_commit(offset))
         return tuple(due)
 
     def committed(self, offsets: tuple[CommittedOffset, ...]) -> bool:
@@ -115,40 +115,43 @@ class Delivery:
         A partition that was assigned anew since the poll may have an older position, or be about to get one.
         """
         must_ask = False
-        for each in offsets:
-            position = self._fetcher.positions.get(each.partition)
+        for entry in offsets:
+            position = self._fetcher.positions.get(entry.partition)
             if position is not None:
                 if position.consumed == UNKNOWN:
                     # The answer to a request that is under way would lie before these offsets, so it asks again.
                     position.is_resetting = False
                     must_ask = True
-                elif position.consumed < each.offset:
+                elif position.consumed < entry.offset:
                     # Otherwise it would deliver again what its own transaction has committed.
-                    position.begin_at(each.offset, each.leader_epoch)
-                position.committed = position.processed = each.offset
+                    position.begin_at(entry.offset, entry.leader_epoch)
+                position.committed = position.processed = entry.offset
         return must_ask
 
     def rewind(self, in_doubt: tuple[CommittedOffset, ...]) -> bool:
         """Go back to the committed offsets after a transaction that has aborted, or may have committed the offsets
         `in_doubt`. Returns whether that moves any position."""
         uncommitted = [
-            each for each in self._fetcher.positions.values() if each.consumed not in (UNKNOWN, each.committed)
+            position
+            for position in self._fetcher.positions.values()
+            if position.consumed not in (UNKNOWN, position.committed)
         ]
         if self.is_held:
-            for offset in in_doubt:
-                position = self._fetcher.positions.get(offset.partition)
-                if position is not None and position.consumed < offset.offset and position not in uncommitted:
+            for entry in in_doubt:
+                position = self._fetcher.positions.get(entry.partition)
+                if position is not None and position.consumed < entry.offset and position not in uncommitted:
                     # The commit may have moved the offset past this position. Only the coordinator knows.
                     position.is_resetting = False
                     uncommitted.append(position)
-            for each in uncommitted:
-                each.position = each.consumed = each.processed = UNKNOWN
-                each.buffer = []
+            for stale_position in uncommitted:
+                stale_position.position = stale_position.consumed = stale_position.processed = UNKNOWN
+                stale_position.buffer = []
         return self.is_held and bool(uncommitted)
 
     def view(self) -> tuple[ConsumedPartition, ...]:
         """The positions, for onlookers."""
         positions = self._fetcher.positions.values()
         return tuple(
-            ConsumedPartition(each.partition, each.consumed, each.committed, each.high_watermark) for each in positions
+            ConsumedPartition(position.partition, position.consumed, position.committed, position.high_watermark)
+            for position in positions
         )

@@ -42,12 +42,12 @@ class Fetcher:
     def fetch(self) -> None:
         """Send a fetch to every broker that leads some of the partitions and has none under way."""
         by_target: dict[str, list[Position]] = {}
-        for each in self._with_room():
-            if each.position == UNKNOWN or each.wait_until > self._session.now or each.is_revoked:
+        for position in self._with_room():
+            if position.position == UNKNOWN or position.wait_until > self._session.now or position.is_revoked:
                 continue
-            target = self._source(each)
+            target = self._source(position)
             if target and target not in self._out:
-                by_target.setdefault(target, []).append(each)
+                by_target.setdefault(target, []).append(position)
             elif not target:
                 self._session.refresh_soon()
         for target, positions in by_target.items():
@@ -57,7 +57,7 @@ class Fetcher:
     def _with_room(self) -> list[Position]:
         """The partitions for which buffered records do not hold back the next fetch."""
         limit = self._session.settings.max_poll_records
-        return [each for each in self.positions.values() if len(each.buffer) < limit]
+        return [position for position in self.positions.values() if len(position.buffer) < limit]
 
     def _source(self, position: Position) -> str:
         """The broker to fetch from; empty if none is known."""
@@ -72,7 +72,9 @@ class Fetcher:
     def _request(self, positions: list[Position], max_bytes: int) -> FetchRequest:
         """Put the partitions that returned records longest ago first: the answer may not have room for all."""
         settings = self._session.settings
-        partitions = tuple(self._asked(each) for each in sorted(positions, key=lambda each: each.served_at))
+        partitions = tuple(
+            self._asked(position) for position in sorted(positions, key=lambda candidate: candidate.served_at)
+        )
         return FetchRequest(
             "",
             0,
@@ -91,10 +93,12 @@ class Fetcher:
         """Whether only committed transactions are read."""
         return self._session.settings.isolation_level == "read_committed"
 
-    def _asked(self, each: Position) -> FetchPartition:
-        known = self._session.known(each.partition)
-        epoch = known.leader_epoch if known is not None and not each.preferred else -1
-        return FetchPartition(each.partition, each.position, epoch, each.epochs.latest, topic_id=each.topic_id)
+    def _asked(self, position: Position) -> FetchPartition:
+        known = self._session.known(position.partition)
+        epoch = known.leader_epoch if known is not None and not position.preferred else -1
+        return FetchPartition(
+            position.partition, position.position, epoch, position.epochs.latest, topic_id=position.topic_id
+        )
 
     def assign(self, partition: TopicPartition) -> Position:
         """Add the partition. Its position is not known yet."""
@@ -106,8 +110,8 @@ class Fetcher:
         (KAFKA-12257)."""
         return tuple(
             partition
-            for partition, each in self.positions.items()
-            if each.topic_id != self._session.topic_id(partition.topic)
+            for partition, position in self.positions.items()
+            if position.topic_id != self._session.topic_id(partition.topic)
         )
 
     def forget_preferred_replicas(self) -> None:
@@ -116,20 +120,20 @@ class Fetcher:
         Only a leader knows whether a preferred replica is still in sync. One that is cut off would go on answering,
         without new records (KIP-392).
         """
-        for each in self.positions.values():
-            each.preferred = ""
+        for position in self.positions.values():
+            position.preferred = ""
 
     def find_beginnings(self) -> None:
         """Look up the first position of every partition that has no committed offset."""
         by_leader: dict[str, list[OffsetAsked]] = {}
         policy = self._session.settings.auto_offset_reset
-        for each in self.positions.values():
-            if each.is_resetting and each.wait_until <= self._session.now:
-                leader = self._session.leader(each.partition)
+        for position in self.positions.values():
+            if position.is_resetting and position.wait_until <= self._session.now:
+                leader = self._session.leader(position.partition)
                 if leader:
-                    each.wait_until = self._session.now + self._session.settings.request_timeout
+                    position.wait_until = self._session.now + self._session.settings.request_timeout
                     where = LATEST if policy == "latest" else EARLIEST
-                    by_leader.setdefault(leader, []).append(OffsetAsked(each.partition, where))
+                    by_leader.setdefault(leader, []).append(OffsetAsked(position.partition, where))
                 else:
                     self._session.refresh_soon()
         for leader, asked in by_leader.items():
@@ -146,12 +150,12 @@ class Fetcher:
                 if self._out.get(pending.target) == response.correlation_id:
                     del self._out[pending.target]
                 assert isinstance(pending.request, FetchRequest)
-                asked = {each.partition: each for each in pending.request.partitions}
-                for each in partitions:
-                    position = self.positions.get(each.partition)
-                    fetch = asked[each.partition]
+                asked = {fetch.partition: fetch for fetch in pending.request.partitions}
+                for result in partitions:
+                    position = self.positions.get(result.partition)
+                    fetch = asked[result.partition]
                     if position is not None and position.is_at(fetch.topic_id, fetch.fetch_offset):
-                        self._take(position, each, fetch.current_leader_epoch)
+                        self._take(position, result, fetch.current_leader_epoch)
             case ListOffsetsResponse(partitions=listed):
                 for found in listed:
                     position = self.positions.get(found.partition)

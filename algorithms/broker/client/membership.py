@@ -147,11 +147,11 @@ class Membership:
         """Whether this member leads the group and a topic has other partitions than those with an owner. Topics without
         metadata do not count."""
         session = self._session
-        seen = (each for each in self.counted if session.has_heard_of(each.topic))
+        seen = (count for count in self.counted if session.has_heard_of(count.topic))
         return (
             self.leads
             and self.state == "stable"
-            and any(len(session.partitions(each.topic)) != each.partitions for each in seen)
+            and any(len(session.partitions(count.topic)) != count.partitions for count in seen)
         )
 
     def remember(self, partitions: tuple[TopicPartition, ...]) -> None:

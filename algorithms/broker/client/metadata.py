@@ -69,11 +69,13 @@ class MetadataSession(Session):
 
     def _has_news(self, topic: TopicMetadata) -> bool:
         known = self.topics.get(topic.topic, ())
-        return [each.leader_epoch for each in known] != [each.leader_epoch for each in topic.partitions]
+        return [partition.leader_epoch for partition in known] != [
+            partition.leader_epoch for partition in topic.partitions
+        ]
 
     def take_hint(self, answer: PartitionProduceResponse) -> None:
         known = self.known(answer.partition)
         if known is not None and answer.leader and answer.leader_epoch > known.leader_epoch:
             newer = replace(known, error=Error.NONE, leader=answer.leader, leader_epoch=answer.leader_epoch)
             topic = answer.partition.topic
-            self.topics[topic] = tuple(newer if each is known else each for each in self.topics[topic])
+            self.topics[topic] = tuple(newer if metadata is known else metadata for metadata in self.topics[topic])

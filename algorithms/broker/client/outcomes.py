@@ -99,7 +99,7 @@ def words(command: Record) -> str:
     match command:
         case ProduceRecord(topic, key, value, partition, acks):
             where = f" --partition {partition}" if partition is not None else ""
-            what = " ".join(each for each in (key, value) if each is not None)
+            what = " ".join(part for part in (key, value) if part is not None)
             return f"produce {topic} {what}{where}" + (f" --acks {acks}" if acks else "")
         case ProduceRecords(records):
             return f"produce {len(records)} records"

@@ -44,7 +44,7 @@ class Sticky:
     def partition(self, topic: str, available: tuple[int, ...]) -> int:
         """The partition for the next record, among the available ones."""
         current = self._current.get(topic, 0)
-        chosen = next((each for each in available if each >= current), available[0])
+        chosen = next((partition for partition in available if partition >= current), available[0])
         self._current[topic] = chosen
         return chosen
 

@@ -59,7 +59,7 @@ class Reconciler:
         settings = self._session.settings
         membership.member_id = self._session.client_id
         who = membership.group, membership.member_id, max(JOINING, membership.generation), membership.instance_id
-        owned = tuple(each.key for each in self._held)
+        owned = tuple(partition.key for partition in self._held)
         if self._reported is None:
             wants = settings.max_poll_interval, membership.topics, owned, settings.group_remote_assignor or None
             request = ConsumerGroupHeartbeatRequest("", 0, *who, *wants, rack=settings.client_rack or None)
@@ -79,17 +79,17 @@ class Reconciler:
             return
         positions = self._fetcher.positions
         assigned = response.assignment
-        revoking = tuple(each for each in self._held if each not in assigned)
+        revoking = tuple(partition for partition in self._held if partition not in assigned)
         if revoking != self._revoking:
             self._revoking = revoking
             self._attempts = 0
-        gained = [each for each in assigned if each.partition not in positions]
-        for each in gained:
-            self._fetcher.assign(each.partition)
+        gained = [entry for entry in assigned if entry.partition not in positions]
+        for entry in gained:
+            self._fetcher.assign(entry.partition)
             self._membership.must_join = True
         self._held = tuple(sorted((*self._held, *gained)))
-        for each in self._held:
-            positions[each.partition].is_revoked = each in revoking
+        for entry in self._held:
+            positions[entry.partition].is_revoked = entry in revoking
 
     def failed(self) -> None:
         """The member cannot know what the coordinator has heard or answered, so it tells and asks for everything."""
@@ -109,7 +109,7 @@ class Reconciler:
     def _is_done_with_revoked(self) -> bool:
         """Commit in the revoked partitions once the application is done. Returns whether nothing is left to do."""
         partitions = partitions_of(self._revoking)
-        is_in_transaction = any(self._fetcher.positions[each].is_in_transaction for each in partitions)
+        is_in_transaction = any(self._fetcher.positions[partition].is_in_transaction for partition in partitions)
         if self._delivery.is_busy or is_in_transaction or self._commits.is_under_way:
             return False
         if self._attempts == COMMIT_ATTEMPTS or not self._commits.owes(partitions):
@@ -122,9 +122,9 @@ class Reconciler:
 
     def _give_up(self) -> None:
         partitions = partitions_of(self._revoking)
-        for each in partitions:
-            del self._fetcher.positions[each]
+        for partition in partitions:
+            del self._fetcher.positions[partition]
         self._session.explain(rules.GIVE_UP, partitions=partitions)
-        self._held = tuple(each for each in self._held if each not in self._revoking)
+        self._held = tuple(partition for partition in self._held if partition not in self._revoking)
         self._revoking = ()
         self._membership.must_join = True

@@ -128,7 +128,9 @@ class Session(Explaining):
         if self._late:
             late = self._late.items()
             self._late = {
-                each: it for each, it in late if each > number or (it.target, it.purpose) != (target, purpose)
+                request_id: it
+                for request_id, it in late
+                if request_id > number or (it.target, it.purpose) != (target, purpose)
             }
 
     def timed_out(self, number: int) -> Pending | None:
@@ -146,19 +148,19 @@ class Session(Explaining):
 
     def withdraw(self, owner: str, purposes: tuple[str, ...]) -> None:
         """Drop the owner's requests with these purposes, and ignore their answers."""
-        for number, each in tuple(self._pending.items()):
-            if each.owner == owner and each.purpose in purposes:
+        for number, request in tuple(self._pending.items()):
+            if request.owner == owner and request.purpose in purposes:
                 self._end(number)
                 self.effects.append(CancelTimer(f"request {number}"))
 
     def is_asking(self, owner: str, purpose: str) -> bool:
         """Whether such a request is unanswered."""
-        return any((each.owner, each.purpose) == (owner, purpose) for each in self._pending.values())
+        return any((request.owner, request.purpose) == (owner, purpose) for request in self._pending.values())
 
     def any_broker(self, but: str = "") -> str:
         """The brokers in turn; `but` only if there is no other."""
         self._turn += 1
-        among = tuple(each for each in self.brokers or self._servers if each != but) or self._servers
+        among = tuple(broker for broker in self.brokers or self._servers if broker != but) or self._servers
         return among[self._turn % len(among)]
 
     def timer(self, name: str, wait: int) -> None:
@@ -177,7 +179,7 @@ class Session(Explaining):
 
     def refresh(self) -> None:
         """Request metadata from any broker, unless a request is under way."""
-        if not any(each.purpose == "metadata" for each in self._pending.values()):
+        if not any(request.purpose == "metadata" for request in self._pending.values()):
             self.ask(self.any_broker(), MetadataRequest("", 0, tuple(self._wanted)), "session", "metadata")
 
     def refresh_soon(self) -> None:
@@ -219,7 +221,7 @@ class Session(Explaining):
 
     def partitions(self, topic: str) -> tuple[TopicPartition, ...]:
         """All partitions of the topic; none without metadata."""
-        return tuple(each.partition for each in self.topics.get(topic, ()))
+        return tuple(metadata.partition for metadata in self.topics.get(topic, ()))
 
     def has_heard_of(self, topic: str) -> bool:
         """Whether there is metadata for the topic, if only that it does not exist."""
@@ -263,5 +265,5 @@ class Session(Explaining):
 
     def _seek(self, key_type: str, key: str) -> None:
         purpose = f"coordinator {key_type} {key}"
-        if self.now >= self._seek_from and not any(each.purpose == purpose for each in self._pending.values()):
+        if self.now >= self._seek_from and not any(request.purpose == purpose for request in self._pending.values()):
             self.ask(self.any_broker(), FindCoordinatorRequest("", 0, key, key_type), "session", purpose)

@@ -132,7 +132,7 @@ class Program:
         """The outcome of the request when the transaction has ended as `end`."""
         if not isinstance(end, Ok):
             return end
-        places = tuple(each for _, each in sorted(self._ends.items()) if isinstance(each, Produced))
+        places = tuple(result for _, result in sorted(self._ends.items()) if isinstance(result, Produced))
         return Transacted(places, self.polled)
 
 
@@ -234,11 +234,11 @@ class ProducerTransactions:
 
     def _next(self) -> None:
         """Begin the next transaction that waits, once the producer has its id and epoch."""
-        late = [each for each in self._waiting if each.deadline <= self._session.now]
+        late = [request for request in self._waiting if request.deadline <= self._session.now]
         if late:
-            self._waiting = [each for each in self._waiting if each.deadline > self._session.now]
-            for each in late:
-                self._outcomes.fail(each.request_id, each.command, self._last_error, words_of(self._last_error))
+            self._waiting = [request for request in self._waiting if request.deadline > self._session.now]
+            for request in late:
+                self._outcomes.fail(request.request_id, request.command, self._last_error, words_of(self._last_error))
         if not self._waiting:
             return
         if self.state == NONE:
@@ -416,8 +416,8 @@ class ProducerTransactions:
     def _fail_waiting(self, error: Error) -> None:
         waiting = self._waiting
         self._waiting = []
-        for each in waiting:
-            self._outcomes.fail(each.request_id, each.command, error)
+        for request in waiting:
+            self._outcomes.fail(request.request_id, request.command, error)
 
     # ------------------------------------------------------------ ends
 

@@ -125,7 +125,7 @@ class ConnectedSession(MetadataSession):
         connection.unsent = []
         connection.state = READY
         connection.failures = 0
-        self.effects += [Send(broker, self._pending[each].request) for each in unsent if each in self._pending]
+        self.effects += [Send(broker, self._pending[number].request) for number in unsent if number in self._pending]
 
     def reset(self, broker: str) -> list[Pending]:
         """The broker has reset or refused the connection. Returns the requests that end with it."""
@@ -140,12 +140,12 @@ class ConnectedSession(MetadataSession):
         self.effects.append(backoff_timer(f"session reconnect {broker}", *waits, connection.failures))
         connection.state = BACKING_OFF
         connection.failures += 1
-        own = {number: each for number, each in self._pending.items() if each.target == broker}
-        ended = {number: each for number, each in own.items() if everything or not _is_apart(each)}
-        for number, each in ended.items():
+        own = {number: request for number, request in self._pending.items() if request.target == broker}
+        ended = {number: request for number, request in own.items() if everything or not _is_apart(request)}
+        for number, request in ended.items():
             self._end(number)
             self.effects.append(CancelTimer(f"request {number}"))
-            if each.purpose == "metadata":
+            if request.purpose == "metadata":
                 self._keep_quiet()
         connection.unsent = [number for number in connection.unsent if number in self._pending]
         self.refresh()
@@ -154,8 +154,8 @@ class ConnectedSession(MetadataSession):
     def any_broker(self, but: str = "") -> str:
         """The broker with the fewest open requests, if possible one that is connected (`leastLoadedNode`)."""
         self._turn += 1
-        among = [each for each in self.brokers if each != but] or list(self._servers)
-        if all(self._state(each) == BACKING_OFF for each in among):
+        among = [broker for broker in self.brokers if broker != but] or list(self._servers)
+        if all(self._state(broker) == BACKING_OFF for broker in among):
             among = [*among, *self._servers]  # The bootstrap servers (KIP-899).
         first = self._turn % len(among)
         return min(among[first:] + among[:first], key=self._load)
@@ -165,7 +165,7 @@ class ConnectedSession(MetadataSession):
         return connection.state if connection is not None else CLOSED
 
     def _load(self, broker: str) -> tuple[int, int]:
-        requests = sum(each.target == broker and not _is_apart(each) for each in self._pending.values())
+        requests = sum(request.target == broker and not _is_apart(request) for request in self._pending.values())
         return (READY, CLOSED, CONNECTING, BACKING_OFF).index(self._state(broker)), requests
 
     def on_timer(self, timer: str) -> None:
@@ -192,8 +192,8 @@ class ClientWithoutTcp(BrokerClient):
         elif isinstance(message, PacketLost):
             session.retransmit(message)
         elif not isinstance(message, ApiVersionsResponse):
-            for each in session.in_order(message):
-                super()._receive(source, each)
+            for response in session.in_order(message):
+                super()._receive(source, response)
         elif session.answered(message) is not None:
             session.connected(source)
 

@@ -94,13 +94,13 @@ def leave(draft: Draft, request: BrokerHeartbeatRequest, active: Controller) -> 
     if why_stale(image, name, request.broker_epoch) is not Error.NONE:
         return status(image, request)
     if not image.brokers[name].is_shutting_down:
-        leads = any(each.leader == name for each in image.partitions.values())
+        leads = any(partition.leader == name for partition in image.partitions.values())
         active.handed_over[name] = draft.offset if leads else -1
         heartbeat(draft, request)
     known = image.brokers[name]
     awaited = active.handed_over.get(name, -1)
     if not known.is_fenced:
-        if any(active.reported.get(each, -1) < awaited for each in image.active_brokers()):
+        if any(active.reported.get(broker, -1) < awaited for broker in image.active_brokers()):
             return replace(status(image, request), should_shut_down=False)
         draft.put(BrokerRegistrationChangeRecord(name, known.broker_epoch, True, True))
     return status(image, request)
@@ -114,7 +114,7 @@ def status(image: Image, request: BrokerHeartbeatRequest) -> BrokerHeartbeatResp
         return BrokerHeartbeatResponse(*header, stale)
     known = image.brokers[request.broker]
     caught_up = request.current_metadata_offset >= known.broker_epoch
-    leads = known.is_shutting_down and any(each.leader == known.name for each in image.partitions.values())
+    leads = known.is_shutting_down and any(partition.leader == known.name for partition in image.partitions.values())
     return BrokerHeartbeatResponse(
         *header,
         is_caught_up=caught_up,

@@ -42,8 +42,8 @@ class Draft:
         if after == before:
             return
         moved = after.leader != before.leader
-        added = (each for each in after.replicas if each not in before.replicas)
-        returns = not moved and any(self.image.may_have_left(after.partition, each) for each in added)
+        added = (replica for replica in after.replicas if replica not in before.replicas)
+        returns = not moved and any(self.image.may_have_left(after.partition, replica) for replica in added)
         self.put(
             msgspec.structs.replace(
                 after,

@@ -42,8 +42,8 @@ def elect(draft: Draft, record: PartitionRecord, unclean: bool = False) -> Parti
 
 def _lead_alone(draft: Draft, record: PartitionRecord, name: str) -> PartitionRecord:
     """Make `name` the leader. All in-sync replicas are down, so it is the only one in sync."""
-    in_sync = (*(each for each in record.in_sync_replicas if draft.image.is_active(each)), name)
-    eligible = tuple(each for each in record.eligible_leader_replicas if each != name)
+    in_sync = (*(replica for replica in record.in_sync_replicas if draft.image.is_active(replica)), name)
+    eligible = tuple(replica for replica in record.eligible_leader_replicas if replica != name)
     return _with_isr(draft, msgspec.structs.replace(record, leader=name, last_known_leader=""), in_sync, eligible)
 
 

@@ -28,10 +28,11 @@ def alter_partition(draft: Draft, request: AlterPartitionRequest) -> AlterPartit
     header = request.client_id, request.correlation_id
     stale = why_stale(draft.image, request.broker, request.broker_epoch)
     if stale is not Error.NONE:
-        refused = tuple(PartitionAltered(each.partition, stale) for each in request.partitions)
+        refused = tuple(PartitionAltered(alteration.partition, stale) for alteration in request.partitions)
         return AlterPartitionResponse(*header, stale, partitions=refused)
     altered = tuple(
-        PartitionAltered(each.partition, _alter(draft, request.broker, each)) for each in request.partitions
+        PartitionAltered(alteration.partition, _alter(draft, request.broker, alteration))
+        for alteration in request.partitions
     )
     return AlterPartitionResponse(*header, partitions=altered)
 
@@ -48,14 +49,16 @@ def _alter(draft: Draft, broker: str, asked: PartitionAlteration) -> Error:
         return Error.NEW_LEADER_ELECTED
     if record.partition_epoch != asked.partition_epoch:
         return Error.INVALID_UPDATE_VERSION
-    if broker not in asked.in_sync_replicas or any(each not in record.replicas for each in asked.in_sync_replicas):
+    if broker not in asked.in_sync_replicas or any(
+        replica not in record.replicas for replica in asked.in_sync_replicas
+    ):
         return Error.INVALID_REQUEST
-    added = [each for each in asked.in_sync_replicas if each not in record.in_sync_replicas]
-    if not all(_is_eligible(draft, each, asked.joining_epoch) for each in added):
+    added = [replica for replica in asked.in_sync_replicas if replica not in record.in_sync_replicas]
+    if not all(_is_eligible(draft, replica, asked.joining_epoch) for replica in added):
         # The new epoch makes the refusal final: no late copy is accepted, so the leader may stop waiting for it.
         draft.put(msgspec.structs.replace(record, partition_epoch=record.partition_epoch + 1))
         return Error.INELIGIBLE_REPLICA
-    ordered = tuple(each for each in record.replicas if each in asked.in_sync_replicas)
+    ordered = tuple(replica for replica in record.replicas if replica in asked.in_sync_replicas)
     draft.change(record, finished(draft, with_isr(draft, record, ordered)))
     return Error.NONE
 
@@ -80,14 +83,14 @@ def reassign(draft: Draft, request: AlterPartitionReassignmentsRequest) -> Admin
         return AdministrationResponse(*header, Error.UNKNOWN_TOPIC_OR_PARTITION)
     if not request.replicas:
         return _cancel(draft, record, header)
-    strangers = [each for each in request.replicas if each not in draft.image.brokers]
+    strangers = [replica for replica in request.replicas if replica not in draft.image.brokers]
     if strangers or len(dict.fromkeys(request.replicas)) < len(request.replicas):
         what = f"{strangers[0]} is not a broker" if strangers else "a broker can hold only one replica of a partition"
         return AdministrationResponse(*header, Error.INVALID_REPLICA_ASSIGNMENT, what)
     target = request.replicas
     before = record.replicas
-    adding = tuple(each for each in target if each not in _held(record))
-    removing = tuple(each for each in before if each not in target)
+    adding = tuple(replica for replica in target if replica not in _held(record))
+    removing = tuple(replica for replica in before if replica not in target)
     moving = msgspec.structs.replace(
         record, replicas=(*target, *removing), adding=adding, removing=removing, throttle=request.throttle
     )
@@ -98,14 +101,14 @@ def reassign(draft: Draft, request: AlterPartitionReassignmentsRequest) -> Admin
 
 def _held(record: PartitionRecord) -> tuple[str, ...]:
     """The replicas, without those that a move is still adding."""
-    return tuple(each for each in record.replicas if each not in record.adding)
+    return tuple(replica for replica in record.replicas if replica not in record.adding)
 
 
 def _cancel(draft: Draft, record: PartitionRecord, header: tuple[str, int]) -> AdministrationResponse:
     if not record.adding and not record.removing:
         return AdministrationResponse(*header, Error.NO_REASSIGNMENT_IN_PROGRESS)
     held = _held(record)
-    if not any(each in record.in_sync_replicas for each in held):
+    if not any(replica in record.in_sync_replicas for replica in held):
         what = f"no replica that would remain ({' '.join(held)}) is in sync"
         return AdministrationResponse(*header, Error.INVALID_REPLICA_ASSIGNMENT, what)
     stays = msgspec.structs.replace(record, replicas=held, adding=(), removing=(), throttle=0)
@@ -116,8 +119,8 @@ def _cancel(draft: Draft, record: PartitionRecord, header: tuple[str, int]) -> A
 
 def finished(draft: Draft, record: PartitionRecord) -> PartitionRecord:
     """End the move if every replica that is to stay is in sync. Until then none is removed."""
-    target = tuple(each for each in record.replicas if each not in record.removing)
-    if not (record.adding or record.removing) or any(each not in record.in_sync_replicas for each in target):
+    target = tuple(replica for replica in record.replicas if replica not in record.removing)
+    if not (record.adding or record.removing) or any(replica not in record.in_sync_replicas for replica in target):
         return record
     draft.explain(rules.FINISH_REASSIGNMENT, partition=record.partition, replicas=tuple(target))
     return _within(draft, msgspec.structs.replace(record, replicas=target, adding=(), removing=(), throttle=0))
@@ -126,8 +129,8 @@ def finished(draft: Draft, record: PartitionRecord) -> PartitionRecord:
 def _within(draft: Draft, record: PartitionRecord) -> PartitionRecord:
     """Drop in-sync and eligible replicas that are no longer replicas, and elect a leader."""
     among = record.replicas
-    in_sync = tuple(each for each in record.in_sync_replicas if each in among)
-    eligible = tuple(each for each in record.eligible_leader_replicas if each in among)
+    in_sync = tuple(replica for replica in record.in_sync_replicas if replica in among)
+    eligible = tuple(replica for replica in record.eligible_leader_replicas if replica in among)
     return elect(draft, msgspec.structs.replace(record, in_sync_replicas=in_sync, eligible_leader_replicas=eligible))
 
 

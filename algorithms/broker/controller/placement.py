@@ -77,8 +77,8 @@ def place(draft: Draft, turn: int, factor: int) -> tuple[str, ...]:
     chosen = [leader]
     racks = [image.brokers[leader].rack]
     while len(chosen) < min(factor, count):
-        fresh = [each for each in others if each not in chosen and image.brokers[each].rack not in racks]
-        following = fresh[0] if fresh else next(each for each in others if each not in chosen)
+        fresh = [broker for broker in others if broker not in chosen and image.brokers[broker].rack not in racks]
+        following = fresh[0] if fresh else next(broker for broker in others if broker not in chosen)
         chosen.append(following)
         racks.append(image.brokers[following].rack)
     chosen += followers[count - 1 : factor - 1]
@@ -91,8 +91,8 @@ def _is_even(draft: Draft, chosen: list[str]) -> bool:
     """Whether no rack with a broker to spare has two replicas fewer than another."""
     brokers = draft.image.brokers
     held = Counter(brokers[name].rack for name in chosen)
-    spare = (each for each in brokers.values() if each.name not in chosen and _is_usable(draft, each.name))
-    return all(held[each.rack] + 1 >= max(held.values()) for each in spare)
+    spare = (broker for broker in brokers.values() if broker.name not in chosen and _is_usable(draft, broker.name))
+    return all(held[broker.rack] + 1 >= max(held.values()) for broker in spare)
 
 
 def _striped(draft: Draft, leader: str, followers: list[str], factor: int) -> tuple[str, ...]:

@@ -48,7 +48,7 @@ def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse
         return AdministrationResponse(*header, Error.INVALID_TOPIC_EXCEPTION)
     if topic in image.topics:
         return AdministrationResponse(*header, Error.TOPIC_ALREADY_EXISTS)
-    if twin := next((each for each in image.topics if each.replace(".", "_") == topic.replace(".", "_")), ""):
+    if twin := next((other for other in image.topics if other.replace(".", "_") == topic.replace(".", "_")), ""):
         what = f"{topic} collides with the topic {twin}, because metrics do not tell dots from underscores"
         return AdministrationResponse(*header, Error.INVALID_TOPIC_EXCEPTION, what)
     if request.partitions < 0:
@@ -88,7 +88,7 @@ def create_initial(draft: Draft, waiting: Sequence[Record], has_waited: bool) ->
     up = len(draft.image.active_brokers())
     expected = len(settings.brokers(draft.nodes))
     factor = min(settings.default_replication_factor, expected)
-    is_pressed = any(isinstance(each, CreateTopicsRequest) for each in waiting)
+    is_pressed = any(isinstance(request, CreateTopicsRequest) for request in waiting)
     if up >= expected or (has_waited and up >= factor) or (is_pressed and up):
         for topic in settings.initial_topics:
             create(draft, CreateTopicsRequest("", 0, topic, 0, min(factor, up)))
@@ -120,8 +120,10 @@ def _add_partition(draft: Draft, partition: TopicPartition, replicas: tuple[str,
 def _can_hold(draft: Draft, assignments: tuple[tuple[str, ...], ...], factor: int) -> bool:
     """Whether each assignment names `factor` different registered brokers, of which at least one is up."""
     image = draft.image
-    are_registered = all(len(each) == sum(name in each for name in image.brokers) == factor for each in assignments)
-    return are_registered and all(any(map(image.is_active, each)) for each in assignments)
+    are_registered = all(
+        len(replicas) == sum(name in replicas for name in image.brokers) == factor for replicas in assignments
+    )
+    return are_registered and all(any(map(image.is_active, replicas)) for replicas in assignments)
 
 
 def delete(draft: Draft, request: DeleteTopicsRequest) -> AdministrationResponse:

@@ -42,7 +42,7 @@ def _order(member: JoinedMember) -> tuple[bool, str, str]:
 
 
 def _all_partitions(topics: Topics) -> list[TopicPartition]:
-    return [TopicPartition(each.topic, number) for each in topics for number in range(each.partitions)]
+    return [TopicPartition(entry.topic, number) for entry in topics for number in range(entry.partitions)]
 
 
 # ---------------------------------------------------------------- range and round robin
@@ -55,14 +55,14 @@ def range_assignor(members: Members, topics: Topics) -> Owned:
     small topics the first member can end up with most of the work.
     """
     owned: Owned = {member.member_id: [] for member in members}
-    for topic in topics:
-        readers = [member.member_id for member in members if topic.topic in member.subscription.topics]
+    for entry in topics:
+        readers = [member.member_id for member in members if entry.topic in member.subscription.topics]
         if readers:
-            each, more = divmod(topic.partitions, len(readers))
+            per_consumer, more = divmod(entry.partitions, len(readers))
             begin = 0
             for place, reader in enumerate(readers):
-                end = begin + each + (1 if place < more else 0)
-                owned[reader] += [TopicPartition(topic.topic, number) for number in range(begin, end)]
+                end = begin + per_consumer + (1 if place < more else 0)
+                owned[reader] += [TopicPartition(entry.topic, number) for number in range(begin, end)]
                 begin = end
     return owned
 
@@ -90,14 +90,16 @@ def sticky(members: Members, topics: Topics) -> Owned:
     It is even when no member could take over a partition from one that has at least two more.
     """
     readers: Readers = {
-        topic.topic: [member.member_id for member in members if topic.topic in member.subscription.topics]
-        for topic in topics
+        entry.topic: [member.member_id for member in members if entry.topic in member.subscription.topics]
+        for entry in topics
     }
     wanted = [partition for partition in _all_partitions(topics) if readers[partition.topic]]
     owned = _kept(members, wanted, readers)
     _release_surplus(owned, wanted, readers)
     taken = {partition: None for partitions in owned.values() for partition in partitions}
-    for partition in sorted(wanted, key=lambda each: (len(readers[each.topic]), each)):  # Fewest subscribers first.
+    for partition in sorted(
+        wanted, key=lambda partition: (len(readers[partition.topic]), partition)
+    ):  # Fewest subscribers first.
         if partition not in taken:
             least = min(readers[partition.topic], key=lambda name: len(owned[name]))
             owned[least].append(partition)

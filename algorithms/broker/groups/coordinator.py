@@ -256,7 +256,7 @@ def describe_group(state: State, source: str, request: DescribeGroupsRequest) ->
 
 def list_groups(state: State, source: str, request: ListGroupsRequest) -> None:
     """Answer with the groups that this broker coordinates."""
-    groups = (group for each in state.groups.coordinated.values() for group in each.values())
+    groups = (group for groups_by_name in state.groups.coordinated.values() for group in groups_by_name.values())
     listed = tuple((group.name, group.protocol_type) for group in groups if group.exists)
     state.send(source, ListGroupsResponse(request.client_id, request.correlation_id, groups=listed))
 
@@ -312,7 +312,7 @@ def on_timer(state: State, timer: str) -> None:
         replica = state.leading(partition)
         if _is_loading(state, partition, replica):
             continue
-        for group in [each for each in groups.values() if each.next_deadline() <= state.now]:
+        for group in [group for group in groups.values() if group.next_deadline() <= state.now]:
             if group.consumer is None:
                 membership.check_deadlines(state, group)
             elif replica is not None:

@@ -36,7 +36,7 @@ def delete_group(state: State, replica: Replica, group: Group, source: str, requ
     state.explain(rules.DELETE_GROUP, group=group.name)
     group.deleted_in = group.generation
     group.consumer = None
-    pending = (partition for each in group.pending.values() for partition in each)
+    pending = (partition for offsets in group.pending.values() for partition in offsets)
     tombstones = drop(state, group, tuple(dict.fromkeys((*group.offsets, *pending))))
     last = KeyValue(f"group {group.name}", GroupDeleted(group.name, group.generation, "", "", ()), state.clock)
     then = GroupWritten(group.name, DeletionWritten(source, response))
@@ -50,12 +50,16 @@ def delete_offsets(state: State, replica: Replica, group: Group, source: str, re
     if error is not Error.NONE:
         state.send(source, GroupDeletionResponse(*header, error))
         return
-    protocols = (each for member in group.members.values() for each in member.protocols)
-    subscribed = dict.fromkeys(topic for each in protocols for topic in each.subscription.topics)
-    refused = {each: Error.GROUP_SUBSCRIBED_TO_TOPIC for each in request.partitions if each.topic in subscribed}
+    protocols = (protocol for member in group.members.values() for protocol in member.protocols)
+    subscribed = dict.fromkeys(topic for protocol in protocols for topic in protocol.subscription.topics)
+    refused = {
+        partition: Error.GROUP_SUBSCRIBED_TO_TOPIC for partition in request.partitions if partition.topic in subscribed
+    }
     refused |= {it: Error.UNKNOWN_TOPIC_OR_PARTITION for it in request.partitions if it not in state.image.partitions}
-    response = GroupDeletionResponse(*header, partitions=tuple(PartitionError(*each) for each in refused.items()))
-    tombstones = drop(state, group, tuple(each for each in request.partitions if each not in refused))
+    response = GroupDeletionResponse(
+        *header, partitions=tuple(PartitionError(*rejection) for rejection in refused.items())
+    )
+    tombstones = drop(state, group, tuple(partition for partition in request.partitions if partition not in refused))
     if not tombstones:
         state.send(source, response)
         return

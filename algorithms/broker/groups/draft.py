@@ -48,12 +48,12 @@ class GroupDraft:
         self._now = group.consumer or _converted(state.image, group)
         if group.consumer is None and group.members:
             self._explain(
-                rules.CONVERT, group=self._name, clients=tuple(each.client for each in group.members.values())
+                rules.CONVERT, group=self._name, clients=tuple(member.client for member in group.members.values())
             )
 
     def member(self, member_id: str) -> ConsumerMember | None:
         """The member as the draft has it."""
-        return next((each for each in self._now.members if each.member_id == member_id), None)
+        return next((member for member in self._now.members if member.member_id == member_id), None)
 
     def _explain(self, rule: Rule, **values: object) -> None:
         """Note a decision, if the draft is written."""
@@ -62,7 +62,7 @@ class GroupDraft:
     def _put(self, member: ConsumerMember, instead_of: str = "") -> None:
         """Replace the member with this id, or the one with the id `instead_of`."""
         old = instead_of or member.member_id
-        members = tuple(member if each.member_id == old else each for each in self._now.members)
+        members = tuple(member if other.member_id == old else other for other in self._now.members)
         self._now = replace(self._now, members=members)
 
     def write(self, replica: Replica) -> bool:
@@ -88,7 +88,7 @@ class GroupDraft:
 
     def admit(self, member: ConsumerMember) -> ConsumerMember:
         """Add a member. A static one that comes back takes over its partitions, and the group epoch stays."""
-        last = next((each for each in self._now.members if "" != each.instance_id == member.instance_id), None)
+        last = next((other for other in self._now.members if "" != other.instance_id == member.instance_id), None)
         if last is None:
             self._now = replace(self._now, members=(*self._now.members, member))
             self._raise_epoch()
@@ -109,7 +109,7 @@ class GroupDraft:
 
     def remove(self, member: ConsumerMember, rule: Rule) -> None:
         """Free the member's partitions. The next heartbeat of another member computes a new target."""
-        others = tuple(each for each in self._now.members if each.member_id != member.member_id)
+        others = tuple(other for other in self._now.members if other.member_id != member.member_id)
         self._now = replace(self._now, members=others, epoch=self._now.epoch + 1)
         self._explain(rule, group=self._name, client=member.client, epoch=self._now.epoch)
         if not others:
@@ -165,17 +165,17 @@ class GroupDraft:
 
 def _without(these: Assignment, those: Assignment) -> tuple[TopicPartition, ...]:
     others = dict.fromkeys(those)
-    return tuple(each.partition for each in these if each not in others)
+    return tuple(entry.partition for entry in these if entry not in others)
 
 
 def subscribed_topics(image: Image, members: Iterable[ConsumerMember]) -> tuple[SubscribedTopic, ...]:
     """The members' topics, as far as they exist."""
-    names = sorted(dict.fromkeys(topic for each in members for topic in each.topics if topic in image.topics))
+    names = sorted(dict.fromkeys(topic for member in members for topic in member.topics if topic in image.topics))
     return tuple(SubscribedTopic(name, image.topic_id(name), len(image.of_topic(name))) for name in names)
 
 
 def _converted(image: Image, group: Group) -> ConsumerGroup:
-    members = tuple(_classic_member(image, group, each) for each in group.members.values())
+    members = tuple(_classic_member(image, group, member) for member in group.members.values())
     epoch = group.generation
     return ConsumerGroup(group.name, epoch, epoch, UNIFORM, subscribed_topics(image, members), members)
 
@@ -184,7 +184,7 @@ def _classic_member(image: Image, group: Group, member: Member) -> ConsumerMembe
     """Between the two rounds of a cooperative rebalance, a member may still read what is assigned to nobody."""
 
     def with_ids(partitions: Iterable[TopicPartition]) -> Assignment:
-        return tuple(sorted(AssignedPartition(each, image.topic_id(each.topic)) for each in partitions))
+        return tuple(sorted(AssignedPartition(partition, image.topic_id(partition.topic)) for partition in partitions))
 
     subscription = member.protocols[0].subscription
     assigned = dict.fromkeys(group.assigned())
@@ -196,11 +196,11 @@ def _classic_member(image: Image, group: Group, member: Member) -> ConsumerMembe
         is_external=isinstance(subscription, ExternalSubscription),
         rebalance_timeout=member.rebalance_timeout,
         session_timeout=member.session_timeout,
-        protocols=tuple(each.name for each in member.protocols),
+        protocols=tuple(protocol.name for protocol in member.protocols),
         topics=tuple(sorted(subscription.topics)),
         epoch=group.generation,
         previous_epoch=group.generation,
         target=with_ids(member.assignment),
         assigned=with_ids(member.assignment),
-        revoking=with_ids(each for each in subscription.owned_partitions if each not in assigned),
+        revoking=with_ids(partition for partition in subscription.owned_partitions if partition not in assigned),
     )

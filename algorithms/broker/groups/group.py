@@ -101,11 +101,15 @@ class Member:
     @property
     def classic_assignors(self) -> tuple[str, ...]:
         """The assignors that it supports; none if it uses the consumer protocol."""
-        return self.consumer.protocols if self.consumer is not None else tuple(each.name for each in self.protocols)
+        return (
+            self.consumer.protocols
+            if self.consumer is not None
+            else tuple(protocol.name for protocol in self.protocols)
+        )
 
     def subscription(self, protocol: str) -> Subscription:
         """What it subscribes to with this assignor."""
-        return next(each.subscription for each in self.protocols if each.name == protocol)
+        return next(candidate.subscription for candidate in self.protocols if candidate.name == protocol)
 
 
 class PendingOffset(NamedTuple):
@@ -160,7 +164,9 @@ class Group:
     @property
     def protocol_type(self) -> str:
         """What its members use it for; empty if it has only ever stored offsets."""
-        types = (protocol_type(each.subscription) for member in self.members.values() for each in member.protocols)
+        types = (
+            protocol_type(protocol.subscription) for member in self.members.values() for protocol in member.protocols
+        )
         return next(types, CONSUMER if self.generation > self.deleted_in else "")
 
     def described(self, member: Member) -> DescribedMember:
@@ -193,7 +199,7 @@ class Group:
         """The member that has this instance id now."""
         if not instance_id:
             return None
-        return next((each for each in self.members.values() if each.instance_id == instance_id), None)
+        return next((member for member in self.members.values() if member.instance_id == instance_id), None)
 
     def begin_sessions(self, now: int) -> None:
         """Restart every member's timeouts."""
@@ -205,8 +211,8 @@ class Group:
     def joined(self) -> tuple[JoinedMember, ...]:
         """The members as the group's leader receives them, to assign partitions."""
         return tuple(
-            JoinedMember(each.member_id, each.instance_id, each.subscription(self.protocol))
-            for each in self.members.values()
+            JoinedMember(member.member_id, member.instance_id, member.subscription(self.protocol))
+            for member in self.members.values()
         )
 
     def assigned(self) -> tuple[TopicPartition, ...]:
@@ -219,7 +225,7 @@ class Group:
 
     def next_deadline(self) -> int:
         """The earliest end of a phase, a session or a revocation."""
-        sessions = (min(each.deadline, each.revoke_by) for each in self.members.values() if not each.is_waiting)
+        sessions = (min(member.deadline, member.revoke_by) for member in self.members.values() if not member.is_waiting)
         return min((self.deadline, *sessions))
 
 
@@ -279,16 +285,16 @@ def stored(group: Group) -> GroupStored:
     """The group as a value."""
     members = tuple(
         MemberStored(
-            each.member_id,
-            each.instance_id,
-            each.client,
-            each.session_timeout,
-            each.rebalance_timeout,
-            each.protocols,
-            each.assignment,
-            each.assignment_data,
+            member.member_id,
+            member.instance_id,
+            member.client,
+            member.session_timeout,
+            member.rebalance_timeout,
+            member.protocols,
+            member.assignment,
+            member.assignment_data,
         )
-        for each in group.members.values()
+        for member in group.members.values()
     )
     return GroupStored(group.name, group.generation, group.protocol, group.leader, members)
 
@@ -302,13 +308,15 @@ def restore(group: Group, found: GroupStored, now: int) -> None:
         group.deleted_in = found.generation
     group.members = {}
     group.consumer = None
-    for each in found.members:
-        member = Member(each.member_id, each.instance_id, each.client, (each.session_timeout, each.rebalance_timeout))
-        member.protocols = each.protocols
-        member.assignment = each.assignment
-        member.assignment_data = each.assignment_data
+    for record in found.members:
+        member = Member(
+            record.member_id, record.instance_id, record.client, (record.session_timeout, record.rebalance_timeout)
+        )
+        member.protocols = record.protocols
+        member.assignment = record.assignment
+        member.assignment_data = record.assignment_data
         member.begin_session(now)
-        group.members[each.member_id] = member
+        group.members[record.member_id] = member
     group.state = STABLE if group.members else EMPTY
 
 
@@ -323,20 +331,22 @@ def adopt(group: Group, found: ConsumerGroup, now: int, session_timeout: int) ->
     group.leader = ""
     group.members = {}
     group.state = _state_of(found)
-    for each in found.members:
-        timeouts = each.session_timeout or session_timeout, each.rebalance_timeout
-        member = before.get(each.member_id) or Member(each.member_id, each.instance_id, each.client, timeouts)
+    for consumer in found.members:
+        timeouts = consumer.session_timeout or session_timeout, consumer.rebalance_timeout
+        member = before.get(consumer.member_id) or Member(
+            consumer.member_id, consumer.instance_id, consumer.client, timeouts
+        )
         if member.consumer is None:
             member.begin_session(now)
-        if member.consumer is None or member.consumer.revoking != each.revoking:
-            member.revoke_by = now + each.rebalance_timeout if each.revoking else NEVER
-        if member.consumer is None or member.consumer.written_by != each.written_by:
-            member.heard = each.written_by
-        member.consumer = each
+        if member.consumer is None or member.consumer.revoking != consumer.revoking:
+            member.revoke_by = now + consumer.rebalance_timeout if consumer.revoking else NEVER
+        if member.consumer is None or member.consumer.written_by != consumer.written_by:
+            member.heard = consumer.written_by
+        member.consumer = consumer
         (member.session_timeout, member.rebalance_timeout) = timeouts
-        member.protocols = (GroupProtocol(found.assignor, _subscription_of(each)),)
-        member.assignment = partitions_of(each.held)
-        group.members[each.member_id] = member
+        member.protocols = (GroupProtocol(found.assignor, _subscription_of(consumer)),)
+        member.assignment = partitions_of(consumer.held)
+        group.members[consumer.member_id] = member
 
 
 def _state_of(group: ConsumerGroup) -> str:
@@ -344,7 +354,7 @@ def _state_of(group: ConsumerGroup) -> str:
         return EMPTY
     if group.assignment_epoch < group.epoch:
         return ASSIGNING
-    return STABLE if all(each.has_reached(group.epoch) for each in group.members) else RECONCILING
+    return STABLE if all(member.has_reached(group.epoch) for member in group.members) else RECONCILING
 
 
 def _subscription_of(member: ConsumerMember) -> Subscription:

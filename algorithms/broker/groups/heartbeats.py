@@ -161,8 +161,8 @@ def _is_in_step(member: ConsumerMember, request: Heartbeat) -> bool:
         return True
     if request.member_epoch != member.previous_epoch or member.epoch == AWAY or request.owned is None:
         return False
-    assigned = [each.key for each in member.assigned]
-    return all(each in assigned for each in request.owned)
+    assigned = [partition.key for partition in member.assigned]
+    return all(partition in assigned for partition in request.owned)
 
 
 # ---------------------------------------------------------------- joining, staying and leaving
@@ -218,12 +218,12 @@ def remove(state: State, replica: Replica, group: Group, source: str, request: L
 def check_deadlines(state: State, replica: Replica, group: Group) -> None:
     """Remove the members that are silent, and those that do not give up their partitions in time."""
     draft = GroupDraft(state, group)
-    late = [each for each in group.members.values() if min(each.deadline, each.revoke_by) <= state.now]
-    for each in late:
-        assert each.consumer is not None, f"{each.member_id} is a classic member of {group.name}"
-        draft.remove(each.consumer, rules.MEMBER_SESSION if each.deadline <= state.now else rules.NOT_REVOKED)
+    late = [member for member in group.members.values() if min(member.deadline, member.revoke_by) <= state.now]
+    for member in late:
+        assert member.consumer is not None, f"{member.member_id} is a classic member of {group.name}"
+        draft.remove(member.consumer, rules.MEMBER_SESSION if member.deadline <= state.now else rules.NOT_REVOKED)
     if not draft.write(replica):
         again = state.now + state.settings.group_consumer_heartbeat_interval
-        for each in late:
-            each.deadline = max(each.deadline, again)
-            each.revoke_by = max(each.revoke_by, again)
+        for member in late:
+            member.deadline = max(member.deadline, again)
+            member.revoke_by = max(member.revoke_by, again)

@@ -103,12 +103,12 @@ def why_not_admitted(state: State, group: Group, request: JoinGroupRequest) -> E
         error = why_not_a_member(state, group, request.member_id, request.instance_id, group.generation)
         if error is not Error.NONE:
             return error
-    names = [each.name for each in request.protocols]
-    others = [each for each in group.members.values() if each.member_id != request.member_id]
-    if others and any(protocol_type(each.subscription) != group.protocol_type for each in request.protocols):
+    names = [protocol.name for protocol in request.protocols]
+    others = [member for member in group.members.values() if member.member_id != request.member_id]
+    if others and any(protocol_type(protocol.subscription) != group.protocol_type for protocol in request.protocols):
         return Error.INCONSISTENT_GROUP_PROTOCOL
-    classic = [each.classic_assignors for each in others if each.classic_assignors]
-    if not any(name and all(name in each for each in classic) for name in names):
+    classic = [member.classic_assignors for member in others if member.classic_assignors]
+    if not any(name and all(name in assignors for assignors in classic) for name in names):
         return Error.INCONSISTENT_GROUP_PROTOCOL
     return Error.MEMBER_ID_REQUIRED if request.only_validate else Error.NONE
 
@@ -134,7 +134,7 @@ def _admit(state: State, group: Group, source: str, request: JoinGroupRequest) -
     if before.member_id != member_id:
         state.explain(rules.STATIC_RETURN, group=group.name, instance=instance, member_id=member_id)
         group.members = {
-            (member_id if name == before.member_id else name): each for name, each in group.members.items()
+            (member_id if name == before.member_id else name): other for name, other in group.members.items()
         }
         group.leader = member_id if group.leader == before.member_id else group.leader
         dismiss(state, before, Error.FENCED_INSTANCE_ID)
@@ -196,7 +196,7 @@ def _owes_a_rebalance(group: Group, member: Member) -> bool:
     """
     assigned = group.assigned()
     claimed = member.subscription(group.protocol).owned_partitions
-    return member.member_id != group.leader and any(each not in assigned for each in claimed)
+    return member.member_id != group.leader and any(partition not in assigned for partition in claimed)
 
 
 def _stay(state: State, group: Group, member: Member, asker: Asker) -> None:
@@ -239,7 +239,7 @@ def _rebalance(state: State, group: Group, why: Words) -> None:
             state.send(source, SyncGroupResponse(*header, Error.REBALANCE_IN_PROGRESS))
             member.syncing = None
             member.begin_session(state.now)
-    longest = max((each.rebalance_timeout for each in group.members.values()), default=0)
+    longest = max((member.rebalance_timeout for member in group.members.values()), default=0)
     delay = state.settings.group_initial_rebalance_delay if group.state == EMPTY else 0
     group.join_opens = state.now + delay
     group.deadline = state.now + max(longest, delay)
@@ -248,7 +248,7 @@ def _rebalance(state: State, group: Group, why: Words) -> None:
 
 
 def _complete_if_all_joined(state: State, group: Group) -> None:
-    if group.state == PREPARING and all(each.joining is not None for each in group.members.values()):
+    if group.state == PREPARING and all(member.joining is not None for member in group.members.values()):
         if state.now >= group.join_opens:
             _complete_join(state, group)
         else:
@@ -260,12 +260,12 @@ def _complete_join(state: State, group: Group) -> None:
 
     A static member that is missing stays: it may be restarting, and its session timeout decides (KIP-345).
     """
-    missing = [each for each in group.members.values() if each.joining is None and not each.instance_id]
+    missing = [member for member in group.members.values() if member.joining is None and not member.instance_id]
     for member in missing:
         del group.members[member.member_id]
         state.explain(rules.NOT_JOINED, group=group.name, client=member.client)
-    if group.members and all(each.joining is None for each in group.members.values()):
-        group.deadline = state.now + max(each.rebalance_timeout for each in group.members.values())
+    if group.members and all(member.joining is None for member in group.members.values()):
+        group.deadline = state.now + max(member.rebalance_timeout for member in group.members.values())
         state.explain(rules.STATIC_WAIT, group=group.name)
         return
     group.generation += 1
@@ -279,10 +279,10 @@ def _complete_join(state: State, group: Group) -> None:
         return
     group.protocol = group.vote()
     if group.leader not in group.members or group.members[group.leader].joining is None:
-        group.leader = next(name for name, each in group.members.items() if each.joining is not None)
+        group.leader = next(name for name, member in group.members.items() if member.joining is not None)
     group.state = COMPLETING
-    group.deadline = state.now + max(each.rebalance_timeout for each in group.members.values())
-    clients = tuple(each.client for each in group.members.values())
+    group.deadline = state.now + max(member.rebalance_timeout for member in group.members.values())
+    clients = tuple(member.client for member in group.members.values())
     state.explain(
         rules.GENERATION, group=group.name, generation=group.generation, clients=clients, protocol=group.protocol
     )
@@ -331,11 +331,11 @@ def sync(state: State, group: Group, source: str, request: SyncGroupRequest) -> 
         return
     member.syncing = Asker(source, *header)
     if member.member_id == group.leader and not group.is_writing:
-        given = {each.member_id: each for each in request.assignments}
-        for each in group.members.values():
-            part = given.get(each.member_id) or MemberAssignment(each.member_id, ())
-            each.assignment = part.partitions
-            each.assignment_data = part.data
+        given = {assignment.member_id: assignment for assignment in request.assignments}
+        for group_member in group.members.values():
+            part = given.get(group_member.member_id) or MemberAssignment(group_member.member_id, ())
+            group_member.assignment = part.partitions
+            group_member.assignment_data = part.data
         group.is_writing = True
         _write(state, group, AssignmentWritten(group.generation))
 
@@ -366,7 +366,7 @@ def _assignment_written(state: State, group: Group, generation: int, error: Erro
         group.deadline = NEVER
         for member in group.members.values():
             member.is_recorded = True
-        count = sum(len(each.assignment) for each in group.members.values())
+        count = sum(len(member.assignment) for member in group.members.values())
         state.explain(
             rules.STABLE_GROUP, group=group.name, generation=group.generation, count=count, protocol=group.protocol
         )
@@ -443,6 +443,6 @@ def check_deadlines(state: State, group: Group) -> None:
             _complete_join(state, group)
         elif group.state == COMPLETING:
             # Removing the first one starts a rebalance, which clears `syncing` on all: so list them before.
-            late = [each for each in group.members.values() if each.syncing is None]
+            late = [member for member in group.members.values() if member.syncing is None]
             for member in late:
                 _remove(state, group, member, rules.MEMBER_NOT_SYNCED.words(client=member.client))

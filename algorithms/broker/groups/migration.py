@@ -74,9 +74,9 @@ def _take_step(draft: GroupDraft, source: str, member_id: str, request: JoinGrou
         topics=subscription.topics,
         rebalance_timeout=request.rebalance_timeout,
         session_timeout=request.session_timeout,
-        protocols=tuple(each.name for each in request.protocols),
+        protocols=tuple(protocol.name for protocol in request.protocols),
     )
-    owned = tuple(each.key for each in before.held if each.partition in subscription.owned_partitions)
+    owned = tuple(entry.key for entry in before.held if entry.partition in subscription.owned_partitions)
     draft.step(changed, owned, request)
 
 

@@ -80,7 +80,7 @@ def _is_overtaken(group: Group, request: OffsetCommitRequest | TxnOffsetCommitRe
     In Kafka, TCP keeps their order; here a link may not. The order is kept by partition and not by member, because that
     is what compaction leaves for the next coordinator, and some commits have no member.
     """
-    last = (group.written_by.get(each.partition, ("", 0)) for each in request.offsets)
+    last = (group.written_by.get(offset.partition, ("", 0)) for offset in request.offsets)
     return any(client_id == request.client_id and number > request.correlation_id for client_id, number in last)
 
 
@@ -95,11 +95,11 @@ def _acceptable(state: State, offsets: tuple[CommittedOffset, ...]) -> tuple[Com
     """The offsets whose topics exist. An external client's offset gets the id of its topic, so that it is deleted with
     it."""
     return tuple(
-        msgspec.structs.replace(each, topic_id=state.image.topic_id(each.partition.topic))
-        if isinstance(each, ExternalOffset)
-        else each
-        for each in offsets
-        if _topic_exists(state, each)
+        msgspec.structs.replace(offset, topic_id=state.image.topic_id(offset.partition.topic))
+        if isinstance(offset, ExternalOffset)
+        else offset
+        for offset in offsets
+        if _topic_exists(state, offset)
     )
 
 
@@ -109,10 +109,10 @@ def _missing(state: State, offsets: tuple[CommittedOffset, ...]) -> tuple[Partit
 
 def _store(state: State, group: Group, asker: Asker, offsets: tuple[CommittedOffset, ...]) -> tuple[KeyValue, ...]:
     """Remember which request writes these offsets, and return their records for the log."""
-    group.written_by.update({each.partition: asker.header for each in offsets})
+    group.written_by.update({offset.partition: asker.header for offset in offsets})
     return tuple(
-        KeyValue(_key(group, each.partition), OffsetStored(group.name, each, asker.header), state.clock)
-        for each in offsets
+        KeyValue(_key(group, offset.partition), OffsetStored(group.name, offset, asker.header), state.clock)
+        for offset in offsets
     )
 
 
@@ -154,7 +154,7 @@ def _why_not_in_consumer_group(
         return Error.UNKNOWN_MEMBER_ID
     if isinstance(request, OffsetCommitRequest) and request.is_before_version_9 and not member.protocols:
         return Error.UNSUPPORTED_VERSION
-    partitions = (each.partition for each in _acceptable(state, request.offsets))
+    partitions = (offset.partition for offset in _acceptable(state, request.offsets))
     if state.settings.full_commit_validation and member.has_held(partitions, since=request.generation):
         return Error.NONE
     error = _why_not_in_epoch(group, request.member_id, request.generation)
@@ -187,7 +187,7 @@ def commit_in_transaction(
         error = Error.INVALID_PRODUCER_EPOCH
     if error is Error.NONE and not state.enough_in_sync(replica):
         error = Error.COORDINATOR_NOT_AVAILABLE
-    if error is Error.NONE and any(each.topic_id >= state.image.next_topic_id for each in request.offsets):
+    if error is Error.NONE and any(offset.topic_id >= state.image.next_topic_id for offset in request.offsets):
         error = Error.UNKNOWN_TOPIC_OR_PARTITION  # A new topic, not yet in this broker's metadata: the client retries.
     if error is Error.NONE and _is_overtaken(group, request):
         error = Error.REQUEST_TIMED_OUT
@@ -219,9 +219,9 @@ def offsets_written(state: State, group: Group | None, what: OffsetsWritten, err
     if group is None:
         error = Error.NOT_COORDINATOR
     elif error is Error.NONE and not what.in_transaction:
-        for each in what.offsets:
-            if not state.image.is_deleted(each.partition.topic, each.topic_id):
-                group.commit(each, what.at)
+        for offset in what.offsets:
+            if not state.image.is_deleted(offset.partition.topic, offset.topic_id):
+                group.commit(offset, what.at)
     if not what.source:
         return
     header = what.client_id, what.correlation_id, error
@@ -234,8 +234,8 @@ def offsets_written(state: State, group: Group | None, what: OffsetsWritten, err
 def end_transaction(group: Group, producer_id: int, committed: bool) -> None:
     """The producer's transaction is decided: take over its offsets, or drop them."""
     pending = group.pending.pop(producer_id, {})
-    for each in pending.values() if committed else ():
-        group.commit(*each)
+    for offset in pending.values() if committed else ():
+        group.commit(*offset)
 
 
 def forget_deleted_topics(state: State, replica: Replica, groups: Iterable[Group]) -> None:
@@ -244,8 +244,11 @@ def forget_deleted_topics(state: State, replica: Replica, groups: Iterable[Group
     Tombstones remove them from the log. A coordinator that still reads older records recognises them by topic id.
     """
     for group in groups:
-        known = (*group.offsets.values(), *(each.committed for of in group.pending.values() for each in of.values()))
-        gone = [each.partition for each in known if state.image.is_deleted(each.partition.topic, each.topic_id)]
+        known = (
+            *group.offsets.values(),
+            *(offset.committed for of in group.pending.values() for offset in of.values()),
+        )
+        gone = [offset.partition for offset in known if state.image.is_deleted(offset.partition.topic, offset.topic_id)]
         if gone:
             state.explain(rules.DELETED_OFFSETS, group=group.name, topic=gone[0].topic)
             _delete(state, replica, group, tuple(dict.fromkeys(gone)))
@@ -279,7 +282,7 @@ def drop(state: State, group: Group, partitions: tuple[TopicPartition, ...]) -> 
 def replay_tombstone(groups: Iterable[Group], key: str | None) -> None:
     """A new coordinator reads that an offset was dropped."""
     for group in groups:
-        for partition in [each for each in group.offsets if _key(group, each) == key]:
+        for partition in [partition for partition in group.offsets if _key(group, partition) == key]:
             group.forget(partition)
 
 

@@ -34,19 +34,19 @@ moves as few partitions as it can, but may break a tie in another way than Kafka
 
 def with_target(group: ConsumerGroup) -> ConsumerGroup:
     """The group with a target assignment for its epoch, by the assignor that most members prefer."""
-    votes = Counter(each.assignor for each in group.members if each.assignor)
+    votes = Counter(member.assignor for member in group.members if member.assignor)
     assignor = max(ASSIGNORS, key=lambda name: votes[name])
-    ids = {each.topic: each.topic_id for each in group.topics}
+    ids = {entry.topic: entry.topic_id for entry in group.topics}
     joined = tuple(
-        JoinedMember(each.member_id, each.instance_id, Subscription(each.topics, partitions_of(each.target)))
-        for each in group.members
+        JoinedMember(member.member_id, member.instance_id, Subscription(member.topics, partitions_of(member.target)))
+        for member in group.members
     )
-    counts = tuple(TopicCount(each.topic, each.partitions) for each in group.topics)
+    counts = tuple(TopicCount(entry.topic, entry.partitions) for entry in group.topics)
     targets = {
-        part.member_id: tuple(AssignedPartition(each, ids[each.topic]) for each in part.partitions)
+        part.member_id: tuple(AssignedPartition(partition, ids[partition.topic]) for partition in part.partitions)
         for part in assign(ASSIGNORS[assignor], joined, counts)
     }
-    members = tuple(replace(each, target=targets[each.member_id]) for each in group.members)
+    members = tuple(replace(member, target=targets[member.member_id]) for member in group.members)
     return replace(group, assignment_epoch=group.epoch, assignor=assignor, members=members)
 
 
@@ -54,15 +54,15 @@ def reconciled(group: ConsumerGroup, member: ConsumerMember, owned: Owned | None
     """The member, one step closer to its target. `owned` is what its heartbeat reports, if anything."""
     if member.has_reached(group.assignment_epoch) or _may_own_any(owned, member.revoking):
         return member
-    kept = tuple(each for each in member.assigned if each in member.target)
-    lost = tuple(each for each in member.assigned if each not in member.target)
+    kept = tuple(partition for partition in member.assigned if partition in member.target)
+    lost = tuple(partition for partition in member.assigned if partition not in member.target)
     if _may_own_any(owned, lost):
         # A finished revocation ends the epoch even if another follows, so that a late commit for it is refused.
         # That is Kafka 4.0's rule. Since KAFKA-19974 the member stays in its epoch.
         epoch = member.epoch + 1 if member.revoking else member.epoch
         return replace(member, epoch=epoch, previous_epoch=member.epoch, assigned=kept, revoking=lost)
-    taken = _held_by(each for each in group.members if each.member_id != member.member_id)
-    assigned = tuple(each for each in member.target if each in kept or each.partition not in taken)
+    taken = _held_by(other for other in group.members if other.member_id != member.member_id)
+    assigned = tuple(entry for entry in member.target if entry in kept or entry.partition not in taken)
     return replace(member, epoch=group.assignment_epoch, previous_epoch=member.epoch, assigned=assigned, revoking=())
 
 
@@ -70,16 +70,16 @@ def with_assignment_epochs(before: ConsumerMember, member: ConsumerMember) -> Me
     """The member after a step from `before`. A partition keeps its epoch until the member has given it up."""
     known = before.assignment_epochs()
     epochs = tuple(
-        known[each.partition] if each in before.assigned or each in member.revoking else member.epoch
-        for each in member.held
+        known[entry.partition] if entry in before.assigned or entry in member.revoking else member.epoch
+        for entry in member.held
     )
     return MemberWithEpochs(**asdict(member) | {"assigned_in": epochs})
 
 
 def _may_own_any(owned: Owned | None, partitions: Assignment) -> bool:
     """A member that reports nothing still owns what it had."""
-    return any(owned is None or each.key in owned for each in partitions)
+    return any(owned is None or partition.key in owned for partition in partitions)
 
 
 def _held_by(members: Iterable[ConsumerMember]) -> Collection[TopicPartition]:
-    return {each.partition: None for member in members for each in member.held}
+    return {entry.partition: None for member in members for entry in member.held}

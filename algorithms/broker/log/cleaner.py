@@ -40,7 +40,7 @@ def retention_start(
     """
     start = log.start_offset
     size = log.size
-    ends = [each.base_offset for each in log.segments[1:]] + ([log.end_offset] if with_active else [])
+    ends = [segment.base_offset for segment in log.segments[1:]] + ([log.end_offset] if with_active else [])
     for segment, end in zip(log.segments, ends, strict=False):
         newest = segment.max_timestamp
         old = retention_time and newest is not None and newest < now - retention_time
@@ -82,15 +82,15 @@ def compacted(
     last = _last_of_keys(log, end, aborted)
     kept: list[RecordBatch] = []
     purged_offset = 0
-    for each in log.batches:
-        cleaned: RecordBatch | None = each
-        if each.next_offset <= end:
-            known = {} if each.base_offset in aborted else last
-            may_purge = each.delete_horizon is not None and now >= each.delete_horizon
-            purged = may_purge and (replicated is None or each.next_offset <= replicated)
-            cleaned = _clean(each, known, purged, now + delete_retention, each.base_offset in landmarks)
-            if purged and _has_tombstones(each) and not _has_tombstones(cleaned):
-                purged_offset = each.next_offset
+    for batch in log.batches:
+        cleaned: RecordBatch | None = batch
+        if batch.next_offset <= end:
+            known = {} if batch.base_offset in aborted else last
+            may_purge = batch.delete_horizon is not None and now >= batch.delete_horizon
+            purged = may_purge and (replicated is None or batch.next_offset <= replicated)
+            cleaned = _clean(batch, known, purged, now + delete_retention, batch.base_offset in landmarks)
+            if purged and _has_tombstones(batch) and not _has_tombstones(cleaned):
+                purged_offset = batch.next_offset
         if cleaned is not None:
             kept.append(cleaned)
     if _loses_an_epoch(log, kept):

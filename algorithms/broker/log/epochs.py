@@ -35,7 +35,7 @@ class EpochCache:
 
     def epoch_at(self, offset: int) -> int:
         """The epoch of the record at `offset`; -1 if it is older than every known epoch."""
-        return next((each.epoch for each in reversed(self.entries) if each.start_offset <= offset), -1)
+        return next((entry.epoch for entry in reversed(self.entries) if entry.start_offset <= offset), -1)
 
     def assign(self, epoch: int, start_offset: int) -> bool:
         """Note that the record at `start_offset` belongs to `epoch`. Returns whether that epoch is new.

@@ -91,7 +91,7 @@ class Producers:
     @property
     def newest_offset(self) -> int:
         """The base offset of the newest batch that is remembered; -1 if none is."""
-        return max((each.batches[-1][2] for each in self._known.values() if each.batches), default=-1)
+        return max((producer.batches[-1][2] for producer in self._known.values() if producer.batches), default=-1)
 
     def is_open(self, producer_id: int) -> bool:
         """Whether the producer has an open transaction here."""
@@ -221,8 +221,8 @@ class Producers:
         Returns their ids."""
         old = [
             producer_id
-            for producer_id, each in self._known.items()
-            if producer_id not in self._open and now - each.last_timestamp > after
+            for producer_id, producer in self._known.items()
+            if producer_id not in self._open and now - producer.last_timestamp > after
         ]
         for producer_id in old:
             del self._known[producer_id]
@@ -236,19 +236,27 @@ class Producers:
         none."""
         if not self._decided and not self._open:
             return None
-        uncommitted = takewhile(lambda each: each.marker_offset >= high_watermark, reversed(self._decided))
-        return min((*self._open.values(), *(each.first_offset for each in uncommitted)), default=None)
+        uncommitted = takewhile(
+            lambda transaction: transaction.marker_offset >= high_watermark, reversed(self._decided)
+        )
+        return min((*self._open.values(), *(transaction.first_offset for transaction in uncommitted)), default=None)
 
     def forget_stable(self, high_watermark: int) -> None:
         """Forget the transactions whose markers are committed. They stay stable if the high watermark falls again."""
         if self._decided:
-            self._decided = [each for each in self._decided if each.marker_offset >= high_watermark]
+            self._decided = [
+                transaction for transaction in self._decided if transaction.marker_offset >= high_watermark
+            ]
 
     def aborted_between(self, first: int, end: int) -> tuple[AbortedTransaction, ...]:
         """Aborted transactions that have records in [first, end), by their first offset."""
-        found = [each for each in self._aborted if each.first_offset < end and each.marker_offset >= first]
+        found = [
+            transaction
+            for transaction in self._aborted
+            if transaction.first_offset < end and transaction.marker_offset >= first
+        ]
         found.sort(key=_by_first_offset)
-        return tuple(AbortedTransaction(each.producer_id, each.first_offset) for each in found)
+        return tuple(AbortedTransaction(transaction.producer_id, transaction.first_offset) for transaction in found)
 
 
 def _first_verdict(batch: RecordBatch, log_start_offset: int) -> Error | None:
@@ -258,5 +266,5 @@ def _first_verdict(batch: RecordBatch, log_start_offset: int) -> Error | None:
     return Error.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
-def _by_first_offset(each: Decided) -> int:
-    return each.first_offset
+def _by_first_offset(transaction: Decided) -> int:
+    return transaction.first_offset

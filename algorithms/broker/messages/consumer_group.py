@@ -43,7 +43,7 @@ Assignment = tuple[AssignedPartition, ...]
 
 def partitions_of(assignment: Assignment) -> tuple[TopicPartition, ...]:
     """The same partitions without their topic ids."""
-    return tuple(each.partition for each in assignment)
+    return tuple(entry.partition for entry in assignment)
 
 
 class ConsumerGroupHeartbeatRequest(Request, frozen=True):
@@ -131,7 +131,7 @@ class ConsumerMember(Record, frozen=True):
         if since >= self.epoch:
             return since == self.epoch
         epochs = self.assignment_epochs()
-        return all(each in epochs and epochs[each] <= since for each in partitions)
+        return all(partition in epochs and epochs[partition] <= since for partition in partitions)
 
 
 class MemberWithEpochs(ConsumerMember, frozen=True):

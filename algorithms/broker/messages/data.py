@@ -135,7 +135,7 @@ class FetchResponse(Response, frozen=True):
     @property
     def size(self) -> int:
         """Bytes of all batches, approximately."""
-        return sum([batch_size(batch) for each in self.partitions for batch in each.batches])
+        return sum([batch_size(batch) for partition in self.partitions for batch in partition.batches])
 
 
 class EpochAsked(Record, frozen=True):

@@ -45,8 +45,8 @@ from algorithms.broker.topics import NO_TOPIC_ID
 def fetch(state: State, source: str, request: FetchRequest) -> None:
     """Answer at once if there is anything new, else park the request."""
     if request.replica:
-        for each in request.partitions:
-            follower_fetched(state, request, each)
+        for partition in request.partitions:
+            follower_fetched(state, request, partition)
     found = _news(state, request)
     if found or request.max_wait <= 0:
         _respond(state, source, request, found)
@@ -64,15 +64,15 @@ def _respond(state: State, source: str, request: FetchRequest, found: tuple[Fetc
 def _park(state: State, source: str, request: FetchRequest) -> None:
     key = request.client_id, request.correlation_id
     state.parked[key] = Parked(source, request)
-    for each in request.partitions:
-        state.replicas[each.partition].parked[key] = None
+    for entry in request.partitions:
+        state.replicas[entry.partition].parked[key] = None
     state.timer(f"fetch {key[0]} {key[1]}", request.max_wait)
 
 
 def _unpark(state: State, key: tuple[str, int]) -> None:
     parked = state.parked.pop(key)
-    for each in parked.request.partitions:
-        replica = state.replicas.get(each.partition)
+    for entry in parked.request.partitions:
+        replica = state.replicas.get(entry.partition)
         if replica is not None:
             replica.parked.pop(key, None)
 
@@ -83,7 +83,7 @@ def long_poll_ended(state: State, key: tuple[str, int]) -> None:
     if parked is not None:
         _unpark(state, key)
         found = _read_all(state, parked.request)
-        answered = tuple(each for each in found if each.error is not Error.NONE or each.high_watermark >= 0)
+        answered = tuple(result for result in found if result.error is not Error.NONE or result.high_watermark >= 0)
         _respond(state, parked.source, parked.request, answered)
 
 
@@ -123,28 +123,30 @@ def _news(state: State, request: FetchRequest) -> tuple[FetchedPartition, ...]:
     news = []
     full = []
     is_urgent = False
-    for each in _read_all(state, request):
-        if each.error is not Error.NONE or each.diverging or each.preferred_read_replica:
+    for result in _read_all(state, request):
+        if result.error is not Error.NONE or result.diverging or result.preferred_read_replica:
             is_urgent = True
-            news.append(each)
-        elif each.high_watermark >= 0:
-            news.append(each)
-        if each.batches:
-            full.append(each)
+            news.append(result)
+        elif result.high_watermark >= 0:
+            news.append(result)
+        if result.batches:
+            full.append(result)
     return tuple(news) if is_urgent or (full and _is_enough(request, full)) or _owes_watermark(state, request) else ()
 
 
 def _is_enough(request: FetchRequest, full: list[FetchedPartition]) -> bool:
     """Whether there are `min_bytes` to read."""
-    return request.min_bytes <= 1 or request.min_bytes <= sum(batch_size(it) for each in full for it in each.batches)
+    return request.min_bytes <= 1 or request.min_bytes <= sum(
+        batch_size(it) for result in full for it in result.batches
+    )
 
 
 def _owes_watermark(state: State, request: FetchRequest) -> bool:
     """Whether a follower has to learn a new high watermark at once, because consumers read from it (KAFKA-9731)."""
     if not request.replica or state.settings.replica_selector == "leader":
         return False
-    for each in request.partitions:
-        replica = state.leading(each.partition)
+    for entry in request.partitions:
+        replica = state.leading(entry.partition)
         if replica is not None and replica.leading is not None:
             following = replica.leading.followers.get(request.replica)
             if following is not None and following.sent_high_watermark < replica.high_watermark:
@@ -243,7 +245,7 @@ def _batches(replica: Replica, request: FetchRequest, asked: FetchPartition, roo
 
 def list_offsets(state: State, source: str, request: ListOffsetsRequest) -> None:
     """The first offset, the last, or that of the first record at or after a time (KIP-79)."""
-    listed = tuple(_list(state, request, each) for each in request.partitions)
+    listed = tuple(_list(state, request, query) for query in request.partitions)
     state.send(source, ListOffsetsResponse(request.client_id, request.correlation_id, partitions=listed))
 
 
@@ -295,7 +297,7 @@ def _max_timestamp(replica: Replica) -> int:
 def offset_for_leader_epoch(state: State, source: str, request: OffsetForLeaderEpochRequest) -> None:
     """Tell a follower before it truncates, or a consumer before it reads on, where an epoch ends in this log."""
     epoch_end = _epoch_end if request.replica else _epoch_end_for_consumer
-    ends = tuple(epoch_end(state, each) for each in request.partitions)
+    ends = tuple(epoch_end(state, query) for query in request.partitions)
     state.send(source, OffsetForLeaderEpochResponse(request.client_id, request.correlation_id, partitions=ends))
 
 

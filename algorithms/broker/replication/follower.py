@@ -71,13 +71,17 @@ def ask(state: State, leader: str) -> None:
     fetcher = state.fetchers.get(leader)
     if fetcher is None or fetcher.outstanding or not fetcher.partitions:
         return
-    ready = [each for each in fetcher.partitions if fetcher.waiting_until.get(each, 0) <= state.now]
+    ready = [partition for partition in fetcher.partitions if fetcher.waiting_until.get(partition, 0) <= state.now]
     if not ready:
         state.timer(f"fetcher {leader}", max(1, min(fetcher.waiting_until.values()) - state.now))
         return
     number = fetcher.outstanding = state.correlation()
     state.timer(f"fetcher {leader}", state.fetch_timeout(fetcher))
-    questions = tuple(_question(state, each) for each in ready if each in fetcher.asking) if fetcher.asking else ()
+    questions = (
+        tuple(_question(state, partition) for partition in ready if partition in fetcher.asking)
+        if fetcher.asking
+        else ()
+    )
     if questions:
         state.send(leader, OffsetForLeaderEpochRequest(state.client_id, number, state.name, questions))
     else:
@@ -94,7 +98,7 @@ def _question(state: State, partition: TopicPartition) -> EpochAsked:
 def _fetch(state: State, number: int, ready: list[TopicPartition], max_bytes: int) -> FetchRequest:
     settings = state.settings
     by_epoch = settings.truncation == "leader_epoch"
-    partitions = tuple([_position(state.replicas[each], by_epoch) for each in ready])
+    partitions = tuple([_position(state.replicas[partition], by_epoch) for partition in ready])
     return FetchRequest(
         state.client_id,
         number,
@@ -140,16 +144,20 @@ def fetched(state: State, source: str, response: FetchResponse) -> None:
         return  # A later one has been answered, or this is a second copy.
     sent = fetcher.sent.pop(number)
     if fetcher.sent:
-        fetcher.sent = {each: later for each, later in fetcher.sent.items() if each > number}
+        fetcher.sent = {request_id: later for request_id, later in fetcher.sent.items() if request_id > number}
     fetcher.window.answered(state.now - sent.at, response.size)
     fetcher.patience = patience(state.settings.replica_fetch_timeout, fetcher.patience, state.now - sent.at)
     if fetcher.outstanding == number:
         fetcher.outstanding = 0
-    asked = {each.partition: each for each in sent.request.partitions}
-    for each in response.partitions:
-        replica = state.replicas.get(each.partition)
-        if replica is not None and each.partition in fetcher.partitions and _is_where(replica, asked[each.partition]):
-            _take(state, fetcher, replica, each)
+    asked = {fetch.partition: fetch for fetch in sent.request.partitions}
+    for result in response.partitions:
+        replica = state.replicas.get(result.partition)
+        if (
+            replica is not None
+            and result.partition in fetcher.partitions
+            and _is_where(replica, asked[result.partition])
+        ):
+            _take(state, fetcher, replica, result)
     ask(state, source)
 
 
@@ -241,14 +249,14 @@ def epoch_ends(state: State, source: str, response: OffsetForLeaderEpochResponse
     if fetcher is None or fetcher.outstanding != response.correlation_id or response.client_id != state.client_id:
         return
     fetcher.outstanding = 0
-    for each in response.partitions:
-        replica = state.replicas.get(each.partition)
-        if replica is None or each.partition not in fetcher.asking:
+    for result in response.partitions:
+        replica = state.replicas.get(result.partition)
+        if replica is None or result.partition not in fetcher.asking:
             continue
-        if each.error is not Error.NONE:
-            fetcher.waiting_until[each.partition] = state.now + state.settings.replica_fetch_backoff
+        if result.error is not Error.NONE:
+            fetcher.waiting_until[result.partition] = state.now + state.settings.replica_fetch_backoff
         else:
-            del fetcher.asking[each.partition]
-            why = rules.TRUNCATE_TO_ANSWER.words(epoch=each.leader_epoch, offset=each.end_offset)
-            truncate(state, replica, max(each.end_offset, 0), why)
+            del fetcher.asking[result.partition]
+            why = rules.TRUNCATE_TO_ANSWER.words(epoch=result.leader_epoch, offset=result.end_offset)
+            truncate(state, replica, max(result.end_offset, 0), why)
     ask(state, source)

@@ -103,21 +103,21 @@ def _rejoining(state: State, leading: Leading) -> list[str]:
 
 
 def _complete_delayed(state: State, replica: Replica, leading: Leading) -> None:
-    due = [each for each in leading.delayed if each.offset <= replica.high_watermark]
+    due = [operation for operation in leading.delayed if operation.offset <= replica.high_watermark]
     if not due:
         return
-    leading.delayed = [each for each in leading.delayed if each.offset > replica.high_watermark]
+    leading.delayed = [operation for operation in leading.delayed if operation.offset > replica.high_watermark]
     error = Error.NONE if state.enough_in_sync(replica) else Error.NOT_ENOUGH_REPLICAS_AFTER_APPEND
-    for each in due:
-        state.complete(each.then, error)
+    for operation in due:
+        state.complete(operation.then, error)
 
 
 def fail_delayed(state: State, leading: Leading) -> None:
     """This broker stops leading. The records may still be committed: the next leader decides."""
     delayed = leading.delayed
     leading.delayed = []
-    for each in delayed:
-        state.complete(each.then, Error.NOT_LEADER_OR_FOLLOWER)
+    for operation in delayed:
+        state.complete(operation.then, Error.NOT_LEADER_OR_FOLLOWER)
 
 
 def expire_delayed(state: State) -> None:
@@ -127,18 +127,18 @@ def expire_delayed(state: State) -> None:
         leading = replica.leading
         if leading is not None and leading.delayed:
             _expire(state, leading)
-            waiting += [each.deadline for each in leading.delayed if each.deadline >= 0]
+            waiting += [operation.deadline for operation in leading.delayed if operation.deadline >= 0]
     state.expires_at = min(waiting, default=None)
     if waiting:
         state.timer("expire", max(1, min(waiting) - state.now))
 
 
 def _expire(state: State, leading: Leading) -> None:
-    late = [each for each in leading.delayed if 0 <= each.deadline <= state.now]
+    late = [operation for operation in leading.delayed if 0 <= operation.deadline <= state.now]
     if late:
-        leading.delayed = [each for each in leading.delayed if not 0 <= each.deadline <= state.now]
-        for each in late:
-            state.complete(each.then, Error.REQUEST_TIMED_OUT)
+        leading.delayed = [operation for operation in leading.delayed if not 0 <= operation.deadline <= state.now]
+        for operation in late:
+            state.complete(operation.then, Error.REQUEST_TIMED_OUT)
 
 
 # ---------------------------------------------------------------- the in-sync replicas
@@ -286,6 +286,10 @@ def delete_records(state: State, source: str, request: DeleteRecordsRequest) -> 
             state.explain(rules.DELETE_RECORDS, partition=partition, offset=offset)
             begin_at(state, replica, offset)
             state.touched[partition] = None
-        in_sync = (each for name, each in replica.leading.followers.items() if name in replica.leading.maximal_isr())
-        error = Error.NONE if all(each.log_start_offset >= offset for each in in_sync) else Error.REQUEST_TIMED_OUT
+        in_sync = (
+            follower for name, follower in replica.leading.followers.items() if name in replica.leading.maximal_isr()
+        )
+        error = (
+            Error.NONE if all(follower.log_start_offset >= offset for follower in in_sync) else Error.REQUEST_TIMED_OUT
+        )
     state.send(source, AdministrationResponse(request.client_id, request.correlation_id, error))

@@ -40,18 +40,18 @@ def produce(state: State, source: str, request: ProduceRequest) -> None:
     """Append each batch or refuse it. The response leaves when every partition has its answer."""
     number = state.next_number()
     waiting = state.produces[number] = WaitingProduce(source, request)
-    for each in request.batches:
-        answer = _append(state, number, request, each)
+    for batch in request.batches:
+        answer = _append(state, number, request, batch)
         if answer is not None:
-            waiting.answered[each.partition] = answer
+            waiting.answered[batch.partition] = answer
             if answer.error in NOT_WRITTEN and request.acks != 0:
-                _remember_refusal(state, _attempt(request, each), answer.error)
+                _remember_refusal(state, _attempt(request, batch), answer.error)
     _answer_if_complete(state, number)
 
 
-def _attempt(request: ProduceRequest, each: PartitionBatch) -> Attempt:
+def _attempt(request: ProduceRequest, part: PartitionBatch) -> Attempt:
     """A real client keeps its id when its gateway restarts and numbers its requests anew. The time tells them apart."""
-    return request.client_id, request.correlation_id, each.partition, each.batch.max_timestamp
+    return request.client_id, request.correlation_id, part.partition, part.batch.max_timestamp
 
 
 def _remember_refusal(state: State, attempt: Attempt, error: Error) -> None:
@@ -66,15 +66,15 @@ def _remember_refusal(state: State, attempt: Attempt, error: Error) -> None:
 
 
 def _append(
-    state: State, number: int, request: ProduceRequest, each: PartitionBatch
+    state: State, number: int, request: ProduceRequest, part: PartitionBatch
 ) -> PartitionProduceResponse | None:
     """The answer for one partition; None if `produce_written` gives it, now or later."""
-    partition = each.partition
-    batch = each.batch
+    partition = part.partition
+    batch = part.batch
     replica = state.leading(partition)
     if replica is not None and batch.is_transactional and is_lenient(state, batch):
         _note_sequence(replica, batch)
-    error = Error.INVALID_REQUIRED_ACKS if request.acks not in (0, 1, ALL) else _why_not(state, replica, request, each)
+    error = Error.INVALID_REQUIRED_ACKS if request.acks not in (0, 1, ALL) else _why_not(state, replica, request, part)
     is_short = error is Error.NOT_ENOUGH_REPLICAS and batch.producer_id >= 0
     if is_short and replica is not None and isinstance(replica.producers.verdict(batch), int):
         # Another copy of the batch is in the log, and NOT_ENOUGH_REPLICAS would deny that.
@@ -88,7 +88,7 @@ def _append(
     deadline = state.now + request.timeout
     if verdict is not None:
         return _append_no_duplicate(state, number, request, replica, batch, verdict, deadline)
-    if state.refused and (earlier := state.refused.get(_attempt(request, each))):
+    if state.refused and (earlier := state.refused.get(_attempt(request, part))):
         # The producer takes the refusal for certain, so a copy of the same request must not be appended.
         return _refusal(state, partition, earlier)
     if (error := verify(state, replica, request.transactional_id, batch)) is not Error.NONE:
@@ -124,22 +124,22 @@ def _verdict(state: State, replica: Replica, batch: RecordBatch) -> Error | int 
     return replica.producers.lenient_verdict(batch)
 
 
-def _why_not(state: State, replica: Replica | None, request: ProduceRequest, each: PartitionBatch) -> Error:
-    topic = each.partition.topic
+def _why_not(state: State, replica: Replica | None, request: ProduceRequest, part: PartitionBatch) -> Error:
+    topic = part.partition.topic
     if replica is None:
-        return state.why_not_leading(each.partition)
+        return state.why_not_leading(part.partition)
     if topic in INTERNAL:
         return Error.INVALID_TOPIC_EXCEPTION
     limit = int(state.topic_setting(topic, "max_message_bytes"))
-    if type(each.batch) is ExternalBatch:
-        if len(each.batch.data) > limit:
+    if type(part.batch) is ExternalBatch:
+        if len(part.batch.data) > limit:
             return Error.MESSAGE_TOO_LARGE
         needs_keys = "compact" in str(state.topic_setting(topic, "cleanup_policy"))
-        if needs_keys and any(record.key is None for record in each.batch.records):
+        if needs_keys and any(record.key is None for record in part.batch.records):
             return Error.INVALID_RECORD
-        if has_invalid_timestamp(state, topic, each.batch, request.date):
+        if has_invalid_timestamp(state, topic, part.batch, request.date):
             return Error.INVALID_TIMESTAMP
-    elif any(size_of(record) > limit for record in each.batch.records):
+    elif any(size_of(record) > limit for record in part.batch.records):
         return Error.MESSAGE_TOO_LARGE
     if request.acks == ALL and not state.enough_in_sync(replica):
         return Error.NOT_ENOUGH_REPLICAS
@@ -197,12 +197,12 @@ def _answer_if_complete(state: State, number: int) -> None:
     del state.produces[number]
     request = waiting.request
     if request.acks != 0 or _must_hang_up(waiting):
-        answers = tuple(waiting.answered[each.partition] for each in request.batches)
+        answers = tuple(waiting.answered[batch.partition] for batch in request.batches)
         state.send(waiting.source, ProduceResponse(request.client_id, request.correlation_id, partitions=answers))
 
 
 def _must_hang_up(waiting: WaitingProduce) -> bool:
     """Whether a real producer's batch was refused. With acks=0 its gateway then closes the connection, as Kafka does:
     nothing else would make the producer look for the new leader."""
-    external = (each.partition for each in waiting.request.batches if type(each.batch) is ExternalBatch)
+    external = (entry.partition for entry in waiting.request.batches if type(entry.batch) is ExternalBatch)
     return any(waiting.answered[partition].error is not Error.NONE for partition in external)

@@ -35,14 +35,16 @@ def has_invalid_timestamp(state: State, topic: str, batch: ExternalBatch, date: 
         return False
     earliest = date - int(settings[BEFORE]) * MS
     latest = date + int(settings[AFTER]) * MS
-    return any(not earliest <= each.timestamp <= latest and each.timestamp != NO_TIMESTAMP for each in batch.records)
+    return any(
+        not earliest <= record.timestamp <= latest and record.timestamp != NO_TIMESTAMP for record in batch.records
+    )
 
 
 def stamped(state: State, topic: str, batch: RecordBatch, date: int) -> RecordBatch:
     """The batch as the topic stores it."""
     if not date or _settings(state, topic)[TYPE] == "CreateTime":
         return batch
-    records = tuple(KeyValue(each.key, each.value, date) for each in batch.records)
+    records = tuple(KeyValue(record.key, record.value, date) for record in batch.records)
     return StampedBatch(**asdict(batch) | {"records": records}, log_append_time=date)
 
 

@@ -49,10 +49,12 @@ def verified(state: State, source: str, response: AddPartitionsToTxnResponse) ->
     if response.client_id != state.client_id or response.error.is_retriable:
         return
     error = Error.NONE if response.error is Error.NONE else Error.INVALID_TXN_STATE
-    for verifications in (each.leading.verifications for each in state.replicas.values() if each.leading is not None):
-        for who, each in verifications.items():
-            if each.correlation_id == response.correlation_id:
-                verifications[who] = each._replace(error=error)
+    for verifications in (
+        replica.leading.verifications for replica in state.replicas.values() if replica.leading is not None
+    ):
+        for who, verification in verifications.items():
+            if verification.correlation_id == response.correlation_id:
+                verifications[who] = verification._replace(error=error)
 
 
 def expire_producers(state: State) -> None:

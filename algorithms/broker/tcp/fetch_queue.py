@@ -17,13 +17,13 @@ class QueueingFetcher(Fetcher):
     """A partition's buffer holds the records of one fetch at most, which arrived at its `served_at`."""
 
     def in_order_of_delivery(self) -> Iterable[Position]:
-        return sorted(self.positions.values(), key=lambda each: each.served_at)
+        return sorted(self.positions.values(), key=lambda position: position.served_at)
 
     def _with_room(self) -> list[Position]:
         """A broker is asked only when all its partitions are drained. Kafka's fetch session would drop the others."""
         positions = self.positions.values()
-        busy = [self._source(each) for each in positions if each.buffer and not each.is_revoked]
-        return [each for each in positions if self._source(each) not in busy] if busy else list(positions)
+        busy = [self._source(position) for position in positions if position.buffer and not position.is_revoked]
+        return [position for position in positions if self._source(position) not in busy] if busy else list(positions)
 
 
 class QueueingConsumer(JavaConsumer):

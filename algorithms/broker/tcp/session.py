@@ -34,7 +34,9 @@ class TcpSession(MetadataSession):
         return self.connection(pending.target, channel_of(pending.request, False).name)
 
     def _requests_on(self, connection: Connection) -> dict[int, Pending]:
-        return {number: each for number, each in self._pending.items() if self._connection_of(each) is connection}
+        return {
+            number: request for number, request in self._pending.items() if self._connection_of(request) is connection
+        }
 
     # ------------------------------------------------------------ requests
 
@@ -71,10 +73,10 @@ class TcpSession(MetadataSession):
         """End a connection. Returns the requests that end with it."""
         connection.close(self.effects)
         ended = self._requests_on(connection)
-        for number, each in ended.items():
+        for number, request in ended.items():
             self._end(number)
             self.effects.append(CancelTimer(f"request {number}"))
-            if each.purpose == "metadata":
+            if request.purpose == "metadata":
                 self._keep_quiet()
         self.refresh()
         return list(ended.values())
@@ -99,8 +101,8 @@ class TcpSession(MetadataSession):
     def any_broker(self, but: str = "") -> str:
         """The broker with the fewest open requests, if possible one that is connected (`leastLoadedNode`)."""
         self._turn += 1
-        among = [each for each in self.brokers if each != but] or list(self._servers)
-        if all(self.connection(each, DATA).status is Status.BACKING_OFF for each in among):
+        among = [broker for broker in self.brokers if broker != but] or list(self._servers)
+        if all(self.connection(broker, DATA).status is Status.BACKING_OFF for broker in among):
             among += self._servers  # The bootstrap servers (KIP-899).
         first = self._turn % len(among)
         return min(among[first:] + among[:first], key=self._load)
@@ -110,5 +112,5 @@ class TcpSession(MetadataSession):
         return self._is_full(broker), connection.status, connection.failures, len(self._requests_on(connection))
 
     def _is_full(self, broker: str) -> bool:
-        sent = sum(each.target == broker and each.purpose == "produce" for each in self._pending.values())
+        sent = sum(request.target == broker and request.purpose == "produce" for request in self._pending.values())
         return sent >= self.settings.max_in_flight

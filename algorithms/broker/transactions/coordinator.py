@@ -163,7 +163,7 @@ def _check_later(state: State) -> None:
 
 def on_timer(state: State, timer: str) -> None:
     """Timer `transaction check` aborts what takes too long; `transaction markers` repeats requests for markers."""
-    served = [each for each in state.transactions.coordinated.values() if not each.is_loading]
+    served = [partition for partition in state.transactions.coordinated.values() if not partition.is_loading]
     if timer == "transaction markers":
         state.transactions.is_retrying = False
         for coordinated in served:

@@ -83,7 +83,11 @@ def _set_timer(state: State) -> None:
 
 def repeat_requests(state: State, coordinated: Coordinated) -> None:
     """Timer `transaction markers`: request again the markers that did not come in time."""
-    decided = [each for each in coordinated.transactions.values() if each.is_decided and not each.is_pending]
+    decided = [
+        transaction
+        for transaction in coordinated.transactions.values()
+        if transaction.is_decided and not transaction.is_pending
+    ]
     for transaction in decided:
         if state.now - transaction.asked_at >= RETRY:
             _request_markers(state, coordinated.epoch, transaction)
@@ -99,10 +103,10 @@ def markers_answered(state: State, source: str, response: WriteTxnMarkersRespons
     transaction = coordinated.transactions.get(name) if coordinated is not None else None
     if transaction is None:
         return
-    for each in response.partitions:
-        if each.error in (Error.NONE, Error.INVALID_PRODUCER_EPOCH):
-            transaction.markers_due.pop(each.partition, None)
-        elif each.error is Error.TRANSACTION_COORDINATOR_FENCED:
+    for result in response.partitions:
+        if result.error in (Error.NONE, Error.INVALID_PRODUCER_EPOCH):
+            transaction.markers_due.pop(result.partition, None)
+        elif result.error is Error.TRANSACTION_COORDINATOR_FENCED:
             return  # A newer coordinator continues.
     if not transaction.markers_due and not transaction.is_pending:
         _complete(state, transaction)
@@ -224,12 +228,12 @@ def describe_producers(state: State, source: str, request: DescribeProducersRequ
     next_epoch = 1 if state.settings.transaction_version == 2 else 0
     producers = tuple(
         ProducerState(
-            each.producer_id,
-            each.producer_epoch,
-            each.start_offset,
-            each.coordinator_epoch,
-            each.producer_epoch + next_epoch,
+            transaction.producer_id,
+            transaction.producer_epoch,
+            transaction.start_offset,
+            transaction.coordinator_epoch,
+            transaction.producer_epoch + next_epoch,
         )
-        for each in replica.producers.open_transactions()
+        for transaction in replica.producers.open_transactions()
     )
     state.send(source, DescribeProducersResponse(*header, producers=producers))

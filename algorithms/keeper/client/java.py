@@ -61,8 +61,8 @@ class JavaClient(KeeperClient):
         if type(message) is not Disconnected:
             super()._receive(source, message)
             return
-        for each in self._channels.ended(source, message):
-            self._happened(each)
+        for event in self._channels.ended(source, message):
+            self._happened(event)
             if message.cause == "timed out" and self._is_overdue:
                 self._expire(gives_up=True)
 

@@ -55,8 +55,8 @@ class KeeperClient:
 
     def _receive(self, source: str, message: Record) -> None:
         if type(message) is Segment:
-            for each in self.state.channels.receive(source, message):
-                self._happened(each)
+            for event in self.state.channels.receive(source, message):
+                self._happened(event)
         else:
             assert type(message) is ResourceResponse, f"{source} sent a keeper's client {message}"
             commands.resource_replied(self.state, message)
@@ -114,8 +114,8 @@ class KeeperClient:
     def _on_timer(self, timer: str) -> None:
         client = self.state
         if client.channels.owns(timer):
-            for each in client.channels.on_timer(timer):
-                self._happened(each)
+            for event in client.channels.on_timer(timer):
+                self._happened(event)
         elif timer == "ping":
             session.ping(client)
         elif timer == "retry":
@@ -132,7 +132,7 @@ class KeeperClient:
         return KeeperClientView(
             client.name, client.status, client.session_id, client.server, client.timeout, client.last_zxid,
             client.heard_at, len(client.requests), client.watches.words(),
-            tuple(each.view() for each in client.recipes.values()), client.notifications,
+            tuple(recipe.view() for recipe in client.recipes.values()), client.notifications,
             client.done, client.failed, client.unknown,
         )  # fmt: skip
 

@@ -53,13 +53,13 @@ def _value(operation: Record, reply: Reply) -> str | int | bool | None:
         case ChildrenAre(children):
             return " ".join(children)
         case AclIs(acl):
-            return " ".join(f"{each.scheme}:{each.id}:{each.perms}" for each in acl)
+            return " ".join(f"{entry.scheme}:{entry.id}:{entry.perms}" for entry in acl)
         case StatIs(stat) if isinstance(operation, SetAcl):
             return stat.aversion
         case StatIs(stat):
             return stat_in_words(stat)
         case MultiResult(results):
-            return " ".join(_part(each) for each in results)
+            return " ".join(_part(result) for result in results)
         case Nothing():
             return None
         case other:
@@ -69,7 +69,7 @@ def _value(operation: Record, reply: Reply) -> str | int | bool | None:
 def _for_real_clients(result: ReadsAre | NumberIs | PathsAre | IdentitiesAre) -> str | int:
     match result:
         case ReadsAre(reads):
-            return sum(not isinstance(each, ReadFailed) for each in reads)
+            return sum(not isinstance(read, ReadFailed) for read in reads)
         case NumberIs(number):
             return number
         case PathsAre(paths):

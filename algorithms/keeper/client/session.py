@@ -111,7 +111,7 @@ def _connection_lost(client: Client) -> None:
     """A change without a reply may have been made, and asking again could make it twice. Reads are sent again."""
     requests = client.requests
     again = []
-    client.has_lost_change |= any(isinstance(each.operation, CHANGES) for each in requests.sent)
+    client.has_lost_change |= any(isinstance(request.operation, CHANGES) for request in requests.sent)
     for pending in requests.sent:
         if pending.over:
             continue

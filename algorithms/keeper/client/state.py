@@ -126,7 +126,7 @@ class Requests:
         return self.sent.popleft()
 
     def __len__(self) -> int:
-        return sum(not each.over for each in (*self.waiting, *self.sent))
+        return sum(not request.over for request in (*self.waiting, *self.sent))
 
 
 # ---------------------------------------------------------------- recipes
@@ -169,8 +169,8 @@ class Recipe(Asker):
     def give_up(self) -> None:
         """The command has taken too long. A change that was sent may still be made."""
         why = Error.OPERATIONTIMEOUT.reason
-        sent = [each for each in self.client.requests.sent if each.asker is self and not each.over]
-        may_be_done = any(isinstance(each.operation, Create | Delete) for each in sent)
+        sent = [request for request in self.client.requests.sent if request.asker is self and not request.over]
+        may_be_done = any(isinstance(request.operation, Create | Delete) for request in sent)
         self.end(Unknown(why) if may_be_done else Failed(why))
 
     def session_lost(self) -> None:

@@ -27,7 +27,7 @@ class ClientWatches:
     def learn(self, operation: Record, reply: Reply) -> None:
         """Record the watches that a successful operation has set or removed."""
         if type(operation) is RemoveWatches:
-            self._set = {each: None for each in self._set if each[1] != operation.path}
+            self._set = {watch: None for watch in self._set if watch[1] != operation.path}
         elif reply.error is not Error.OK:
             return
         elif type(operation) is GetData and operation.watch:
@@ -44,15 +44,15 @@ class ClientWatches:
         if event.mode is not WatchMode.STANDARD:
             return self._persistent(event)
         found = [(kind, event.path) for kind in FIRED[event.event] if (kind, event.path) in self._set]
-        for each in found:
-            del self._set[each]
+        for watch in found:
+            del self._set[watch]
         return bool(found)
 
     def _persistent(self, event: WatchEvent) -> bool:
         kind = PERSISTENT[event.mode]
         if kind == "persistent":
             return (kind, event.path) in self._set
-        return any(each == kind and is_below(event.path, path) for each, path in self._set)
+        return any(watch_kind == kind and is_below(event.path, path) for watch_kind, path in self._set)
 
     def clear(self) -> None:
         """Forget all watches, which end with the session."""

@@ -123,9 +123,9 @@ class BarrierRecipe(Tenancy):
         self._children = listed.children
         self._version = listed.stat.version
         self._is_outdated = False
-        names = [each for each in listed.children if each != READY and not self._knows(each)]
-        for each in names:
-            self.ask(GetData(child_of(self.path, each)))
+        names = [child for child in listed.children if child != READY and not self._knows(child)]
+        for child in names:
+            self.ask(GetData(child_of(self.path, child)))
         if not names:
             self._decide()
 
@@ -135,13 +135,13 @@ class BarrierRecipe(Tenancy):
     def _learn(self, name: str, reply: Reply) -> None:
         """Learn what a child is. Decide once all children are known."""
         if reply.error is Error.NONODE:
-            self._children = tuple(each for each in self._children if each != name)
+            self._children = tuple(child for child in self._children if child != name)
             self._is_outdated = True
         else:
             self._takes_part[name] = isinstance(reply.result, DataIs) and reply.result.stat.ephemeral_owner != 0
         if name == name_of(self._mine) and isinstance(reply.result, DataIs):
             self._occupied(reply.result)
-        if self.request_id and all(each == READY or each in self._takes_part for each in self._children):
+        if self.request_id and all(child == READY or child in self._takes_part for child in self._children):
             self._decide()
 
     def _occupied(self, found: DataIs) -> None:
@@ -171,7 +171,7 @@ class BarrierRecipe(Tenancy):
     # ------------------------------------------------------------ deciding
 
     def _decide(self) -> None:
-        there = [each for each in self._children if self._takes_part.get(each)]
+        there = [child for child in self._children if self._takes_part.get(child)]
         is_open = READY in self._children
         self._may_be_late &= is_open and name_of(self._mine) in self._children
         if self.state == "leaving":
@@ -220,8 +220,8 @@ class BarrierRecipe(Tenancy):
         """
         if self.size <= 2:
             return []
-        others = [each for each in there if each != name_of(self._mine)]
-        return [Check(child_of(self.path, each)) for each in others[: self.size - 1]]
+        others = [child for child in there if child != name_of(self._mine)]
+        return [Check(child_of(self.path, child)) for child in others[: self.size - 1]]
 
     def _wait_for_all(self, there: list[str], is_open: bool) -> None:
         """Leave when the round is over. The last client deletes `ready`."""

@@ -138,8 +138,8 @@ class MembersRecipe(Recipe):
             if isinstance(reply.result, StatIs) and reply.result.stat.ephemeral_owner:
                 self._members.append(name)
         elif isinstance(reply.result, ChildrenAre):
-            self._unknown = [each for each in reply.result.children if not NAME.fullmatch(each)]
-            for each in self._unknown:
-                self.ask(GetStat(child_of(self.path, each)))
+            self._unknown = [child for child in reply.result.children if not NAME.fullmatch(child)]
+            for child in self._unknown:
+                self.ask(GetStat(child_of(self.path, child)))
         if not self._unknown:
             self.end(Ok(" ".join(self._members)))

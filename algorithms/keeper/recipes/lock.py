@@ -55,8 +55,8 @@ class Contender(NamedTuple):
 
 def contenders(children: Iterable[str], *wants: str) -> list[Contender]:
     """The children that want one of these, the lowest number first. Other znodes do not block anybody (kazoo #309)."""
-    found = (each for each in map(NAME.fullmatch, children) if each and each[2] in wants)
-    return sorted(Contender(number_of(each[0]), each[0], each[2], int(each[1] or 1)) for each in found)
+    found = (match for match in map(NAME.fullmatch, children) if match and match[2] in wants)
+    return sorted(Contender(number_of(match[0]), match[0], match[2], int(match[1] or 1)) for match in found)
 
 
 class LockRecipe(Tenancy):
@@ -178,7 +178,7 @@ class LockRecipe(Tenancy):
 
     def _find(self, children: tuple[str, ...]) -> None:
         """Look for the znode by its prefix; if it is not there, the creation was not done."""
-        mine = next((each for each in children if each.startswith(self.prefix)), None)
+        mine = next((child for child in children if child.startswith(self.prefix)), None)
         if mine is None:
             self.finding = False
             self._create()
@@ -200,8 +200,10 @@ class LockRecipe(Tenancy):
         """Take the lock if no contender before this one blocks it; else watch the nearest one that does."""
         mine = name_of(self.znode)
         queue = contenders(children, *self.rivals)
-        before = [each for each in takewhile(lambda each: each.name != mine, queue) if self._blocks(each)]
-        permits = min((self.permits, *(each.permits for each in before)))
+        before = [
+            contender for contender in takewhile(lambda entry: entry.name != mine, queue) if self._blocks(contender)
+        ]
+        permits = min((self.permits, *(contender.permits for contender in before)))
         if mine not in children:
             gone = self.znode
             self.znode = ""
@@ -209,10 +211,10 @@ class LockRecipe(Tenancy):
         elif len(before) < permits:
             self._enter()
         else:
-            predecessors = [child_of(self.path, each.name) for each in before[-permits:]]
+            predecessors = [child_of(self.path, contender.name) for contender in before[-permits:]]
             self.waits_for = self.path if self.herd else predecessors[-1]
-            for each in predecessors:
-                self.ask(GetData(each, watch=not self.herd))
+            for predecessor in predecessors:
+                self.ask(GetData(predecessor, watch=not self.herd))
 
     def _blocks(self, other: Contender) -> bool:
         """Whether `other` has to leave first. Readers do not block readers, and persistent znodes block nobody."""

@@ -89,7 +89,7 @@ class DequeueRecipe(Recipe):
 
     def _first(self, children: tuple[str, ...]) -> None:
         """Read the first item, or wait for one."""
-        items = [each for each in children if ITEM.fullmatch(each)]
+        items = [child for child in children if ITEM.fullmatch(child)]
         if items:
             self.ask(GetData(child_of(self.path, min(items, key=number_of))))
         else:

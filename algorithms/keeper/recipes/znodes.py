@@ -61,7 +61,7 @@ def is_being_deleted(client: Client, znode: str) -> bool:
     A read may find the znode meanwhile: it was sent earlier, or it was sent again first after a lost connection.
     """
     under_way = (*client.requests.sent, *client.requests.waiting)
-    return any(isinstance(each.asker, Deletion) and each.operation == Delete(znode) for each in under_way)
+    return any(isinstance(request.asker, Deletion) and request.operation == Delete(znode) for request in under_way)
 
 
 class Confirmation(CleanUp):
@@ -170,8 +170,8 @@ class Directory(Asker):
         while path != ROOT:
             paths.append(path)
             path = parent_of(path)
-        for each in reversed(paths):
-            recipe.client.requests.add(Create(each, mode=Mode.PERSISTENT), self)
+        for ancestor in reversed(paths):
+            recipe.client.requests.add(Create(ancestor, mode=Mode.PERSISTENT), self)
 
     def replied(self, operation: Sendable, reply: Reply) -> None:
         exists = reply.error in (Error.OK, Error.NODEEXISTS)

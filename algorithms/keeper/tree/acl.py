@@ -54,9 +54,9 @@ def allows(acl: tuple[Acl, ...], permissions: str, credentials: Credentials) -> 
 
     An empty ACL, which no client can set, permits everything (ZooKeeperServer.checkACL).
     """
-    for each in acl:
+    for entry in acl:
         for letter in permissions:
-            if letter in each.perms and _matches(each, credentials):
+            if letter in entry.perms and _matches(entry, credentials):
                 return True
     return not acl
 
@@ -70,7 +70,7 @@ def _matches(acl: Acl, credentials: Credentials) -> bool:
 def without_passwords(acl: tuple[Acl, ...]) -> tuple[Acl, ...]:
     """The ACL for clients that may not administer the znode: without the hashes, from which passwords could be guessed
     (CVE-2019-0201)."""
-    return tuple(Acl(each.scheme, _user_of(each), each.perms) for each in acl)
+    return tuple(Acl(entry.scheme, _user_of(entry), entry.perms) for entry in acl)
 
 
 def _user_of(acl: Acl) -> str:
@@ -80,16 +80,16 @@ def _user_of(acl: Acl) -> str:
 def fixed(acl: tuple[Acl, ...], credentials: Credentials) -> tuple[Acl, ...] | Error:
     """The ACL as it is stored, or the error if it is not valid."""
     found: list[Acl] = []
-    for each in acl:
-        if not each.perms or any(letter not in PERMISSIONS for letter in each.perms):
+    for entry in acl:
+        if not entry.perms or any(letter not in PERMISSIONS for letter in entry.perms):
             return Error.INVALIDACL
-        if each.scheme == "auth":
-            known = [Acl(scheme, name, each.perms) for scheme, name in credentials if scheme != "ip"]
+        if entry.scheme == "auth":
+            known = [Acl(scheme, name, entry.perms) for scheme, name in credentials if scheme != "ip"]
             if not known:
                 return Error.INVALIDACL
             found += known
-        elif _names_somebody(each):
-            found.append(each)
+        elif _names_somebody(entry):
+            found.append(entry)
         else:
             return Error.INVALIDACL
     return tuple(dict.fromkeys(found)) if found else Error.INVALIDACL

@@ -111,8 +111,8 @@ class DataTree:
     def count_below(self, znode: Znode) -> int:
         """The number of a znode's descendants."""
         found = [znode]
-        for each in found:
-            found += [self._znodes[child_of(each.path, name)] for name in each.children]
+        for parent in found:
+            found += [self._znodes[child_of(parent.path, name)] for name in parent.children]
         return len(found) - 1
 
     def walk(self) -> Iterator[Znode]:
@@ -152,7 +152,7 @@ class DataTree:
         self.last_zxid = contents.zxid if contents is not None else ZERO
         if contents is None:
             return
-        self.sessions = {each.session_id: each for each in contents.sessions}
+        self.sessions = {session.session_id: session for session in contents.sessions}
         for stored in contents.znodes:
             znode = self._znodes[stored.path] = restored(stored)
             if stored.path != ROOT:
@@ -174,7 +174,7 @@ class DataTree:
             case SetDataTxn() | CreateTxn() | DeleteTxn() | SetAclTxn() as body:
                 return self._change(body, zxid, txn.time, done)
             case MultiTxn(txns):
-                return [change for each in txns for change in self._change(each, zxid, txn.time, done)]
+                return [change for step in txns for change in self._change(step, zxid, txn.time, done)]
             case CreateSessionTxn(timeout, client, password):
                 self.sessions[txn.session_id] = StoredSession(txn.session_id, timeout, client, password)
                 return []

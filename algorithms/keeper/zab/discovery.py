@@ -56,10 +56,10 @@ def follower_info(state: State, leading: Leading, name: str, connection: int, in
 
 def _choose_epoch(state: State, leading: Leading) -> None:
     """NEWEPOCH, once a quorum has reported its accepted epochs. Our own disk has it before anybody hears of it."""
-    infos = {name: each.info for name, each in leading.learners.items()}
+    infos = {name: learner.info for name, learner in leading.learners.items()}
     if leading.epoch or not state.is_quorum((*infos, state.name)):
         return
-    newest = max([state.accepted_epoch, *(each.accepted_epoch for each in infos.values())])
+    newest = max([state.accepted_epoch, *(info.accepted_epoch for info in infos.values())])
     leading.epoch = state.accepted_epoch = newest + 1
     state.save_epochs()
     state.send_to_self(Durable(leading.number, "accepted epoch", state.last_logged))
@@ -89,7 +89,9 @@ def count_promises(state: State, leading: Leading) -> None:
     """Once a quorum has promised the epoch, our own disk included, it begins with our history."""
     if state.phase != "discovery" or not leading.accepted:
         return
-    promised = [name for name, each in leading.learners.items() if each.epoch is not None and each.epoch.counts]
+    promised = [
+        name for name, learner in leading.learners.items() if learner.epoch is not None and learner.epoch.counts
+    ]
     if state.is_quorum((*promised, state.name)):
         synchronisation.begin(state, leading)
 

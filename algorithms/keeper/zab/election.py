@@ -178,7 +178,7 @@ def _settled_vote_received(state: State, source: str, message: Notification, vot
     electing.settled[source] = message
     electing.received.pop(source, None)
     same_round = _supporters(state, leader, message.round)
-    any_round = [name for name, each in electing.settled.items() if _elects(each, leader)]
+    any_round = [name for name, notification in electing.settled.items() if _elects(notification, leader)]
     if not (state.is_quorum(same_round) or state.is_quorum(any_round)):
         return None
     if not _leads(state, leader, message.round):
@@ -191,9 +191,13 @@ def _settled_vote_received(state: State, source: str, message: Notification, vot
 def _supporters(state: State, leader: str, number: int) -> list[str]:
     """The servers that vote for `leader` in round `number`, or have elected it there."""
     electing = state.electing
-    found = [name for name, each in electing.settled.items() if each.round == number and _elects(each, leader)]
+    found = [
+        name
+        for name, notification in electing.settled.items()
+        if notification.round == number and _elects(notification, leader)
+    ]
     if number == electing.round:
-        found += [name for name, each in electing.received.items() if each.leader == leader]
+        found += [name for name, vote in electing.received.items() if vote.leader == leader]
     return found
 
 

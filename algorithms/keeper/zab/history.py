@@ -20,9 +20,9 @@ from algorithms.machine import Append, Journal, Record, Save, Saved, Torn, Trim
 def deliver_up_to(state: State, zxid: Zxid) -> None:
     """Deliver the committed transactions up to `zxid`: in order, and each once after the snapshot of this life."""
     new = state.log.between(state.last_committed, zxid)
-    for each in new:
-        state.last_committed = each.zxid
-        state.application.deliver(each.zxid, each.txn)
+    for transaction in new:
+        state.last_committed = transaction.zxid
+        state.application.deliver(transaction.zxid, transaction.txn)
     if new:
         _take_snapshot_if_due(state)
 
@@ -125,6 +125,6 @@ def _whole_records(state: State, journal: Journal) -> tuple[Transaction, ...]:
         state.explain(rules.TORN, number=torn)
         state.effects.append(Append(LOG, torn, (), sync=False))
         records = records[:-1]
-    transactions = tuple(each for each in records if isinstance(each, Transaction))
+    transactions = tuple(record for record in records if isinstance(record, Transaction))
     assert len(transactions) == len(records), "only the last record of a log can be torn"
     return transactions

@@ -45,10 +45,10 @@ class Log:
 
     def append(self, transactions: Sequence[Transaction]) -> None:
         """Add transactions, each newer than the one before."""
-        for each in transactions:
-            assert self.last_zxid < each.zxid, f"{each.zxid} does not come after {self.last_zxid}"
-            self.transactions.append(each)
-            self._numbers.append(each.zxid.number)
+        for transaction in transactions:
+            assert self.last_zxid < transaction.zxid, f"{transaction.zxid} does not come after {self.last_zxid}"
+            self.transactions.append(transaction)
+            self._numbers.append(transaction.zxid.number)
 
     def truncate(self, zxid: Zxid) -> int:
         """Drop everything after `zxid`; returns the number of the first dropped transaction."""

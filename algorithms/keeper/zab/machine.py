@@ -173,9 +173,9 @@ class Zab:
         following = self.state.following
         ends = [(following.leader, following.connection)] if following is not None else []
         if leading is not None:
-            ends += [(name, each.connection) for name, each in leading.learners.items() if each.acked is None]
+            ends += [(name, learner.connection) for name, learner in leading.learners.items() if learner.acked is None]
         ticks = state.settings.init_limit
-        left = max((state.time_left(*each, ticks) for each in ends), default=0)
+        left = max((state.time_left(*end, ticks) for end in ends), default=0)
         if state.phase == "synchronisation" and left > 0:
             state.set_timer("limit", left)
         else:
@@ -219,11 +219,11 @@ class Zab:
     # ------------------------------------------------------------ channels
 
     def _happened(self, happened: list[Happened]) -> None:
-        for each in happened:
-            if isinstance(each, Arrived):
-                self._arrived(each.peer, each.connection, each.payload)
+        for event in happened:
+            if isinstance(event, Arrived):
+                self._arrived(event.peer, event.connection, event.payload)
             else:
-                self._broken(each.peer, each.connection, each.why)
+                self._broken(event.peer, event.connection, event.why)
 
     def _arrived(self, peer: str, connection: int, payload: Record) -> None:
         """Take a message of our leader, of a learner, or of a server that wants to become one."""

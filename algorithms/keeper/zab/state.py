@@ -118,10 +118,10 @@ class Leading:
     def voters_acked(self, name: str, voters: tuple[str, ...]) -> dict[str, Zxid]:
         """The newest zxid on the disk of each synchronised voter; `name` is the leader itself."""
         acked = {}
-        for each in voters:
-            learner = self.learners.get(each)
+        for voter in voters:
+            learner = self.learners.get(voter)
             if learner is not None and learner.acked is not None:
-                acked[each] = learner.acked
+                acked[voter] = learner.acked
         if self.acked is not None:
             acked[name] = self.acked
         return acked
@@ -160,7 +160,7 @@ class State(Explaining):
         self.settings = settings
         self.application = application
         self.observers = settings.observers
-        self.voters = tuple(each for each in ensemble if each not in settings.observers)
+        self.voters = tuple(server for server in ensemble if server not in settings.observers)
         assert self.voters, "an ensemble needs a voter"
         # On disk.
         self.accepted_epoch = 0
@@ -228,7 +228,7 @@ class State(Explaining):
         leading = self.leading
         if leading is None or leading.acked is None:
             return ()
-        synced = {name for name, each in leading.learners.items() if each.acked is not None} | {self.name}
+        synced = {name for name, learner in leading.learners.items() if learner.acked is not None} | {self.name}
         return tuple(name for name in (*self.voters, *self.observers) if name in synced)
 
     @property
@@ -239,8 +239,10 @@ class State(Explaining):
             return {}
         acked = leading.voters_acked(self.name, self.voters)
         return {
-            each.zxid: Proposal(each.txn, tuple(name for name, zxid in acked.items() if zxid >= each.zxid))
-            for each in self.log.between(self.last_committed, self.last_logged)
+            transaction.zxid: Proposal(
+                transaction.txn, tuple(name for name, zxid in acked.items() if zxid >= transaction.zxid)
+            )
+            for transaction in self.log.between(self.last_committed, self.last_logged)
         }
 
     def time_left(self, peer: str, connection: int, ticks: int) -> int:

@@ -231,14 +231,14 @@ class Frame(Struct, frozen=True):
 
     def notation(self, service: str = "") -> list[Sign]:
         """The abbreviations of one service's system, or of all."""
-        return [sign for each in self.services if service in ("", each.name) for sign in each.notation]
+        return [sign for face in self.services if service in ("", face.name) for sign in face.notation]
 
     def pane(self, made: type[Made]) -> Made | None:
         """The content for a pane that shows frames of this type: the selected service's, else the first one."""
         looked_at = self.panes.get(self.service)
         if isinstance(looked_at, made):
             return looked_at
-        return next((each for each in self.panes.values() if isinstance(each, made)), None)
+        return next((pane for pane in self.panes.values() if isinstance(pane, made)), None)
 
     @property
     def leader(self) -> NodeFace | None:

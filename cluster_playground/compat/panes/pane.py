@@ -202,9 +202,11 @@ class _PanePicture:
             services=(face,),
             messages=world.messages,
             flash=FLASH,
-            nodes=tuple(servers.get(each) or _plain(moment, each) for each in world.names),
+            nodes=tuple(servers.get(node) or _plain(moment, node) for node in world.names),
             links=tuple(LinkFace(a, b, blocked(a, b), blocked(b, a)) for a, b in combinations(moment.servers, 2)),
-            packets=tuple(PacketFace(each.kind, each.source, each.target, each.progress) for each in scene.flights()),
+            packets=tuple(
+                PacketFace(flight.kind, flight.source, flight.target, flight.progress) for flight in scene.flights()
+            ),
             selected=moment.aim.selected,
             selected_link=moment.aim.selected_link,
             panes={name: made},

@@ -61,7 +61,7 @@ class TablePane(ServicePane):
 
     def made(self, frame: Frame) -> TableFrame | None:
         """The table of this pane's system, since several systems may have no pane of their own."""
-        tables = {name: each for name, each in frame.panes.items() if isinstance(each, TableFrame)}
+        tables = {name: pane for name, pane in frame.panes.items() if isinstance(pane, TableFrame)}
         own = [name for name, table in tables.items() if table.kind == self.id]
         return tables[frame.service if frame.service in own else own[0]] if own else None
 
@@ -77,8 +77,8 @@ def draw_table(frame: Frame, table: TableFrame | None, size: Size, look: Look) -
     width = size.width - 4
     rows = size.height - 2
     machines = (*table.servers, *table.clients)
-    names = max((len(each.node) for each in machines), default=0)
-    lines = [line for each in machines for line in _lines(frame, each, names, width, look)]
+    names = max((len(row.node) for row in machines), default=0)
+    lines = [line for row in machines for line in _lines(frame, row, names, width, look)]
     return page, draw_lines(page, 2, 1, width, rows, lines, look)
 
 
@@ -123,7 +123,7 @@ def faces(moment: Moment, table: TableFrame) -> Mapping[str, NodeFace]:
 
 def _face(moment: Moment, row: Row) -> NodeFace:
     node = moment.world.node(row.node)
-    words = " ".join(next((each for each in row.facts if each[0] != "role"), ()))
+    words = " ".join(next((fact for fact in row.facts if fact[0] != "role"), ()))
     role = row.role if row.role is not Role.DOWN else Role.OTHER
     return NodeFace(
         node.name, role, frozen=node.paused, waiting=len(node.inbox), card=CardFace("", words, words, squares=False),
@@ -133,7 +133,7 @@ def _face(moment: Moment, row: Row) -> NodeFace:
 
 def squares(table: TableFrame) -> Mapping[str, Square]:
     """The role and the first two facts."""
-    return {row.node: Square(row.role, tuple(" ".join(each) for each in row.facts[:2])) for row in table.servers}
+    return {row.node: Square(row.role, tuple(" ".join(fact) for fact in row.facts[:2])) for row in table.servers}
 
 
 def asking(view: Record) -> Asking | None:

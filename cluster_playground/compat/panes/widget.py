@@ -34,7 +34,7 @@ def _tabs(frame: Frame, width: int, first: int) -> list[tuple[int, int, str]]:
     """The begin and end of each name, including the spaces around it. If there is no room for all, those near the
     selected one.
     """
-    names = [each.name for each in frame.services]
+    names = [service.name for service in frame.services]
     shown = names
     while len(shown) > 1 and first + sum(len(name) + 3 for name in shown) > width - 1:
         shown = shown[1:] if frame.service in shown[(len(shown) + 1) // 2 :] else shown[:-1]
@@ -135,11 +135,11 @@ class ServicePane(CellWidget):
         own = list(self.own_signs(glyphs))
         roles = of_roles((node.role for node in frame.nodes if not node.client), glyphs)
         yield from own
-        yield from (each for each in roles if all(each.pattern != other.pattern for other in own))
+        yield from (sign for sign in roles if all(sign.pattern != other.pattern for other in own))
         yield of_selection(glyphs)
         yield from of_requests(glyphs)
         yield VALUES
-        yield from (sign for each in frame.services if each.kind == self.id for sign in each.notation)
+        yield from (sign for service in frame.services if service.kind == self.id for sign in service.notation)
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return self.draw(frame, size, look)[0]

@@ -44,8 +44,10 @@ class BelievedDisk:
 
     def __init__(self, saved: Saved, service: str) -> None:
         image = Image()
-        image.cells = {(service, each.name): each.value for each in saved.cells}
-        image.journals = {(service, each.name): StoredJournal(each.first, [*each.records]) for each in saved.journals}
+        image.cells = {(service, cell.name): cell.value for cell in saved.cells}
+        image.journals = {
+            (service, journal.name): StoredJournal(journal.first, [*journal.records]) for journal in saved.journals
+        }
         self.synced = Held(image, service)
         self._unsynced: list[Write] = []
 
@@ -57,8 +59,8 @@ class BelievedDisk:
         image = self.synced.image
         service = self.synced.service
         if self._unsynced:
-            for each in self._unsynced:
-                image.do(service, each)
+            for unsynced_write in self._unsynced:
+                image.do(service, unsynced_write)
             self._unsynced.clear()
         image.do(service, write)
 
@@ -66,8 +68,8 @@ class BelievedDisk:
         """What a boot would read if no write were lost."""
         image = self.synced.image.copy()
         service = self.synced.service
-        for each in self._unsynced:
-            image.do(service, each)
+        for write in self._unsynced:
+            image.do(service, write)
         return image.saved(service)
 
     def is_truncated_by(self, write: Append) -> bool:
@@ -83,4 +85,4 @@ class BelievedDisk:
     def size(self) -> int:
         """The number of records, roughly."""
         image = self.synced.image
-        return len(image.cells) + len(self._unsynced) + sum(len(each.records) for each in image.journals.values())
+        return len(image.cells) + len(self._unsynced) + sum(len(journal.records) for journal in image.journals.values())

@@ -69,8 +69,8 @@ class Chronology:
         """What disagrees with the order of the file, and may be left so. Raises BadLine for what may not."""
         notes = []
         if back := self.times.steps_back():
-            self._refuse_contradictions([each for each in operations if each.outcome == "ok"])
-            ended = [each for each in operations if each.ended is not None]
+            self._refuse_contradictions([operation for operation in operations if operation.outcome == "ok"])
+            ended = [operation for operation in operations if operation.ended is not None]
             if all((one.ended or 0) < other.began for one, other in pairwise(ended)):  # No two threads were at work.
                 raise BadLine(back[0], f"time runs backwards here; {_advice('time')}")
             notes.append(f"Time runs backwards in line {back[0]} ({len(back):,} in all); the order of the file counts.")
@@ -81,14 +81,14 @@ class Chronology:
         return notes
 
     def _refuse_contradictions(self, done: list[Operation]) -> None:
-        waiting = sorted(done, key=lambda each: -(each.ended or 0))
+        waiting = sorted(done, key=lambda operation: -(operation.ended or 0))
         latest = -1.0
         line = 0
-        for each in done:
-            while waiting and (waiting[-1].ended or 0) < each.began:
+        for operation in done:
+            while waiting and (waiting[-1].ended or 0) < operation.began:
                 earlier = waiting.pop()
                 latest, line = max((latest, line), (self.times.at(earlier.began) or 0, earlier.began))
-            ended = self.times.at(each.ended or 0)
+            ended = self.times.at(operation.ended or 0)
             if ended is not None and ended < latest:
                 what = f"time runs backwards: this operation ended before that of line {line} began"
-                raise BadLine(each.ended or 0, f"{what}; {_advice('time')}")
+                raise BadLine(operation.ended or 0, f"{what}; {_advice('time')}")

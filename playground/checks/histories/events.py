@@ -146,7 +146,7 @@ def _lacks(found: dict[str, Any], field: str, other: Any) -> bool:
 
 def _wrong_field(found: dict[str, Any], error: str) -> str:
     if "type" not in found:
-        close = closest("type", [each for each in found if each not in FIELDS])
+        close = closest("type", [field for field in found if field not in FIELDS])
         return f'"type" is missing; this line has "{close}"' if close else '"type" is missing'
     for field, kind in KINDS.items():
         if f"$.{field}`" in error:

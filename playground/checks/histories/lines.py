@@ -43,9 +43,9 @@ def write_histories(histories: dict[str, tuple[Operation, ...]], not_done: Itera
     for service, operations in histories.items():
         for line in write_lines(operations):
             yield f'{line[:-1]},"service":{msgspec.json.encode(service).decode()}}}' if len(histories) > 1 else line
-    for each in not_done:
-        told = {"process": NEMESIS, "type": "info", "f": each.outcome, "key": "", "value": each.command}
-        yield msgspec.json.encode(told | {"error": each.reason, "time": each.at * 1_000}).decode()
+    for command in not_done:
+        told = {"process": NEMESIS, "type": "info", "f": command.outcome, "key": "", "value": command.command}
+        yield msgspec.json.encode(told | {"error": command.reason, "time": command.at * 1_000}).decode()
 
 
 def _line(operation: Operation, ends: bool) -> str:
@@ -73,5 +73,5 @@ def _line(operation: Operation, ends: bool) -> str:
 
 def _json(value: Any) -> Any:
     if isinstance(value, tuple):
-        return [_json(each) for each in value]
+        return [_json(item) for item in value]
     return msgspec.Raw(value.text.encode()) if isinstance(value, Compound) else value

@@ -315,30 +315,36 @@ def has_keys_in_values(operations: list[Operation]) -> bool:
     every read returns a list that is not a pair.
     """
     proved = False
-    if any(each.key != NO_KEY for each in operations):
+    if any(operation.key != NO_KEY for operation in operations):
         return False
-    for f, argument in {(each.f, each.argument) for each in operations}:
+    for f, argument in {(operation.f, operation.argument) for operation in operations}:
         pair: Any = plain(argument)
         if not _is_pair(pair) or (f == "cas" and not _is_pair(pair[1])):
             return False
         if f not in WRITES and isinstance(pair[0], list) and pair[1] is not None:  # A transaction's two steps.
             return False
         proved = proved or pair[1] is None or isinstance(pair[1], list)
-    read = [each.result for each in operations if each.f == "read" and each.outcome == "ok"] if proved else []
-    return any(_is_pair(each) or not isinstance(each, list) for each in map(plain, read)) if read else proved
+    read = (
+        [operation.result for operation in operations if operation.f == "read" and operation.outcome == "ok"]
+        if proved
+        else []
+    )
+    return any(_is_pair(result) or not isinstance(result, list) for result in map(plain, read)) if read else proved
 
 
 def take_keys_from_values(operations: list[Operation]) -> None:
     """Split each pair into the operation's key and value, in place. Raises BadLine."""
     halves = lru_cache(maxsize=1 << 16)(_halves)
-    for place, each in enumerate(operations):
-        key, argument = halves(each.f, each.argument)
-        same_key, result = (key, None) if each.result is None else halves("", each.result)
-        if same_key is None and each.f in WRITES:  # An acknowledgement such as "OK".
-            result = each.result
+    for place, operation in enumerate(operations):
+        key, argument = halves(operation.f, operation.argument)
+        same_key, result = (key, None) if operation.result is None else halves("", operation.result)
+        if same_key is None and operation.f in WRITES:  # An acknowledgement such as "OK".
+            result = operation.result
         elif same_key != key:
-            raise BadLine(each.ended or 0, f"the value must be [{shown(key)}, result], not {shown(plain(each.result))}")
-        operations[place] = msgspec.structs.replace(each, key=key, argument=argument, result=result)
+            raise BadLine(
+                operation.ended or 0, f"the value must be [{shown(key)}, result], not {shown(plain(operation.result))}"
+            )
+        operations[place] = msgspec.structs.replace(operation, key=key, argument=argument, result=result)
 
 
 def _halves(f: str, value: Argument) -> tuple[Key | None, Argument]:

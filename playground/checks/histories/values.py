@@ -72,13 +72,13 @@ def plain(value: Argument) -> Any:
     """The JSON value behind an argument or a result."""
     if isinstance(value, Compound):
         return msgspec.json.decode(value.text)
-    return [plain(each) for each in value] if isinstance(value, tuple) else value
+    return [plain(item) for item in value] if isinstance(value, tuple) else value
 
 
 def _without_points(value: Any) -> Any:
     """The same JSON with every whole number written without a decimal point."""
     if value.__class__ is list:
-        return [_without_points(each) for each in value]
+        return [_without_points(item) for item in value]
     if value.__class__ is dict:
-        return {key: _without_points(each) for key, each in value.items()}
+        return {key: _without_points(item) for key, item in value.items()}
     return int(value) if value.__class__ is float and value.is_integer() else value

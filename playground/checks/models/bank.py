@@ -28,7 +28,7 @@ def _balances(read: Operation) -> dict[str, Any]:
 
 
 def _total(read: Operation) -> int | Fraction:
-    return sum(exact(number(each, read)) for each in _balances(read).values() if each is not None)
+    return sum(exact(number(balance, read)) for balance in _balances(read).values() if balance is not None)
 
 
 def _wrong_balances(read: Operation, terms: Terms) -> Iterator[Proof]:
@@ -45,8 +45,8 @@ def _wrong_balances(read: Operation, terms: Terms) -> Iterator[Proof]:
 
 def check_bank(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model bank. Unless the total is stated, it is the one that most reads have."""
-    reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
-    totals = [_total(each) for each in terms.in_time(reads)]
+    reads = [operation for operation in operations if operation.f == "read" and operation.outcome == "ok"]
+    totals = [_total(read) for read in terms.in_time(reads)]
     if not reads:
         return HistoryResult(True)
     is_stated = terms.total_amount is not None
@@ -61,6 +61,6 @@ def check_bank(operations: list[Operation], terms: Terms) -> HistoryResult:
     result = from_proofs(proofs)
     if result.holds and not is_stated:
         result.guess = Guess(f"the total is {written(total)}", None, "--total-amount states the total")
-    if any(each.anomaly == "negative-value" for each in result.proofs):
+    if any(proof.anomaly == "negative-value" for proof in result.proofs):
         result.notes.append("If accounts may be overdrawn, use --allow-negative-balances.")
     return result

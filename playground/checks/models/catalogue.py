@@ -117,10 +117,10 @@ def check(events: Iterable[Mapping[str, Any]], model: object = None, **terms: An
     the path of a Python file. Without one, the operations decide. `terms` are fields of `Terms`, such as `consistency`.
     Raises BadInput if the events are not a history of the model; their numbers, from 1, count as lines.
     """
-    as_json = (msgspec.json.decode(msgspec.json.encode(dict(each))) for each in events)
+    as_json = (msgspec.json.decode(msgspec.json.encode(dict(fields))) for fields in events)
     remarks = Remarks()
     own = own_model(model)
-    numbered = ((number, event(number, each, remarks)) for number, each in enumerate(as_json, 1))
+    numbered = ((number, event(number, fields, remarks)) for number, fields in enumerate(as_json, 1))
     history = paired("", numbered, None, remarks, verbatim=own is not None)
     if len(history.services) > 1:
         raise BadInput(f"The history contains several services ({', '.join(history.services)}); check one at a time.")
@@ -198,7 +198,7 @@ def _check_by_own(operations: list[Operation], own: OwnModel, terms: Terms, keys
 
 def _completed(result: HistoryResult, name: str, model: Model, operations: list[Operation]) -> HistoryResult:
     """The model's result, with its headline and the operations that it is about."""
-    found = {each.key for each in operations}
+    found = {operation.key for operation in operations}
     count = result.keys if found == {NO_KEY} else len(found)
     size = counted(len(operations), "operation") + (f" on {counted(count, 'key')}" if count else "")
     headline = _headline(result, name, model.verdicts, size)
@@ -220,7 +220,7 @@ def _apply(model: Model, operations: list[Operation], terms: Terms) -> HistoryRe
         return HistoryResult(None, notes=["The time ran out; --time sets another limit."])
     if result.holds is False:
         return result
-    done = [each for each in operations if each.outcome in ("ok", "refused")]
+    done = [operation for operation in operations if operation.outcome in ("ok", "refused")]
     if not done:
         return replace(result, holds=None, guess=None, vacuous="no operation succeeded")
     if model is not MODELS["kafka"] and OBSERVERS & set(model.operations) and not any(map(_observes, done)):
@@ -249,12 +249,12 @@ def _headline(result: HistoryResult, name: str, verdicts: tuple[str, str], size:
 def _check_terms(name: str, model: Model, terms: Terms) -> None:
     for option in ("initial", "ignore_nil_reads", "consistency", "assume", "total_amount", "allow_negative_balances"):
         if getattr(terms, option) != getattr(Terms(), option) and option not in model.options:
-            others = ", ".join(other for other, each in MODELS.items() if option in each.options)
+            others = ", ".join(other for other, candidate in MODELS.items() if option in candidate.options)
             raise BadInput(f"--{option.replace('_', '-')} does not apply to the model {name}, only to {others}.")
-    for each in terms.assume:
+    for assumption in terms.assume:
         known = (kafka.REBALANCES,) if name == "kafka" else tuple(ASSUMPTIONS)
-        if each not in known:
-            raise BadInput(f'Unknown assumption "{each}"; valid assumptions for {name}: {", ".join(known)}.')
+        if assumption not in known:
+            raise BadInput(f'Unknown assumption "{assumption}"; valid assumptions for {name}: {", ".join(known)}.')
 
 
 ON_ZNODES = ("create", "exists", "stat", "ls", "acl", "sync", "multi", "watch", "elect", "join", "guarded")
@@ -269,16 +269,21 @@ def _rename(operations: list[Operation], name: str) -> list[str]:
     """Give the operations the model's names for them. Returns a note if any had another. Raises BadLine."""
     known = MODELS[name].operations
     renamed: dict[str, str] = {}
-    for place, each in enumerate(operations):
-        if each.f not in known:
-            own = renamed.get(each.f) or own_name(each.f, known)
+    for place, operation in enumerate(operations):
+        if operation.f not in known:
+            own = renamed.get(operation.f) or own_name(operation.f, known)
             if own is None and any(op.f in ON_ZNODES and str(op.key).startswith("/") for op in operations):
-                raise BadLine(each.began, f'"f" is {shown(each.f)}: {NO_MODEL_OF_ZNODES}')
+                raise BadLine(operation.began, f'"f" is {shown(operation.f)}: {NO_MODEL_OF_ZNODES}')
             if own is None:
-                raise BadLine(each.began, _misfit(each.f, name, guess(operations)))
-            renamed[each.f] = own
-            is_echo = own == "txn" and each.f in WRITES and each.outcome == "ok" and not listed_steps(each.result)
-            operations[place] = replace(each, f=own, result=each.argument if is_echo else each.result)
+                raise BadLine(operation.began, _misfit(operation.f, name, guess(operations)))
+            renamed[operation.f] = own
+            is_echo = (
+                own == "txn"
+                and operation.f in WRITES
+                and operation.outcome == "ok"
+                and not listed_steps(operation.result)
+            )
+            operations[place] = replace(operation, f=own, result=operation.argument if is_echo else operation.result)
     return (
         [f"Operations: {', '.join(f'{f} is taken for {own}' for f, own in sorted(renamed.items()))}."]
         if renamed
@@ -290,7 +295,7 @@ def _misfit(f: str, name: str, likely: str) -> str:
     """Why an operation cannot be checked by the model `name`, in a history that looks like the model `likely`."""
     known = MODELS[name].operations
     hint = f"; this looks like --model {likely}" if own_name(f, MODELS[likely].operations) else nearest(f, known)
-    if not hint and not any(own_name(f, each.operations) for each in MODELS.values()):
+    if not hint and not any(own_name(f, candidate.operations) for candidate in MODELS.values()):
         hint = "; no other model has it either"
     return f'"f" is {shown(f)}, but the model {name} has {", ".join(known)}{hint}'
 
@@ -313,11 +318,11 @@ def _on_keys(operations: list[Operation], keys: tuple[str, ...]) -> list[Operati
         return as_value(steps or None)
 
     kept = []
-    for each in operations:
-        if each.key != NO_KEY or each.f not in WITH_STEPS:
-            kept += [each] if each.f in kafka.MOVES or wanted(each.key) else []
-        elif argument := narrowed(each.argument):
-            kept.append(replace(each, argument=argument, result=narrowed(each.result)))
+    for operation in operations:
+        if operation.key != NO_KEY or operation.f not in WITH_STEPS:
+            kept += [operation] if operation.f in kafka.MOVES or wanted(operation.key) else []
+        elif argument := narrowed(operation.argument):
+            kept.append(replace(operation, argument=argument, result=narrowed(operation.result)))
     for key in keys:
         if key not in present:
             raise BadInput(f'No operation has the key "{key}"{nearest(key, present) or "."}')
@@ -327,8 +332,8 @@ def _on_keys(operations: list[Operation], keys: tuple[str, ...]) -> list[Operati
 def _key_by_key(model: Model, operations: list[Operation], terms: Terms) -> HistoryResult:
     """The result for the first key that fails, or else for one that is undecided, or else for the first."""
     by_key: dict[Key, list[Operation]] = {}
-    for each in operations:
-        by_key.setdefault(each.key, []).append(each)
+    for operation in operations:
+        by_key.setdefault(operation.key, []).append(operation)
     results: dict[Holds, list[tuple[Key, HistoryResult]]] = {holds: [] for holds in WORST_FIRST}
     for key, found in by_key.items():
         try:
@@ -341,7 +346,7 @@ def _key_by_key(model: Model, operations: list[Operation], terms: Terms) -> Hist
         if results[False] and terms.fail_fast:
             break
     worst = next(filter(None, results.values()), [(NO_KEY, HistoryResult(True))])
-    key, result = next((each for each in worst if each[1].guess), worst[0])
+    key, result = next((entry for entry in worst if entry[1].guess), worst[0])
     if key != NO_KEY and not result.holds:
         more = f", the first of {len(worst):,} with this verdict" if worst[1:] else ""
         result.notes.insert(0, f"This concerns key {short(key)}{more}.")

@@ -37,24 +37,26 @@ def _amount(add: Operation) -> Amount:
 def _running_sums(adds: list[Operation]) -> tuple[list[Amount], list[Amount]]:
     """For each prefix, the sum of the negative amounts and that of the positive ones."""
     amounts: list[Amount] = [0, *map(_amount, adds)]
-    return list(accumulate(min(each, 0) for each in amounts)), list(accumulate(max(each, 0) for each in amounts))
+    return list(accumulate(min(amount, 0) for amount in amounts)), list(
+        accumulate(max(amount, 0) for amount in amounts)
+    )
 
 
 def _is_a_sum(wanted: Amount, adds: list[Operation]) -> bool:
     """Whether some of the adds come to this amount."""
     amounts = list(map(_amount, adds))
     if (
-        all(each.denominator == 1 for each in (wanted, *amounts))
-        and sum(max(each, -each) for each in amounts) <= WIDEST
+        all(amount.denominator == 1 for amount in (wanted, *amounts))
+        and sum(max(amount, -amount) for amount in amounts) <= WIDEST
     ):
         bits = 1
-        lowest = sum(min(each, 0) for each in amounts)
+        lowest = sum(min(amount, 0) for amount in amounts)
         for amount in amounts:
             bits |= bits << abs(int(amount))
         return wanted >= lowest and bool(bits >> int(wanted - lowest) & 1)
     sums: set[Amount] = {0}
     for amount in amounts:
-        sums |= {each + amount for each in sums}
+        sums |= {subtotal + amount for subtotal in sums}
         if wanted in sums or len(sums) > MOST_SUMS:
             return True
     return wanted in sums
@@ -63,22 +65,20 @@ def _is_a_sum(wanted: Amount, adds: list[Operation]) -> bool:
 def _wrong_reads(
     operations: list[Operation], reads: Iterable[Operation], initial: Amount, is_final: bool
 ) -> Iterator[Proof]:
-    begun = [each for each in operations if each.f == "add" and each.outcome != "fail"]
-    ended = sorted((each for each in begun if each.outcome == "ok"), key=end_of)
+    begun = [operation for operation in operations if operation.f == "add" and operation.outcome != "fail"]
+    ended = sorted((add for add in begun if add.outcome == "ok"), key=end_of)
     (may_fall, may_rise) = _running_sums(begun)
     (fallen, risen) = _running_sums(ended)
     for read in reads:
         value = 0 if read.result is None else exact(number(plain(read.result), read))
         certain = bisect_left(ended, read.began, key=end_of)
-        possible = bisect_left(begun, end_of(read), key=lambda each: each.began)
+        possible = bisect_left(begun, end_of(read), key=lambda add: add.began)
         low = initial + risen[certain] + may_fall[possible]
         high = initial + fallen[certain] + may_rise[possible]
         total = initial + risen[certain] + fallen[certain]
         if not low <= value <= high:
             what = f"the counter was {written(low) if low == high else f'between {written(low)} and {written(high)}'}"
-        elif is_final and not _is_a_sum(
-            value - total, [each for each in begun[:possible] if end_of(each) > read.began]
-        ):
+        elif is_final and not _is_a_sum(value - total, [add for add in begun[:possible] if end_of(add) > read.began]):
             what = "no combination of the adds produces that value"
         else:
             continue
@@ -96,11 +96,13 @@ def check_counter(operations: list[Operation], terms: Terms, eventual: bool = Fa
     initial = 0 if terms.initial is msgspec.UNSET else terms.initial
     if not isinstance(initial, int | float) or abs(initial) == inf:
         raise BadInput("--initial must be a number for a counter.")
-    reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
+    reads = [operation for operation in operations if operation.f == "read" and operation.outcome == "ok"]
     if not reads:
         return HistoryResult(None, vacuous="the counter was never read") if eventual else HistoryResult(True)
     if eventual:
-        finals = [each for each in operations if each.f == "read" and FINAL in each.details] or reads[-1:]
-        if not (reads := [each for each in finals if each.outcome == "ok"]):
+        finals = [
+            operation for operation in operations if operation.f == "read" and FINAL in operation.details
+        ] or reads[-1:]
+        if not (reads := [read for read in finals if read.outcome == "ok"]):
             return HistoryResult(None, vacuous="no final read succeeded")
     return from_proofs(_wrong_reads(operations, terms.in_time(reads), exact(initial), is_final=eventual))

@@ -31,7 +31,7 @@ def own_name(f: str, known: tuple[str, ...]) -> str | None:
 
 def guess(operations: list[Operation]) -> str:
     """The model that a history looks like."""
-    fs = {each.f for each in operations}
+    fs = {operation.f for operation in operations}
     if fs & {"send", "poll", *logs.OWN_SENDS}:
         return "kafka"
     if "transfer" in fs or _is_a_bank(operations):
@@ -41,9 +41,13 @@ def guess(operations: list[Operation]) -> str:
     if "txn" in fs or (fs <= set(SYNONYMS[-1]) and operations and all(map(_is_transaction, operations))):
         return _of_transactions(operations)
     if fs & {"acquire", "lock"}:
-        tokens = [each.result for each in operations if each.f in ("acquire", "lock") and each.outcome == "ok"]
-        asked = any(each.argument is not None for each in operations if each.f in ("acquire", "lock"))
-        return "fencing-lock" if tokens and not asked and all(type(each) is int for each in tokens) else "mutex"
+        tokens = [
+            operation.result
+            for operation in operations
+            if operation.f in ("acquire", "lock") and operation.outcome == "ok"
+        ]
+        asked = any(operation.argument is not None for operation in operations if operation.f in ("acquire", "lock"))
+        return "fencing-lock" if tokens and not asked and all(type(token) is int for token in tokens) else "mutex"
     for f, name in (
         ("broadcast", "broadcast"),
         ("generate", "unique-ids"),
@@ -74,50 +78,52 @@ def _is_transaction(operation: Operation) -> bool:
 
 def _of_transactions(operations: list[Operation]) -> str:
     written: set[str] = set()
-    for each in operations:
-        for step in listed_steps(each.argument):
+    for operation in operations:
+        for step in listed_steps(operation.argument):
             if step[0] in ("send", "poll"):
                 return "kafka"
             if step[0] == "append":
                 return "list-append"
-            if step[0] == "write" or repr((each.key, step)) in written:
+            if step[0] == "write" or repr((operation.key, step)) in written:
                 return "multi-register"
-            if step[0] == "w" and each.outcome != "fail":
-                written.add(repr((each.key, step)))
+            if step[0] == "w" and operation.outcome != "fail":
+                written.add(repr((operation.key, step)))
     has_lists = not written and any(
-        isinstance(step[-1], list) for each in operations for step in listed_steps(each.result)
+        isinstance(step[-1], list) for operation in operations for step in listed_steps(operation.result)
     )
     return "list-append" if has_lists else "rw-register"
 
 
 def _of_adds(operations: list[Operation]) -> str:
-    reads = [each for each in operations if each.result is not None and own_name(each.f, ("read",))]
+    reads = [operation for operation in operations if operation.result is not None and own_name(operation.f, ("read",))]
     if not reads:
-        return "set-full" if len({each.argument for each in operations}) == len(operations) else "counter"
+        return "set-full" if len({operation.argument for operation in operations}) == len(operations) else "counter"
     if isinstance(reads[0].result, Compound):
         return "set-full"
-    return "pn-counter" if any(FINAL in each.details for each in reads) else "counter"
+    return "pn-counter" if any(FINAL in read.details for read in reads) else "counter"
 
 
 def _is_a_bank(operations: list[Operation]) -> bool:
     """Whether there is nothing but reads, and these return balances."""
-    if not all(each.f == "read" for each in operations):
+    if not all(operation.f == "read" for operation in operations):
         return False
-    found = [plain(each.result) for each in operations if each.outcome == "ok"]
+    found = [plain(operation.result) for operation in operations if operation.outcome == "ok"]
     return bool(found) and all(
-        isinstance(each, dict) and each and all(isinstance(balance, int | float) for balance in each.values())
-        for each in found
+        isinstance(balances, dict)
+        and balances
+        and all(isinstance(balance, int | float) for balance in balances.values())
+        for balances in found
     )
 
 
 def _is_a_long_fork(operations: list[Operation]) -> bool:
     """Whether each read has several keys and nothing else, and each write is a single 1."""
-    for each in operations:
-        steps = listed_steps(each.argument)
-        is_read = each.f == "read" and len(steps) > 1 and all(step[0] == "r" for step in steps)
-        if not is_read and not (each.f == "write" and [step[::2] for step in steps] == [["w", 1]]):
+    for operation in operations:
+        steps = listed_steps(operation.argument)
+        is_read = operation.f == "read" and len(steps) > 1 and all(step[0] == "r" for step in steps)
+        if not is_read and not (operation.f == "write" and [step[::2] for step in steps] == [["w", 1]]):
             return False
-    return any(each.f == "read" for each in operations)
+    return any(operation.f == "read" for operation in operations)
 
 
 def mark_final_reads(operations: list[Operation]) -> int:
@@ -130,8 +136,8 @@ def mark_final_reads(operations: list[Operation]) -> int:
         if operations[place].f != "read" or operations[place].process in finals:
             break
         finals[operations[place].process] = place
-    last = {each.process: each for each in operations}
-    if any(process not in finals and each.outcome != "info" for process, each in last.items()):
+    last = {operation.process: operation for operation in operations}
+    if any(process not in finals and operation.outcome != "info" for process, operation in last.items()):
         return 0
     for place in finals.values():
         operations[place] = replace(operations[place], details=(*operations[place].details, FINAL))

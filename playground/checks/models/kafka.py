@@ -101,15 +101,15 @@ def _records(operation: Operation, place: int) -> tuple[list[Record], list[Recor
 def _are_records(pairs: Any) -> bool:
     return pairs is None or (
         isinstance(pairs, list)
-        and all(isinstance(each, list) and len(each) == 2 and isinstance(each[0], int | None) for each in pairs)
+        and all(isinstance(pair, list) and len(pair) == 2 and isinstance(pair[0], int | None) for pair in pairs)
     )
 
 
 def _by_key(records: list[Record]) -> dict[str, list[Record]]:
     found: dict[str, list[Record]] = {}
-    for each in records:
-        if each.offset is not None:
-            found.setdefault(each.key, []).append(each)
+    for record in records:
+        if record.offset is not None:
+            found.setdefault(record.key, []).append(record)
     return found
 
 
@@ -119,16 +119,16 @@ class _Logs:
     def __init__(self, operations: list[Operation], terms: Terms) -> None:
         self.operations = operations
         self.terms = terms
-        records = [_records(each, place) for place, each in enumerate(terms.in_time(operations))]
+        records = [_records(operation, place) for place, operation in enumerate(terms.in_time(operations))]
         self.sent = [sent for sent, _ in records]
         self.polled = [polled for _, polled in records]
-        self.read = {each.name: each for each in self._all(self.polled) if self._outcome(each) == "ok"}
+        self.read = {record.name: record for record in self._all(self.polled) if self._outcome(record) == "ok"}
         self.senders: dict[tuple[str, Atom], list[Record]] = {}
-        for each in self._all(self.sent):
-            self.senders.setdefault(each.name, []).append(each)
+        for record in self._all(self.sent):
+            self.senders.setdefault(record.name, []).append(record)
         self.committed = [
-            each.outcome == "ok" or (each.outcome == "info" and any(map(self._was_read_from, sent)))
-            for each, sent in zip(operations, self.sent, strict=True)
+            operation.outcome == "ok" or (operation.outcome == "info" and any(map(self._was_read_from, sent)))
+            for operation, sent in zip(operations, self.sent, strict=True)
         ]
         self.placed = [
             record
@@ -136,11 +136,11 @@ class _Logs:
             for record in (sent + polled if committed else polled)
             if record.offset is not None
         ]
-        self.at: dict[str, dict[int, Record]] = {each.key: {} for each in self._all(self.sent + self.polled)}
+        self.at: dict[str, dict[int, Record]] = {record.key: {} for record in self._all(self.sent + self.polled)}
         self.first: dict[tuple[str, Atom], Record] = {}
-        for each in terms.in_time(self.placed):
-            self.at[each.key].setdefault(each.offset or 0, each)
-            self.first.setdefault(each.name, each)
+        for record in terms.in_time(self.placed):
+            self.at[record.key].setdefault(record.offset or 0, record)
+            self.first.setdefault(record.name, record)
         self.offsets = {key: sorted(log) for key, log in self.at.items()}
 
     def _all(self, records: list[list[Record]]) -> Iterator[Record]:
@@ -153,7 +153,7 @@ class _Logs:
         return send.name in self.read and len(self.senders[send.name]) == 1
 
     def _proof(self, anomaly: str, clause: str, *records: Record) -> Proof:
-        return Proof.of(anomaly, clause, *(self.operations[each.place] for each in records))
+        return Proof.of(anomaly, clause, *(self.operations[record.place] for record in records))
 
     def _located(self, send: Record) -> Record:
         """The send with the offset at which it was polled, if it did not learn one itself."""
@@ -166,57 +166,63 @@ class _Logs:
     def contradictions(self) -> Iterator[Proof]:
         """Offsets with two values, and values at more offsets than they were sent."""
         offsets: dict[tuple[str, Atom], set[int | None]] = {}
-        for each in self.terms.in_time(self.placed):
-            other = self.at[each.key][each.offset or 0]
-            known = offsets.setdefault(each.name, set())
-            if each.offset in known:
+        for record in self.terms.in_time(self.placed):
+            other = self.at[record.key][record.offset or 0]
+            known = offsets.setdefault(record.name, set())
+            if record.offset in known:
                 continue
-            known.add(each.offset)
-            if other.value != each.value:
-                both = f"both {short(other.value)} and {short(each.value)}"
-                clause = f"offset {each.offset} of key {short(each.key)} holds {both}"
-                yield self._proof("inconsistent-offsets", clause, each, other)
-            if len(known) > max(1, len(self.senders.get(each.name, ()))):
-                first = self.first[each.name]
-                yield self._proof("duplicate", f"{each} is at offsets {first.offset} and {each.offset}", each, first)
+            known.add(record.offset)
+            if other.value != record.value:
+                both = f"both {short(other.value)} and {short(record.value)}"
+                clause = f"offset {record.offset} of key {short(record.key)} holds {both}"
+                yield self._proof("inconsistent-offsets", clause, record, other)
+            if len(known) > max(1, len(self.senders.get(record.name, ()))):
+                first = self.first[record.name]
+                yield self._proof(
+                    "duplicate", f"{record} is at offsets {first.offset} and {record.offset}", record, first
+                )
 
     def dirty_reads(self) -> Iterator[Proof]:
         """Polls of records that were never sent, were aborted, or were not yet committed."""
-        for each in self._all(self.polled):
-            senders = self.senders.get(each.name, [])
+        for record in self._all(self.polled):
+            senders = self.senders.get(record.name, [])
             if not senders:
-                yield self._proof("unexpected", f"{each} was polled but never sent", each)
-            elif self._outcome(each) == "ok" and all(self._outcome(send) == "fail" for send in senders):
-                yield self._proof("aborted-read", f"{each} was polled, but its send failed (G1a)", each, senders[0])
-            elif all(send.place == each.place for send in senders):
-                yield self._proof("precommitted-read", f"a transaction polled its own {each} before it committed", each)
+                yield self._proof("unexpected", f"{record} was polled but never sent", record)
+            elif self._outcome(record) == "ok" and all(self._outcome(send) == "fail" for send in senders):
+                yield self._proof("aborted-read", f"{record} was polled, but its send failed (G1a)", record, senders[0])
+            elif all(send.place == record.place for send in senders):
+                yield self._proof(
+                    "precommitted-read", f"a transaction polled its own {record} before it committed", record
+                )
 
     def missing(self) -> tuple[list[Proof], list[Record]]:
         """The records that polls have passed without seeing them, and the acknowledged ones that no poll reached."""
         furthest: dict[str, Record] = {}
-        for each in self.read.values():
-            if each.offset is not None and each.offset >= (furthest.setdefault(each.key, each).offset or 0):
-                furthest[each.key] = each
+        for record in self.read.values():
+            if record.offset is not None and record.offset >= (furthest.setdefault(record.key, record).offset or 0):
+                furthest[record.key] = record
         lost = []
         unseen = []
-        for each in map(self._located, self._all(self.sent)):
-            if not self.committed[each.place] or each.name in self.read:
+        for record in map(self._located, self._all(self.sent)):
+            if not self.committed[record.place] or record.name in self.read:
                 continue
-            last = furthest.get(each.key)
-            if last is not None and each.offset is not None and each.offset <= (last.offset or 0):
-                clause = f"{each} was written at offset {each.offset}, but polls up to offset {last.offset} missed it"
-                lost.append(self._proof("lost-write", clause, each, last))
-            elif self._outcome(each) == "ok":
-                unseen.append(each)
+            last = furthest.get(record.key)
+            if last is not None and record.offset is not None and record.offset <= (last.offset or 0):
+                clause = (
+                    f"{record} was written at offset {record.offset}, but polls up to offset {last.offset} missed it"
+                )
+                lost.append(self._proof("lost-write", clause, record, last))
+            elif self._outcome(record) == "ok":
+                unseen.append(record)
         return lost, unseen
 
     def cycle(self) -> Iterator[Proof]:
         """A cycle of transactions that each polled what the one before sent, or began after it had ended."""
         graph: Graph = [{} for _ in self.operations]
-        for each in self._all(self.polled):
-            senders = self.senders.get(each.name, [])
-            if len(senders) == 1 and "fail" not in (self._outcome(each), self._outcome(senders[0])):
-                link(graph, senders[0].place, each.place, WR)
+        for record in self._all(self.polled):
+            senders = self.senders.get(record.name, [])
+            if len(senders) == 1 and "fail" not in (self._outcome(record), self._outcome(senders[0])):
+                link(graph, senders[0].place, record.place, WR)
         for first, then in self.terms.in_time(realtime_order(self.operations)):
             link(graph, first, then, REALTIME)
         for anomaly, kinds, clause in (
@@ -254,7 +260,7 @@ class _Logs:
             for key, records in _by_key(polled).items():
                 if REBALANCED not in operation.details:
                     for last, record in pairwise(records):
-                        yield from ((each, False) for each in self._poll_step(last, record, "int-"))
+                        yield from ((proof, False) for proof in self._poll_step(last, record, "int-"))
                 if key in kept:
                     for proof in self._poll_step(kept[key], records[0], ""):
                         yield proof, operation.process in subscribed
@@ -266,7 +272,7 @@ class _Logs:
         positions: dict[object, dict[str, Record]] = {}
         for place, operation in enumerate(self.terms.in_time(self.operations)):
             kept = positions[operation.process] = _still_assigned(positions.get(operation.process, {}), operation)
-            sent = [self._located(each) for each in self.sent[place]] if self.committed[place] else []
+            sent = [self._located(record) for record in self.sent[place]] if self.committed[place] else []
             for key, records in _by_key(sent).items():
                 for last, record in zip([kept.get(key), *records], records, strict=False):
                     if last is not None and (record.offset or 0) <= (last.offset or 0):
@@ -303,22 +309,22 @@ def _polls(operation: Operation) -> bool:
 
 def _reads_to_the_end(polls: list[Operation]) -> bool:
     """Jepsen's and Maelstrom's clients always try to. Ours, whose processes are like c1/0, mark such polls as final."""
-    if any("/" in str(each.process) for each in polls):
-        return any(FINAL in each.details and each.outcome == "ok" for each in polls)
+    if any("/" in str(poll.process) for poll in polls):
+        return any(FINAL in poll.details and poll.outcome == "ok" for poll in polls)
     return bool(polls)
 
 
 def check_kafka(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model kafka."""
-    if any(each.f in OWN_SENDS for each in operations):
+    if any(operation.f in OWN_SENDS for operation in operations):
         return check_own_logs(operations, terms)
     logs = _Logs(operations, terms)
-    polls = [each for each in operations if _polls(each)]
+    polls = [operation for operation in operations if _polls(operation)]
     lost, unseen = logs.missing()
     notes = []
     if _reads_to_the_end(polls):
         clause = "{} was acknowledged, but no poll ever returned it"
-        lost += (Proof.of("unseen", clause.format(each), operations[each.place], polls[-1]) for each in unseen)
+        lost += (Proof.of("unseen", clause.format(record), operations[record.place], polls[-1]) for record in unseen)
     elif unseen:
         notes.append(f"Never polled: {counted(len(unseen), 'acknowledged record')}.")
     disorder = list(logs.disordered_polls())
@@ -334,7 +340,7 @@ def check_kafka(operations: list[Operation], terms: Terms) -> HistoryResult:
     ]
     moves = [proof for proof, may_be_moved in disorder if may_be_moved]
     guess = None
-    if moves and (REBALANCES in terms.assume or any(REBALANCED in each.details for each in operations)):
+    if moves and (REBALANCES in terms.assume or any(REBALANCED in operation.details for operation in operations)):
         notes.append(f"Subscribers went back or skipped {counted(len(moves), 'time')}, which rebalances allow.")
     elif moves:
         guess = None if proofs else Guess("no rebalance took place", True, f"--assume {REBALANCES} allows them")
@@ -342,7 +348,7 @@ def check_kafka(operations: list[Operation], terms: Terms) -> HistoryResult:
     result = from_proofs(proofs, *notes)
     result.keys = len(logs.at)
     result.guess = guess
-    if result.holds and not any(each.outcome == "ok" for each in polls):
+    if result.holds and not any(poll.outcome == "ok" for poll in polls):
         result.holds = None
         result.vacuous = "no poll succeeded"
     elif result.holds and not logs.placed:
@@ -353,7 +359,7 @@ def check_kafka(operations: list[Operation], terms: Terms) -> HistoryResult:
 
 def _offsets(value: Argument, operation: Operation) -> dict[str, int]:
     found = {} if value is None else plain(value)
-    if not isinstance(found, dict) or not all(isinstance(each, int | None) for each in found.values()):
+    if not isinstance(found, dict) or not all(isinstance(offset, int | None) for offset in found.values()):
         raise BadLine(operation.began, f"{operation.f} needs a map from keys to offsets, not {shown(found)}")
     return {key: offset for key, offset in found.items() if offset is not None}
 
@@ -402,31 +408,33 @@ class _Key:
 
 def wrong_listings(operations: list[Operation], logs: Mapping[str, Sequence[int]], terms: Terms) -> Iterator[Proof]:
     """The listings that are ahead or behind. `logs` has the known offsets of each key, in order. Raises BadLine."""
-    relevant = [each for each in operations if each.f in (COMMIT, LISTING) and each.outcome != "fail"]
-    marks = [(each.began, each) for each in relevant]
-    marks += [(each.ended or 0, each) for each in relevant if each.outcome == "ok"]
+    relevant = [
+        operation for operation in operations if operation.f in (COMMIT, LISTING) and operation.outcome != "fail"
+    ]
+    marks = [(operation.began, operation) for operation in relevant]
+    marks += [(operation.ended or 0, operation) for operation in relevant if operation.outcome == "ok"]
     keys: dict[str, _Key] = {}
     due: dict[int, dict[str, Operation | None]] = {}
-    for position, each in terms.in_time(sorted(marks, key=lambda mark: mark[0])):
-        if each.f == COMMIT:
-            for key, offset in _offsets(each.argument, each).items():
-                if position == each.began:
-                    keys.setdefault(key, _Key()).begin(each, offset)
+    for position, operation in terms.in_time(sorted(marks, key=lambda mark: mark[0])):
+        if operation.f == COMMIT:
+            for key, offset in _offsets(operation.argument, operation).items():
+                if position == operation.began:
+                    keys.setdefault(key, _Key()).begin(operation, offset)
                 else:
-                    keys[key].end(each)
-        elif position == each.began:
-            asked = plain(each.argument)
+                    keys[key].end(operation)
+        elif position == operation.began:
+            asked = plain(operation.argument)
             names = map(key_text, asked if isinstance(asked, list) else ())
-            due[position] = {key: keys.setdefault(key, _Key()).acknowledged.get(_server(each)) for key in names}
+            due[position] = {key: keys.setdefault(key, _Key()).acknowledged.get(_server(operation)) for key in names}
         else:
-            listed = _offsets(each.result, each)
-            for key, commit in due.pop(each.began).items():
-                yield from _ahead(each, key, listed.get(key), keys[key], logs.get(key, ()))
+            listed = _offsets(operation.result, operation)
+            for key, commit in due.pop(operation.began).items():
+                yield from _ahead(operation, key, listed.get(key), keys[key], logs.get(key, ()))
                 if commit is not None and listed.get(key, -inf) < keys[key].lowest_since(commit):
                     found = f"offset {listed[key]}" if key in listed else "no offset"
                     committed = _offsets(commit.argument, commit)[key]
                     clause = f"a server listed {found} for key {short(key)} after it had committed {committed}"
-                    yield Proof.of("lost-commit", clause, each, commit)
+                    yield Proof.of("lost-commit", clause, operation, commit)
 
 
 def _ahead(listing: Operation, key: str, listed: int | None, commits: _Key, log: Sequence[int]) -> Iterator[Proof]:

@@ -40,23 +40,25 @@ class Mutex(Specification):
         return IMPOSSIBLE if state == call and call in self._guarded else call
 
     def weaker(self) -> Iterable[Specification]:
-        return (Mutex((each,)) for each in self._guarded)
+        return (Mutex((function,)) for function in self._guarded)
 
     def removable(self, operations: list[Operation]) -> list[list[Operation]]:
         """If a free lock may be released, nothing needs an acquisition, nor the second of two releases between which
         none can come. The same holds the other way round."""
         if len(self._guarded) > 1:
             return []
-        guarded = [each for each in operations if each.f in self._guarded]
-        begins = [each.began for each in guarded]
+        guarded = [operation for operation in operations if operation.f in self._guarded]
+        begins = [operation.began for operation in guarded]
         ends = sorted(map(end_of, guarded))
-        others = pairwise(each for each in operations if each.f not in self._guarded and each.outcome == "ok")
+        others = pairwise(
+            operation for operation in operations if operation.f not in self._guarded and operation.outcome == "ok"
+        )
         repeats = [
             second
             for first, second in others
             if bisect(ends, first.began) == bisect(begins, max(end_of(first), end_of(second)))
         ]
-        return [[each] for each in guarded + repeats]
+        return [[operation] for operation in guarded + repeats]
 
     def describe(self, state: Any) -> str:
         return {"acquire": "held", "release": "free"}.get(state, "")
@@ -102,7 +104,7 @@ class FencedLock(Specification):
         return () if self._expires else (FencedLock(expires=True),)
 
     def removable(self, operations: list[Operation]) -> list[list[Operation]]:
-        return [[each] for each in operations if self._expires or each.f == "write"]
+        return [[operation] for operation in operations if self._expires or operation.f == "write"]
 
     def describe(self, state: Any) -> str:
         holder, granted, accepted = state
@@ -127,7 +129,7 @@ class _ClientLock(FencedLock):
 
 def check_fenced_lock(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model fencing-lock."""
-    if not all(OWN_PROCESS.fullmatch(str(each.process)) for each in operations):
+    if not all(OWN_PROCESS.fullmatch(str(operation.process)) for operation in operations):
         return linearizable(FencedLock(expires=False), operations, terms)
     result = linearizable(_ClientLock(expires=False), operations, terms)
     result.notes.append(OWN_NOTE)

@@ -37,7 +37,7 @@ OWN_NOTE = "This history lacks seeks, aborts and deletions, so only offsets are 
 
 def _records(operation: Operation) -> Iterator[tuple[str, int, Any]]:
     """Partition, offset and value of the records that an operation sent or polled, without tombstones."""
-    places = [OWN_RECORD.fullmatch(str(each)) for each in _listed(plain(operation.result))]
+    places = [OWN_RECORD.fullmatch(str(entry)) for entry in _listed(plain(operation.result))]
     if operation.f in OWN_SENDS:
         sent = zip(places, _listed(plain(operation.argument)), strict=False)
         yield from ((place[1], int(place[2]), value) for place, value in sent if place and value)
@@ -56,38 +56,42 @@ class _Clients:
     def __init__(self, operations: list[Operation], terms: Terms) -> None:
         self.records: list[Send | Poll] = []
         self.origins: list[Operation] = []
-        for each in terms.in_time(operations):
-            for partition, offset, value in _records(each):
+        for operation in terms.in_time(operations):
+            for partition, offset, value in _records(operation):
                 name = f"{value_text(element(value))} of key {partition}"
-                record = (f"process {each.process}", partition, offset, name)
+                record = (f"process {operation.process}", partition, offset, name)
                 at = len(self.records)
-                is_send = each.f in OWN_SENDS
-                self.records.append(Send(*record, each.outcome, at=at) if is_send else Poll(*record, True, True, at))
-                self.origins.append(each)
+                is_send = operation.f in OWN_SENDS
+                self.records.append(
+                    Send(*record, operation.outcome, at=at) if is_send else Poll(*record, True, True, at)
+                )
+                self.origins.append(operation)
 
     def logs(self) -> dict[str, Log]:
         """What the partitions must have held. Where a poll and a send disagree, the poll counts."""
-        logs: dict[str, dict[int, str]] = {each.partition: {} for each in self.records}
-        for each in sorted(self.records, key=lambda each: isinstance(each, Send)):
-            logs[each.partition].setdefault(each.offset, each.value)
+        logs: dict[str, dict[int, str]] = {record.partition: {} for record in self.records}
+        for record in sorted(self.records, key=lambda entry: isinstance(entry, Send)):
+            logs[record.partition].setdefault(record.offset, record.value)
         return {name: sorted(log.items()) for name, log in logs.items()}
 
     def proof(self, anomaly: str, finding: Finding) -> Proof:
         """The operation of the finding, with the first ones that bear on its record."""
         at = self._second_copy() if anomaly == DUPLICATE else finding.at or 0
         record = self.records[at]
-        others = [each for each in self.records if each.partition == record.partition and each is not record]
-        related = [each for each in others if each.value == record.value and each.offset != record.offset][:1]
-        related += [each for each in others if each.offset == record.offset and each.value != record.value][:1]
+        others = [other for other in self.records if other.partition == record.partition and other is not record]
+        related = [other for other in others if other.value == record.value and other.offset != record.offset][:1]
+        related += [other for other in others if other.offset == record.offset and other.value != record.value][:1]
         if anomaly == NONMONOTONIC_SEND:
-            own = [each for each in others if each.process == record.process and type(each) is type(record)]
-            related = [each for each in own if (each.at or 0) < at][-1:]
+            own = [other for other in others if other.process == record.process and type(other) is type(record)]
+            related = [other for other in own if (other.at or 0) < at][-1:]
         sentence = f"{record.value} is at two offsets" if anomaly == DUPLICATE else finding.sentence
-        return Proof.of(anomaly, sentence, *(self.origins[each.at or 0] for each in (record, *related)))
+        return Proof.of(anomaly, sentence, *(self.origins[entry.at or 0] for entry in (record, *related)))
 
     def _second_copy(self) -> int:
         first: dict[str, int] = {}
-        return next(each.at or 0 for each in self.records if first.setdefault(each.value, each.offset) != each.offset)
+        return next(
+            record.at or 0 for record in self.records if first.setdefault(record.value, record.offset) != record.offset
+        )
 
 
 def check_own_logs(operations: list[Operation], terms: Terms) -> HistoryResult:
@@ -96,8 +100,8 @@ def check_own_logs(operations: list[Operation], terms: Terms) -> HistoryResult:
     findings = find(terms.in_time(clients.records), clients.logs())
     found = [name for name in _shown_by_offsets(operations) if findings.count(name)]
     proofs = [clients.proof(name, findings.result(name, "").findings[0]) for name in found]
-    polled = {each.value for each in clients.records if isinstance(each, Poll)}
-    unseen = sum(isinstance(each, Send) and each.value not in polled for each in clients.records)
+    polled = {record.value for record in clients.records if isinstance(record, Poll)}
+    unseen = sum(isinstance(record, Send) and record.value not in polled for record in clients.records)
     notes = [f"Never polled: {counted(unseen, 'acknowledged record')}."] if unseen else []
     if not clients.records:
         return HistoryResult(None, vacuous="no record was acknowledged or polled")
@@ -106,6 +110,11 @@ def check_own_logs(operations: list[Operation], terms: Terms) -> HistoryResult:
 
 def _shown_by_offsets(operations: list[Operation]) -> list[str]:
     """The anomalies that such a history can prove. A scenario may produce a value twice on purpose."""
-    values = [str(value) for each in operations if each.f in OWN_SENDS for value in _listed(plain(each.argument))]
+    values = [
+        str(value)
+        for operation in operations
+        if operation.f in OWN_SENDS
+        for value in _listed(plain(operation.argument))
+    ]
     duplicates = [DUPLICATE] if len(set(values)) == len(values) else []
     return [LOST_WRITE, *duplicates, NONMONOTONIC_SEND, INCONSISTENT_OFFSETS]

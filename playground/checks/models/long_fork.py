@@ -25,15 +25,15 @@ def check_long_fork(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model long-fork. Raises BadLine if a key is written twice."""
     writers: dict[Atom, Operation] = {}
     groups: dict[frozenset[Atom], list[Read]] = {}
-    for each in terms.in_time(operations):
-        steps = steps_of(each, WRITES) if each.outcome != "fail" else []
+    for operation in terms.in_time(operations):
+        steps = steps_of(operation, WRITES) if operation.outcome != "fail" else []
         for key in (key for writes, key, _ in steps if writes):
-            if writers.setdefault(key, each) is not each:
+            if writers.setdefault(key, operation) is not operation:
                 earlier = f"key {short(key)} was already written in line {writers[key].began}"
-                raise BadLine(each.began, f"{earlier}, and this model needs one write for each key")
+                raise BadLine(operation.began, f"{earlier}, and this model needs one write for each key")
         if steps and not any(writes for writes, _, _ in steps):
             found = {key: element(value) for _, key, value in steps if value is not None}
-            groups.setdefault(frozenset(key for _, key, _ in steps), []).append((each, found))
+            groups.setdefault(frozenset(key for _, key, _ in steps), []).append((operation, found))
     forks = [proof for reads in terms.in_time(groups.values()) for proof in _forks(reads, writers)]
     result = from_proofs([*forks, *altered_steps(operations)])
     result.keys = len(set(writers).union(*groups))
@@ -50,9 +50,9 @@ def _forks(reads: list[Read], writers: dict[Atom, Operation]) -> Iterator[Proof]
     for (one, fewer), (other, more) in pairwise(sorted(reads, key=lambda read: len(read[1]))):
         for key, value in fewer.items():
             if key not in more:
-                second = next(each for each in more if each not in fewer)
+                second = next(other_key for other_key in more if other_key not in fewer)
                 clause = f"one read has key {short(key)} without key {short(second)}, and another has the opposite"
-                writes = (writers[each] for each in (key, second) if each in writers)
+                writes = (writers[fork_key] for fork_key in (key, second) if fork_key in writers)
                 yield Proof.of("long-fork", clause, other, one, *writes)
                 break
             if more[key] != value:

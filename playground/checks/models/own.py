@@ -40,7 +40,11 @@ class OwnModel(NamedTuple):
 
     def check(self, operations: list[Operation], terms: Terms) -> HistoryResult:
         """Whether the operations on one object are linearizable. Raises BadInput if a function of the model fails."""
-        done = [VerbatimOperation(*msgspec.structs.astuple(each)) for each in operations if each.outcome != "refused"]
+        done = [
+            VerbatimOperation(*msgspec.structs.astuple(operation))
+            for operation in operations
+            if operation.outcome != "refused"
+        ]
         result = linearizable(_OwnSpecification(self), list[Operation](done), terms)
         if refused := len(operations) - len(done):
             result.notes.append(f"The model is not asked about {counted(refused, 'refused operation')}.")
@@ -166,7 +170,7 @@ class _OwnSpecification(Specification):
 
     def removable(self, operations: list[Operation]) -> list[list[Operation]]:
         """The model does not say which operations only read, so these are the ones that never changed a state."""
-        return [[each] for each in operations if not self._changes.get(self.call(each))]
+        return [[operation] for operation in operations if not self._changes.get(self.call(operation))]
 
     def describe(self, state: Any) -> str:
         try:
@@ -210,7 +214,7 @@ class _OwnSpecification(Specification):
         if kind in (set, frozenset):
             return kind, frozenset(map(self._frozen, value))
         # Anything else consists of the parts from which `deepcopy` builds it again.
-        return kind, *(self._frozen([*each] if isinstance(each, Iterator) else each) for each in value.__reduce_ex__(4))
+        return kind, *(self._frozen([*part] if isinstance(part, Iterator) else part) for part in value.__reduce_ex__(4))
 
     def _failure(self, function: str, what: str, operation: Operation | None = None, state: int = 0) -> BadInput:
         if operation is not None:

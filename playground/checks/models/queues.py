@@ -20,46 +20,54 @@ class _Traffic:
     def __init__(self, operations: list[Operation], terms: Terms) -> None:
         self.enqueues: dict[Atom, list[Operation]] = {}
         self.deliveries: dict[Atom, list[Operation]] = {}
-        self.unanswered = [each for each in operations if each.f != "enqueue" and each.outcome == "info"]
-        for each in operations:
-            if each.f == "enqueue" and each.outcome != "fail":
-                self.enqueues.setdefault(atom(each.argument), []).append(each)
-        for each in terms.in_time(sorted(operations, key=end_of)):
-            if each.f != "enqueue" and each.result is not None:
-                for value in elements(plain(each.result), each) if each.f == "drain" else [atom(each.result)]:
-                    self.deliveries.setdefault(value, []).append(each)
+        self.unanswered = [
+            operation for operation in operations if operation.f != "enqueue" and operation.outcome == "info"
+        ]
+        for operation in operations:
+            if operation.f == "enqueue" and operation.outcome != "fail":
+                self.enqueues.setdefault(atom(operation.argument), []).append(operation)
+        for operation in terms.in_time(sorted(operations, key=end_of)):
+            if operation.f != "enqueue" and operation.result is not None:
+                for value in (
+                    elements(plain(operation.result), operation) if operation.f == "drain" else [atom(operation.result)]
+                ):
+                    self.deliveries.setdefault(value, []).append(operation)
 
     def surplus(self, may_repeat: bool) -> Iterator[Proof]:
         """Deliveries for which no enqueue was left."""
         for value, deliveries in self.deliveries.items():
             enqueues = self.enqueues.get(value, [])
-            for count, each in enumerate(deliveries[:1] if may_repeat else deliveries):
-                if count >= len(enqueues) or end_of(each) < enqueues[count].began:
+            for count, delivery in enumerate(deliveries[:1] if may_repeat else deliveries):
+                if count >= len(enqueues) or end_of(delivery) < enqueues[count].began:
                     anomaly, what = ("duplicate", "more often than it") if count else ("unexpected", "although none")
                     sentence = f"{short(value)} was dequeued {what} had been enqueued"
-                    yield Proof.of(anomaly, sentence, each, *deliveries[:count], *enqueues[: count + 1])
+                    yield Proof.of(anomaly, sentence, delivery, *deliveries[:count], *enqueues[: count + 1])
                     break
 
     def missing(self, before: int) -> list[Operation]:
         """The enqueues that were acknowledged before a position and never delivered."""
         found: list[Operation] = []
         for value, enqueues in self.enqueues.items():
-            found += [each for each in enqueues if end_of(each) < before][len(self.deliveries.get(value, ())) :]
+            found += [enqueue for enqueue in enqueues if end_of(enqueue) < before][
+                len(self.deliveries.get(value, ())) :
+            ]
         return found
 
 
 def _lost(enqueues: list[Operation], drains: list[Operation]) -> Iterator[Proof]:
-    for each in enqueues:
-        yield Proof.of("lost", f"{short(atom(each.argument))} was enqueued but never dequeued", *drains[-1:], each)
+    for enqueue in enqueues:
+        yield Proof.of(
+            "lost", f"{short(atom(enqueue.argument))} was enqueued but never dequeued", *drains[-1:], enqueue
+        )
 
 
 def check_queue(operations: list[Operation], terms: Terms, total: bool = False) -> HistoryResult:
     """The model queue: each element comes out at most once, and by the last drain, unless an unanswered dequeue took
     it. With `total`, Jepsen's total-queue: each comes out at least once."""
     traffic = _Traffic(operations, terms)
-    drains = [each for each in operations if each.f == "drain" and each.outcome == "ok"]
+    drains = [operation for operation in operations if operation.f == "drain" and operation.outcome == "ok"]
     missing = traffic.missing(NEVER if total else drains[-1].began if drains else 0)
-    unanswered = Counter(each.f for each in traffic.unanswered)
+    unanswered = Counter(operation.f for operation in traffic.unanswered)
     if not total and (unanswered["drain"] or len(missing) <= unanswered["dequeue"]):
         missing = []
     proofs = [*traffic.surplus(may_repeat=total), *_lost(missing, drains)]
@@ -83,7 +91,7 @@ class _Fifo(Specification):
             for value, found in traffic.deliveries.items()
         }
         """The earliest and the latest position at which each value leaves the queue."""
-        self.leaves[DEAD] = min((each.began for each in traffic.unanswered), default=NEVER), NEVER
+        self.leaves[DEAD] = min((operation.began for operation in traffic.unanswered), default=NEVER), NEVER
 
     def call(self, operation: Operation) -> tuple[str, Hashable]:
         if operation.f == "enqueue":
@@ -118,22 +126,24 @@ def check_fifo_queue(operations: list[Operation], terms: Terms) -> HistoryResult
 
 def _overtaken(operations: list[Operation], traffic: _Traffic, queue: _Fifo) -> Iterator[Proof]:
     """Dequeues that returned a later element, or none, while an earlier one was certainly in the queue."""
-    ended = sorted((each for each in operations if each.f == "enqueue" and each.outcome == "ok"), key=end_of)[::-1]
+    ended = sorted(
+        (operation for operation in operations if operation.f == "enqueue" and operation.outcome == "ok"), key=end_of
+    )[::-1]
     stays_until = 0
     ahead = operations[0]
-    for each in operations:
-        while ended and end_of(ended[-1]) < each.began:
+    for operation in operations:
+        while ended and end_of(ended[-1]) < operation.began:
             if (earliest := queue.leaves[queue.call(ended[-1])[1]][0]) > stays_until:
                 stays_until = earliest
                 ahead = ended[-1]
             ended.pop()
-        (f, value) = queue.call(each)
+        (f, value) = queue.call(operation)
         first = atom(ahead.argument)
         evidence = ahead, *traffic.deliveries.get(first, ())[:1]
-        if f == "enqueue" and each.outcome != "fail" and queue.leaves[value][1] < stays_until:
-            sentence = f"{short(atom(each.argument))} was enqueued after {short(first)} but dequeued before it"
-            yield Proof.of("reordered", sentence, traffic.deliveries[atom(each.argument)][0], each, *evidence)
-        elif f == "dequeue" and value is None and end_of(each) < stays_until:
+        if f == "enqueue" and operation.outcome != "fail" and queue.leaves[value][1] < stays_until:
+            sentence = f"{short(atom(operation.argument))} was enqueued after {short(first)} but dequeued before it"
+            yield Proof.of("reordered", sentence, traffic.deliveries[atom(operation.argument)][0], operation, *evidence)
+        elif f == "dequeue" and value is None and end_of(operation) < stays_until:
             yield Proof.of(
-                "not-empty", f"a dequeue found nothing while {short(first)} was in the queue", each, *evidence
+                "not-empty", f"a dequeue found nothing while {short(first)} was in the queue", operation, *evidence
             )

@@ -41,16 +41,20 @@ def _blank(accesses: Iterable[Access]) -> tuple[Atom, int] | None:
     changed: dict[Atom, int] = {}
     written: dict[tuple[Atom, Atom], int] = {}
     early = []
-    for each, writes, key, value in accesses:
+    for operation, writes, key, value in accesses:
         if writes:
-            changed[key] = min(changed.get(key, NEVER), end_of(each))
+            changed[key] = min(changed.get(key, NEVER), end_of(operation))
             if value in BLANKS:
-                written.setdefault((key, value), each.began)
+                written.setdefault((key, value), operation.began)
         elif value is None:
             return None
-        elif value in BLANKS and each.began < changed.get(key, NEVER):
-            early.append((each, key, value))
-    found = ((value, end_of(each)) for each, key, value in early if end_of(each) < written.get((key, value), NEVER))
+        elif value in BLANKS and operation.began < changed.get(key, NEVER):
+            early.append((operation, key, value))
+    found = (
+        (value, end_of(operation))
+        for operation, key, value in early
+        if end_of(operation) < written.get((key, value), NEVER)
+    )
     return next(found, None)
 
 
@@ -73,11 +77,11 @@ def _initial(accesses: Iterable[Access], terms: Terms) -> tuple[Any, list[str], 
 
 
 def _accesses(operations: list[Operation]) -> Iterator[Access]:
-    for each in operations:
-        if each.outcome == "ok" and observes(each):
-            yield each, False, each.key, expected(each)
-        if changes(each):
-            yield each, True, each.key, arguments(each)[1]
+    for operation in operations:
+        if operation.outcome == "ok" and observes(operation):
+            yield operation, False, operation.key, expected(operation)
+        if changes(operation):
+            yield operation, True, operation.key, arguments(operation)[1]
 
 
 def _ignores_nil(accesses: Iterable[Access], terms: Terms) -> bool:
@@ -89,17 +93,23 @@ def _ignores_nil(accesses: Iterable[Access], terms: Terms) -> bool:
 
 def check_registers(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The models kv, register, cas-register and append."""
-    for place, each in enumerate(operations):
-        if each.f == "cas" and not isinstance(each.argument, tuple):
-            raise BadLine(each.began, f'a cas needs "value": [old, new], not {shown(plain(each.argument))}')
-        if each.f == "append" and not isinstance(each.argument, str):
-            raise BadLine(each.began, f'an append needs a string as "value", not {shown(plain(each.argument))}')
-        if each.f == "delete":
-            operations[place] = replace(each, f="put", argument=None, result=None)
-    if not terms.doubts_refusals or not any(each.outcome == "refused" for each in operations):
+    for place, operation in enumerate(operations):
+        if operation.f == "cas" and not isinstance(operation.argument, tuple):
+            raise BadLine(operation.began, f'a cas needs "value": [old, new], not {shown(plain(operation.argument))}')
+        if operation.f == "append" and not isinstance(operation.argument, str):
+            raise BadLine(
+                operation.began, f'an append needs a string as "value", not {shown(plain(operation.argument))}'
+            )
+        if operation.f == "delete":
+            operations[place] = replace(operation, f="put", argument=None, result=None)
+    if not terms.doubts_refusals or not any(operation.outcome == "refused" for operation in operations):
         return _check_keys(operations, terms)
     result = _check_keys(
-        [replace(each, outcome="fail") if each.outcome == "refused" else each for each in operations], terms
+        [
+            replace(operation, outcome="fail") if operation.outcome == "refused" else operation
+            for operation in operations
+        ],
+        terms,
     )
     if result.holds and _check_keys(operations, replace(terms, explain=False)).holds is False:
         advice = "Knossos reads a failed cas so, while in Porcupine it has found another value"
@@ -109,7 +119,7 @@ def check_registers(operations: list[Operation], terms: Terms) -> HistoryResult:
 
 def _check_keys(operations: list[Operation], terms: Terms) -> HistoryResult:
     if ignores_nil := _ignores_nil(_accesses(operations), terms):
-        operations = [each for each in operations if each.f != "get" or each.result is not None]
+        operations = [operation for operation in operations if operation.f != "get" or operation.result is not None]
     initial, notes, guess = _initial(_accesses(operations), terms)
     if ignores_nil and not terms.ignore_nil_reads:
         guess = Guess("reads of null are ignored", False, "--ignore-nil-reads states that")
@@ -129,7 +139,11 @@ def _check_keys(operations: list[Operation], terms: Terms) -> HistoryResult:
         possible = [msgspec.Raw(value.encode()) for value in witness.possible]
         facts["witness"] = {"possible": possible, "prefix": witness.prefix, "minimal": witness.minimal}
     result = HistoryResult(found.holds, [proof_of(witness)] if witness else [], notes, facts)
-    if result.holds and ignores_nil and not any(each.outcome != "info" and observes(each) for each in operations):
+    if (
+        result.holds
+        and ignores_nil
+        and not any(operation.outcome != "info" and observes(operation) for operation in operations)
+    ):
         return replace(result, holds=None, vacuous="no read returned a value")
     return replace(result, guess=guess if result.holds else None)
 
@@ -166,7 +180,7 @@ class _Registers(Specification):
 
     def removable(self, operations: list[Operation]) -> list[list[Operation]]:
         """Each transaction with all that may have read its writes, and theirs in turn, unless these are many."""
-        calls = [self.call(each) for each in operations]
+        calls = [self.call(operation) for operation in operations]
         readers: dict[tuple[int, Atom], list[int]] = {}
         for number, call in enumerate(calls):
             for writes, place, value in call:
@@ -178,10 +192,10 @@ class _Registers(Specification):
             for number in islice(group, LARGEST_GROUP):
                 found = (readers[place, value] for writes, place, value in calls[number] if writes)
                 later = (
-                    (other for other in reversed(each) if end_of(operations[other]) > start_of(operations[number]))
-                    for each in found
+                    (other for other in reversed(indexes) if end_of(operations[other]) > start_of(operations[number]))
+                    for indexes in found
                 )
-                onlookers = {other for each in later for other in islice(each, LARGEST_GROUP + 1)}
+                onlookers = {other for indexes in later for other in islice(indexes, LARGEST_GROUP + 1)}
                 group += sorted(onlookers - set(group)) if len(group) <= LARGEST_GROUP else ()
         return [[operations[number] for number in group] for group in groups if len(group) <= LARGEST_GROUP]
 
@@ -202,17 +216,23 @@ class _Registers(Specification):
 
 def check_multi_register(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model multi-register. Values may be written any number of times."""
-    done = [each for each in operations if each.outcome != "fail"]
-    accesses = [(each, writes, key, element(value)) for each in done for writes, key, value in steps_of(each, WRITES)]
+    done = [operation for operation in operations if operation.outcome != "fail"]
+    accesses = [
+        (operation, writes, key, element(value))
+        for operation in done
+        for writes, key, value in steps_of(operation, WRITES)
+    ]
     if not (altered := from_proofs(altered_steps(done))).holds:
         return altered
     initial, notes, guess = _initial(accesses, terms)
-    asked = [key for each in done for _, key, _ in steps_of(replace(each, outcome="info"), WRITES)]
+    asked = [key for operation in done for _, key, _ in steps_of(replace(operation, outcome="info"), WRITES)]
     registers = _Registers([key for _, _, key, _ in accesses] + asked, initial, terms.ignore_nil_reads)
     # A transaction with an unknown end whose writes nobody read may as well have done nothing.
     read = {(key, value) for _, writes, key, value in accesses if not writes}
-    seen = {each.began for each, writes, key, value in accesses if writes and (key, value) in read}
-    result = linearizable(registers, [each for each in done if each.outcome == "ok" or each.began in seen], terms)
+    seen = {operation.began for operation, writes, key, value in accesses if writes and (key, value) in read}
+    result = linearizable(
+        registers, [operation for operation in done if operation.outcome == "ok" or operation.began in seen], terms
+    )
     notes += [NIL_IGNORED] if terms.ignore_nil_reads else []
     return replace(
         result, notes=notes + result.notes, keys=len(registers.places), guess=guess if result.holds else None

@@ -30,7 +30,11 @@ Clock = dict[object, tuple[int, int]]
 
 def check_sessions(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model session."""
-    done = [each for each in operations if each.outcome == "ok" or (each.f, each.outcome) == ("put", "info")]
+    done = [
+        operation
+        for operation in operations
+        if operation.outcome == "ok" or (operation.f, operation.outcome) == ("put", "info")
+    ]
     return from_proofs(islice(_Sessions(done, terms).violations(), 1))
 
 
@@ -45,12 +49,14 @@ class _Sessions:
         self.writers: dict[tuple[Atom, Atom], int] = {}
         self.writes: dict[object, dict[Atom, list[int]]] = {}
         """By session and key."""
-        for place, each in enumerate(operations):
-            if each.f == "put":
-                value = atom(each.argument)
-                if self.writers.setdefault((each.key, value), place) != place or value == self.initial:
-                    raise BadLine(each.began, f"the key had {short(value)} before, and this model needs unique writes")
-                self.writes.setdefault(self._session(place), {}).setdefault(each.key, []).append(place)
+        for place, operation in enumerate(operations):
+            if operation.f == "put":
+                value = atom(operation.argument)
+                if self.writers.setdefault((operation.key, value), place) != place or value == self.initial:
+                    raise BadLine(
+                        operation.began, f"the key had {short(value)} before, and this model needs unique writes"
+                    )
+                self.writes.setdefault(self._session(place), {}).setdefault(operation.key, []).append(place)
         for first, then in process_order(operations):
             link(self.graph, first, then, SESSION)
 
@@ -63,11 +69,11 @@ class _Sessions:
 
     def violations(self) -> Iterator[Proof]:
         """Only the first is meaningful: each stage relies on those before it."""
-        for place, each in enumerate(self.operations):
-            if each.f == "get" and (source := self._source(place)) is not None:
+        for place, operation in enumerate(self.operations):
+            if operation.f == "get" and (source := self._source(place)) is not None:
                 link(self.graph, source, place, READ_FROM)
-            elif each.f == "get" and atom(each.result) != self.initial:
-                yield Proof.of("garbage-read", f"{short(each.result)} was read and never written", each)
+            elif operation.f == "get" and atom(operation.result) != self.initial:
+                yield Proof.of("garbage-read", f"{short(operation.result)} was read and never written", operation)
         for cycle in cycles(self.graph, through=READ_FROM):
             yield Proof.of("writes-follow-reads", "a read saw a write that depends on this read", *self._turns(cycle))
         because: dict[tuple[int, int], int] = {}
@@ -142,4 +148,4 @@ class _Sessions:
             rule = "writes-follow-reads"
             how = "its session had seen a write that followed a read of"
         sentence = f"the {words(read)} of line {read.began} is out of date: {how} {short(atom(write.argument))}"
-        return Proof.of(rule, sentence, read, *(each for way in ways for each in way), *self._turns(cycle))
+        return Proof.of(rule, sentence, read, *(operation for way in ways for operation in way), *self._turns(cycle))

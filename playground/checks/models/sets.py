@@ -24,19 +24,19 @@ class _Set:
 
     def __init__(self, operations: list[Operation], terms: Terms) -> None:
         self.terms = terms
-        self.reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
-        self.finals = [each for each in self.reads if FINAL in each.details] or self.reads[-1:]
+        self.reads = [operation for operation in operations if operation.f == "read" and operation.outcome == "ok"]
+        self.finals = [read for read in self.reads if FINAL in read.details] or self.reads[-1:]
         self.adds: dict[Atom, Operation] = {}
         """The first add of each element that may have happened, or else one that failed."""
         self.known: dict[Atom, Operation] = {}
         """The first operation to show that each element is in the set."""
-        for each in operations:
-            if each.f == "add":
-                value = atom(each.argument)
+        for operation in operations:
+            if operation.f == "add":
+                value = atom(operation.argument)
                 if value not in self.adds or self.adds[value].outcome == "fail":
-                    self.adds[value] = each
-                if each.outcome == "ok":
-                    self._learn(value, each)
+                    self.adds[value] = operation
+                if operation.outcome == "ok":
+                    self._learn(value, operation)
 
     def _learn(self, value: Atom, operation: Operation) -> None:
         self.known[value] = min(self.known.get(value, operation), operation, key=end_of)
@@ -91,7 +91,7 @@ def check_set(operations: list[Operation], terms: Terms, full: bool = False, may
         return HistoryResult(None, vacuous="no element is known to have been added")
     if stale:
         result.notes.append(f"{counted(len(stale), 'element')} appeared late; --consistency linearizable forbids that.")
-    if late := sum(end_of(each) > end_of(history.finals[-1]) for each in history.known.values()):
+    if late := sum(end_of(operation) > end_of(history.finals[-1]) for operation in history.known.values()):
         result.notes.append(f"No read follows the last {counted(late, 'add')}.")
     return result
 
@@ -100,9 +100,10 @@ def check_ids(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model unique-ids."""
     first: dict[Atom, Operation] = {}
     return from_proofs(
-        Proof.of("duplicate", f"the id {short(each.result)} was issued twice", each, earlier)
-        for each in terms.in_time(operations)
-        if each.outcome == "ok" and (earlier := first.setdefault(atom(each.result), each)) is not each
+        Proof.of("duplicate", f"the id {short(operation.result)} was issued twice", operation, earlier)
+        for operation in terms.in_time(operations)
+        if operation.outcome == "ok"
+        and (earlier := first.setdefault(atom(operation.result), operation)) is not operation
     )
 
 
@@ -114,5 +115,9 @@ def check_echo(operations: list[Operation], terms: Terms) -> HistoryResult:
         answer = plain(operation.result)
         return bool(answer == sent or (isinstance(answer, dict) and answer.get("echo") == sent))
 
-    wrong = (each for each in terms.in_time(operations) if each.outcome == "ok" and not is_echo(each))
-    return from_proofs(Proof.of("wrong-echo", "the response does not match the request", each) for each in wrong)
+    wrong = (
+        operation for operation in terms.in_time(operations) if operation.outcome == "ok" and not is_echo(operation)
+    )
+    return from_proofs(
+        Proof.of("wrong-echo", "the response does not match the request", operation) for operation in wrong
+    )

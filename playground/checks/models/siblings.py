@@ -24,12 +24,12 @@ OPERATIONS = ("get", "put", "delete")
 def looks_like_siblings(operations: Iterable[Operation]) -> bool:
     """Whether gets found lists although no write wrote one, which is impossible with one copy of the data."""
     found = False
-    for each in operations:
-        if each.f == "get" and each.outcome == "ok":
-            found = found or _is_list(each.result)
-            if each.result is not None and not _is_list(each.result):
+    for operation in operations:
+        if operation.f == "get" and operation.outcome == "ok":
+            found = found or _is_list(operation.result)
+            if operation.result is not None and not _is_list(operation.result):
                 return False
-        elif each.f not in OPERATIONS or _is_list(each.argument):
+        elif operation.f not in OPERATIONS or _is_list(operation.argument):
             return False
     return found
 
@@ -40,7 +40,7 @@ def _is_list(value: object) -> bool:
 
 def check_siblings(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model siblings, for one key."""
-    gets = (each for each in operations if each.f == "get" and each.outcome == "ok")
+    gets = (operation for operation in operations if operation.f == "get" and operation.outcome == "ok")
     return from_proofs(filter(None, map(_Key(operations).check, terms.in_time(gets))))
 
 
@@ -53,21 +53,21 @@ class _Writes:
 
     def last_end(self, get: Operation) -> int:
         """The latest end of those that the get may have seen; -1 if there are none."""
-        return self._ends[bisect_left(self.writes, end_of(get), key=lambda each: each.began)]
+        return self._ends[bisect_left(self.writes, end_of(get), key=lambda write: write.began)]
 
 
 class _Key:
     """The writes of one key."""
 
     def __init__(self, operations: list[Operation]) -> None:
-        writes = [each for each in operations if each.f != "get" and each.outcome != "fail"]
+        writes = [operation for operation in operations if operation.f != "get" and operation.outcome != "fail"]
         puts: dict[Atom, list[Operation]] = {}
-        for each in writes:
-            if each.f == "put":
-                puts.setdefault(atom(each.argument), []).append(each)
+        for write in writes:
+            if write.f == "put":
+                puts.setdefault(atom(write.argument), []).append(write)
         self.puts = {value: _Writes(found) for value, found in puts.items()}
-        self.deletes = _Writes([each for each in writes if each.f == "delete"])
-        self.ended = sorted((each for each in writes if each.outcome == "ok"), key=end_of)
+        self.deletes = _Writes([write for write in writes if write.f == "delete"])
+        self.ended = sorted((write for write in writes if write.outcome == "ok"), key=end_of)
         self.newest = list(accumulate(self.ended, _newer))
         """For each write in `ended`, the newest write among it and its predecessors."""
 

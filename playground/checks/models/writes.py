@@ -34,23 +34,27 @@ def settle_results(operations: list[Operation], ignore: bool) -> list[str]:
     """Decide in place what each write wrote. Returns notes. Raises BadLine, unless the results are to be ignored."""
     places = [
         place
-        for place, each in enumerate(operations)
-        if each.result is not None and each.f in WRITES and each.result != each.argument
+        for place, operation in enumerate(operations)
+        if operation.result is not None and operation.f in WRITES and operation.result != operation.argument
     ]
     if not places or ignore:
         return []
-    read = {each.result for each in operations if each.f == "get" and isinstance(each.result, Compound)}
-    read -= {each.argument for each in operations if isinstance(each.argument, Compound)}
+    read = {
+        operation.result for operation in operations if operation.f == "get" and isinstance(operation.result, Compound)
+    }
+    read -= {operation.argument for operation in operations if isinstance(operation.argument, Compound)}
     is_kept = any(operations[place].f == "put" and operations[place].result in read for place in places)
     for place in places:
-        each = operations[place]
-        if _contradicts(each):
-            asked = shown(plain(each.argument))
-            answer = shown(plain(each.result))
-            values = f"{answer}, but its invocation in line {each.began} has {asked}"
-            raise BadLine(each.ended or 0, f"this {each.f} ends with {values}; --ignore-write-results takes the latter")
-        if is_kept and each.f == "put":
-            operations[place] = replace(each, argument=each.result, result=None)
+        write = operations[place]
+        if _contradicts(write):
+            asked = shown(plain(write.argument))
+            answer = shown(plain(write.result))
+            values = f"{answer}, but its invocation in line {write.began} has {asked}"
+            raise BadLine(
+                write.ended or 0, f"this {write.f} ends with {values}; --ignore-write-results takes the latter"
+            )
+        if is_kept and write.f == "put":
+            operations[place] = replace(write, argument=write.result, result=None)
     which = "completion counts, because reads return it" if is_kept else "invocation counts"
     where = f"{counted(len(places), 'write')}, first in line {operations[places[0]].ended}"
     return [f"The completion has another value than the invocation in {where}; the {which}."]

@@ -68,13 +68,13 @@ def steps_of(operation: Operation, writes: tuple[str, ...]) -> list[Step]:
 
 def altered_steps(operations: Iterable[Operation]) -> Iterator[Proof]:
     """The transactions whose completion has other steps than their invocation."""
-    for each in operations:
-        if each.outcome == "ok" and each.f in WITH_STEPS and each.result != each.argument:
-            asked = plain(each.argument)
-            done = plain(each.result)
+    for operation in operations:
+        if operation.outcome == "ok" and operation.f in WITH_STEPS and operation.result != operation.argument:
+            asked = plain(operation.argument)
+            done = plain(operation.result)
             if isinstance(asked, list) and isinstance(done, list) and not _answers(asked, done):
                 clause = f"a transaction asked for {shown(asked)}, and was acknowledged as {shown(done)}"
-                yield Proof.of(ALTERED, clause, each)
+                yield Proof.of(ALTERED, clause, operation)
 
 
 def _answers(asked: list[Any], done: list[Any]) -> bool:
@@ -100,13 +100,13 @@ class Analysis:
     def __init__(self, operations: list[Operation], writes: tuple[str, ...], terms: Terms) -> None:
         self.operations = operations
         self.terms = terms
-        self.steps = [steps_of(each, writes) for each in terms.in_time(operations)]
-        self.committed = [each.outcome == "ok" for each in operations]
+        self.steps = [steps_of(operation, writes) for operation in terms.in_time(operations)]
+        self.committed = [operation.outcome == "ok" for operation in operations]
         self.writers: dict[Atom, dict[Atom, int]] = {}
         """By key and value."""
         self.written: list[dict[Atom, list[Atom]]] = [{} for _ in operations]
         """For each transaction, the values that it wrote to each key."""
-        self.proofs = {each.anomaly: each for each in islice(altered_steps(terms.in_time(operations)), 1)}
+        self.proofs = {proof.anomaly: proof for proof in islice(altered_steps(terms.in_time(operations)), 1)}
         self.unordered: dict[Atom, dict[int, list[int]]] = {}
         """By key: the committed writers whose order the reads may leave open, each with the readers of its version."""
         self._graph: Graph = [{} for _ in operations]
@@ -162,7 +162,7 @@ class Analysis:
         writers = {place: reason for place, reason in writers.items() if self.committed[place]}
         if len(readers) * len(writers) > DENSE * (len(readers) + len(writers)):
             self._bundles.append(Bundle(readers, writers))
-            readers = [each for each in dict.fromkeys(readers) if each in writers][:2]
+            readers = [reader for reader in dict.fromkeys(readers) if reader in writers][:2]
         for reader in readers:
             for writer, (why, values) in writers.items():
                 self.depend(reader, writer, RW, why, *values)
@@ -239,7 +239,7 @@ class Analysis:
             return True, []  # Any order will do in which the reads point forwards.
         if not self._has_choices(banned) and ("G-single" in banned or "G-single" not in self.proofs):
             return True, []
-        ends = [each.ended or each.began for each in self.operations]
+        ends = [operation.ended or operation.began for operation in self.operations]
         likely = sorted(range(len(ends)), key=ends.__getitem__)
         steps = terms.steps or STEPS + STEPS_PER_TRANSACTION * len(ends)
         for suffix, order in reversed(ORDERS.items()):  # A stronger model leaves fewer choices, and often holds too.
@@ -259,7 +259,9 @@ class Analysis:
         rivals = [writers for writers in self.unordered.values() if len(writers) > 1]
         order = max(order for suffix, order in ORDERS.items() if f"G0{suffix}" in banned)
         component = components(with_hubs(self._graph, self._bundles), WW | WR | RW | order) if rivals else []
-        return any(any(each.values()) or len({component[place] for place in each}) < len(each) for each in rivals)
+        return any(
+            any(writers.values()) or len({component[place] for place in writers}) < len(writers) for writers in rivals
+        )
 
     def _without_order(self, dead_ends: list[DeadEnd]) -> Proof:
         reasons = [
@@ -268,7 +270,7 @@ class Analysis:
             for key, first, then, cycle in dead_ends[:MOST_DEAD_ENDS]
         ]
         more = [f"There are {len(dead_ends):,} such cases."] if len(dead_ends) > len(reasons) else []
-        places = sorted({place for each in dead_ends for place in (each.first, each.then, *each.cycle)})
+        places = sorted({place for dead_end in dead_ends for place in (dead_end.first, dead_end.then, *dead_end.cycle)})
         operations = tuple(self.operations[place] for place in places)
         sentence = f"{NO_ORDER}: no read shows the order of some writes, and every order of them closes a cycle."
         return Proof(NO_ORDER, sentence, operations, operations[-1], (*reasons, *more))

@@ -29,7 +29,7 @@ class Bundle(NamedTuple):
 
         The caller gives two of those their own edges. That is enough, because two already form a cycle.
         """
-        return [each for each in self.readers if each not in self.writers]
+        return [reader for reader in self.readers if reader not in self.writers]
 
 
 Edge = tuple[int, int, Bundle]
@@ -37,7 +37,7 @@ Edge = tuple[int, int, Bundle]
 
 def with_hubs(graph: Graph, bundles: Sequence[Bundle]) -> Graph:
     """A copy of the graph with a hub for each bundle."""
-    return _extended(graph, ((each.only_readers, each.writers) for each in bundles)) if bundles else graph
+    return _extended(graph, ((bundle.only_readers, bundle.writers) for bundle in bundles)) if bundles else graph
 
 
 def _extended(graph: Graph, hubs: Iterable[tuple[Iterable[int], Iterable[int]]]) -> Graph:
@@ -59,12 +59,12 @@ def edges_on_cycles(
         if not (cycle := next(cycles(plain, flow | RW, RW), [])):
             return
         yield from _through_hubs(cycle, len(graph), bundles, 1)
-        hubs = (([2 * at for at in each.readers], [2 * to + 1 for to in each.writers]) for each in bundles)
+        hubs = (([2 * at for at in bundle.readers], [2 * to + 1 for to in bundle.writers]) for bundle in bundles)
         doubled = _extended(without_adjacent_rw(graph, flow), hubs)
         if cycle := next(cycles(doubled, through=RW), []):
             yield from _through_hubs(cycle, 2 * len(graph), bundles, 2)
             component = components(graph, flow)
-            singles = (_single(graph, flow, component, each) for each in in_time(bundles))
+            singles = (_single(graph, flow, component, bundle) for bundle in in_time(bundles))
             if edge := next(filter(None, singles), None):
                 yield edge
 
@@ -78,8 +78,8 @@ def _through_hubs(cycle: list[int], first_hub: int, bundles: Sequence[Bundle], w
 def _single(graph: Graph, flow: int, component: list[int], bundle: Bundle) -> Edge | None:
     """An edge of the bundle from whose writer a path without rw edges leads back to its reader."""
     readers = set(bundle.readers)
-    least = min(component[each] for each in bundle.readers)
-    origin = {each: each for each in bundle.writers}
+    least = min(component[reader] for reader in bundle.readers)
+    origin = {writer: writer for writer in bundle.writers}
     queue = list(origin)
     for vertex in queue:
         for target, kind in graph[vertex].items():

@@ -59,13 +59,15 @@ def level_named(name: str | None) -> str:
 @cache
 def weaker(level: str) -> frozenset[str]:
     """All models that this one includes."""
-    return frozenset(name for each in LEVELS[level][0].split() for name in (each, *weaker(each)))
+    return frozenset(
+        name for weaker_level in LEVELS[level][0].split() for name in (weaker_level, *weaker(weaker_level))
+    )
 
 
 @cache
 def forbidden(level: str) -> frozenset[str]:
     """All anomalies that this model forbids."""
-    return frozenset(name for each in (level, *weaker(level)) for name in LEVELS[each][1].split())
+    return frozenset(name for implied_level in (level, *weaker(level)) for name in LEVELS[implied_level][1].split())
 
 
 def boundary(anomalies: Collection[str], refuted: str = "") -> tuple[list[str], list[str]]:

@@ -28,12 +28,12 @@ def check_lists(operations: list[Operation], terms: Terms) -> HistoryResult:
     for place in terms.in_time(range(len(operations))):
         _follow(analysis, place, reads)
     lists = [_List(analysis, key, found) for key, found in reads.items()]
-    for each in lists:
-        each.check_reads()
-    for each in lists:  # Only now is it known which transactions have committed.
-        each.check_order()
-        each.add_dependencies()
-    seen = {each.key: each.seen for each in lists}
+    for key_list in lists:
+        key_list.check_reads()
+    for key_list in lists:  # Only now is it known which transactions have committed.
+        key_list.check_order()
+        key_list.add_dependencies()
+    seen = {key_list.key: key_list.seen for key_list in lists}
     for key, writers in analysis.writers.items():
         unseen = (place for value, place in writers.items() if value not in seen.get(key, ()))
         analysis.unordered[key] = {place: [] for place in unseen if analysis.committed[place]}

@@ -43,7 +43,7 @@ def analyse_registers(operations: list[Operation], terms: Terms) -> tuple[Histor
     if garbage is not None:
         result.holds = result.holds and None
         result.notes.append(f"{garbage.sentence} Elle allows that; --assume complete-history does not.")
-    return result, not any(None in each for each in analysis.writers.values())
+    return result, not any(None in writers for writers in analysis.writers.values())
 
 
 class _Register:

@@ -100,16 +100,18 @@ class VersionOrder:
         self._versions = versions
         self._width = 2 if snapshots else 1
         self._first_hub = self._width * len(likely)
-        self._hubs = [(each.readers if snapshots else each.only_readers, each.writers) for each in bundles]
-        places = {self._width * each + half: at for at, each in enumerate(likely) for half in range(self._width)}
+        self._hubs = [(bundle.readers if snapshots else bundle.only_readers, bundle.writers) for bundle in bundles]
+        places = {
+            self._width * transaction + half: at for at, transaction in enumerate(likely) for half in range(self._width)
+        }
         for hub, (readers, _) in enumerate(self._hubs, self._first_hub):  # It goes behind its last reader.
-            places[hub] = max((places[self._commit(each)] for each in readers), default=0)
+            places[hub] = max((places[self._commit(reader)] for reader in readers), default=0)
         self._order = _Order(sorted(places, key=places.__getitem__))
         self._choices: list[_Choice] = []
         self.dead_ends: list[DeadEnd] = []
         """After the verdict False: cycles of which every order has one."""
-        for each in likely if snapshots else ():
-            self._order.add(self._snapshot(each), self._commit(each), KNOWN)
+        for transaction in likely if snapshots else ():
+            self._order.add(self._snapshot(transaction), self._commit(transaction), KNOWN)
 
     def _snapshot(self, transaction: int) -> int:
         return self._width * transaction
@@ -145,8 +147,8 @@ class VersionOrder:
                 elif kind & RW:
                     yield self._snapshot(first), self._commit(then)
         for hub, (readers, writers) in enumerate(self._hubs, self._first_hub):
-            yield from ((self._snapshot(each), hub) for each in readers)
-            yield from ((hub, self._commit(each)) for each in writers)
+            yield from ((self._snapshot(reader), hub) for reader in readers)
+            yield from ((hub, self._commit(writer)) for writer in writers)
 
     def _time(self, transaction: int) -> int:
         return self._order.place[self._commit(transaction)]
@@ -165,9 +167,11 @@ class VersionOrder:
     def _contradictions(self) -> list[tuple[Atom, int, int]]:
         """The successive writes that cannot be where the present order has them, the earliest first."""
         pairs = (
-            (key, *pair) for key, each in self._versions.items() for pair in pairwise(sorted(each, key=self._time))
+            (key, *pair)
+            for key, versions in self._versions.items()
+            for pair in pairwise(sorted(versions, key=self._time))
         )
-        return sorted((each for each in pairs if self._is_contradicted(*each)), key=lambda each: self._time(each[2]))
+        return sorted((pair for pair in pairs if self._is_contradicted(*pair)), key=lambda pair: self._time(pair[2]))
 
     def _make(self, choice: _Choice) -> _Conflict | None:
         depth = len(self._choices)

@@ -20,7 +20,7 @@ from playground.search.stored_story import story_of
 def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
     """Write the page. Returns 3 if a stored run is no longer the saved one."""
     output = Output("--html", html, force, runs)
-    names = [os.path.basename(each) for each in runs]
+    names = [os.path.basename(path) for path in runs]
     names = [
         f"run {number}" if LINE.fullmatch(run) or address_in(run) or names.count(name) > 1 else name
         for number, (run, name) in enumerate(zip(runs, names, strict=True), 1)
@@ -30,7 +30,7 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
     found = {
         name: opened(run, seed, None, prefix, follows) for run, name, prefix in zip(runs, names, prefixes, strict=True)
     }
-    diverged = {name: each.saved_run() for name, each in found.items() if each.divergence}
+    diverged = {name: open_run.saved_run() for name, open_run in found.items() if open_run.divergence}
     first = found[names[0]]
     if len(runs) == 1 and first.stored is not None and (told := story_of(first.stored)) is not None:
         from tui.filming.found import Film, film_page
@@ -38,11 +38,11 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
         content = film_page(Film(told, first.stored.recording), title).encode()
     else:
         title = title or getattr(first.run, "title", "") or "A recorded run"
-        content = page({name: each.run for name, each in found.items()}, title, diverged).encode()
+        content = page({name: open_run.run for name, open_run in found.items()}, title, diverged).encode()
     output.write(content)
     if not output.is_device:
         say(f"Wrote {visible(html)} ({len(content) // 1_000:,} kB); open it in a browser.")
-    return max(each.code for each in found.values())
+    return max(open_run.code for open_run in found.values())
 
 
 def serve_screen(scenario: str | None, seed: int | None, port: int) -> None:

@@ -56,12 +56,12 @@ def explain(run: Recording | Scenario, subject: str, at: str | None, expect: Exp
 def as_json(explanation: Explanation, notice: str = "") -> str:
     """Times are microseconds, and messages are given by their numbers. `notice` says that it is not the saved run."""
     reasons = [
-        _place(each)
-        | {"text": each.text, "source": each.source, "aside": each.aside}
-        | {"messages": [flight.number for flight in each.flights]}
-        for each in explanation.reasons
+        _place(reason)
+        | {"text": reason.text, "source": reason.source, "aside": reason.aside}
+        | {"messages": [flight.number for flight in reason.flights]}
+        for reason in explanation.reasons
     ]
-    story = [_place(each) | {"at": each.at, "text": each.said} for each in explanation.story]
+    story = [_place(reason) | {"at": reason.at, "text": reason.said} for reason in explanation.story]
     answer = {"why": explanation.heading, "summary": story, "reasons": reasons}
     return msgspec.json.encode(answer | ({"diverges": notice} if notice else {})).decode()
 
@@ -102,7 +102,7 @@ def traced(
             raise no_match
         return SEQUENCE_FORMATS[form](diagrams, notice)
     diagram = Diagram(Graph.of(recording), first, recording.until, only, notice)
-    if only and not diagram.flights and not any(each.turn for each in diagram.points):
+    if only and not diagram.flights and not any(point.turn for point in diagram.points):
         raise no_match
     return FORMATS[form](diagram)
 
@@ -114,7 +114,7 @@ def _reactions(recording: Recording, services: list[str], has_end: bool) -> list
     if since is None:
         return []
     until = recording.until if has_end else None
-    return [arranged(*reaction_in(recording, Keyframes(), each, since, until)) for each in services]
+    return [arranged(*reaction_in(recording, Keyframes(), service, since, until)) for service in services]
 
 
 def _sequence_diagrams(recording: Recording, since: int, only: str, unfolds: bool) -> Iterator[SequenceDiagram]:
@@ -127,7 +127,7 @@ def _sequence_diagrams(recording: Recording, since: int, only: str, unfolds: boo
             choice = everything(stretch)
         else:
             stretch, choice = reaction_in(recording, Keyframes(), service, since, recording.until)
-        if not words or choice.flights or any(each.point.turn for each in choice.marks):
+        if not words or choice.flights or any(mark.point.turn for mark in choice.marks):
             yield arranged(stretch, choice)
 
 
@@ -154,21 +154,25 @@ def blamed(
     recording = running.recording_before_settling if isinstance(run, Scenario) else run
     finding = check.violations[0]
     end = recording.until if finding.at is None or finding.lasting else min(finding.at, recording.until)
-    points = [each for each in points if each.at <= end and (not check.service or each.service in ("", check.service))]
+    points = [
+        point for point in points if point.at <= end and (not check.service or point.service in ("", check.service))
+    ]
     case = Case(recording, running.scenario.expect.settle, check.name, plant)
     play = partial(spread, fails, jobs=jobs)
     yield f"{check.name}: {finding}"
     for other_faults, title in enumerate(FUTURES):
         yield f"\nFutures with {title}:\n       from s    turn   failed   95% interval"
-        found = odds(case, [each.at for each in points], bool(other_faults), futures // 2, play)
-        for each in found:
-            interval = " to ".join(f"{bound:4.0%}" for bound in each.interval)
-            row = f"{each.at / 1e6:13.6f} {each.turns:7,}  {each.failed:2} of {each.futures}  {interval}"
-            yield f"{row}  {'#' * each.failed}".rstrip()
+        found = odds(case, [point.at for point in points], bool(other_faults), futures // 2, play)
+        for estimate in found:
+            interval = " to ".join(f"{bound:4.0%}" for bound in estimate.interval)
+            row = (
+                f"{estimate.at / 1e6:13.6f} {estimate.turns:7,}  {estimate.failed:2} of {estimate.futures}  {interval}"
+            )
+            yield f"{row}  {'#' * estimate.failed}".rstrip()
         yield from _conclusion(found, points)
     yield f"\nThe same run without each of its {counted(len(recording.interventions), 'command')} in turn:"
     needed = causes(case, play)
-    yield from (f"{each.at / 1e6:13.6f}  {each.text}" for each in needed)
+    yield from (f"{intervention.at / 1e6:13.6f}  {intervention.text}" for intervention in needed)
     yield "Removing any one of these commands makes the check pass." if needed else "No single command is a cause."
 
 
@@ -214,11 +218,11 @@ def _conclusion(found: list[Odds], points: list[Point]) -> Iterator[str]:
         )
         return
     before, after = rise
-    if not any(each.failed for each in found[:-1]):
+    if not any(estimate.failed for estimate in found[:-1]):
         yield "No future from an earlier moment failed. Before the last turns, the failure is too rare to measure."
     turns = counted(after.turns - before.turns, "turn")
     yield f"The failure rate jumps from {before.share:.0%} to {after.share:.0%} within {turns}:"
     within = points[before.turns : after.turns]
-    telling = [each for each in within if each.turn is None or each.actions] or within
-    telling = sorted(telling, key=lambda each: each.turn is not None)[:MOST_EVENTS]
-    yield from (f"{each.at / 1e6:13.6f}  {each}" for each in within if each in telling)
+    telling = [point for point in within if point.turn is None or point.actions] or within
+    telling = sorted(telling, key=lambda point: point.turn is not None)[:MOST_EVENTS]
+    yield from (f"{point.at / 1e6:13.6f}  {point}" for point in within if point in telling)

@@ -83,20 +83,22 @@ class FileVerdict(msgspec.Struct, frozen=True):
     @property
     def holds(self) -> Holds:
         """The worst of the verdicts."""
-        return worst(each.holds for each in self.results.values())
+        return worst(result.holds for result in self.results.values())
 
     def text(self, options: Options) -> str:
         """What the command prints."""
         if options.json:
             return self._json()
-        texts = {service: each.headline if options.quiet else each.text() for service, each in self.results.items()}
+        texts = {
+            service: result.headline if options.quiet else result.text() for service, result in self.results.items()
+        }
         if len(texts) == 1:
             return texts.popitem()[1]
         return "\n".join(f"{visible(service) or 'no service'}: {text}" for service, text in texts.items())
 
     def _json(self) -> str:
         """The result of a single service, or an object with the results of several by name."""
-        answers = {service: _answer(each) for service, each in self.results.items()}
+        answers = {service: _answer(result) for service, result in self.results.items()}
         head = {"history": self.name, "format": self.format, "verdict": as_verdict(self.holds)}
         return msgspec.json.encode(
             head | (answers.popitem()[1] if len(answers) == 1 else {"services": answers})
@@ -145,7 +147,7 @@ def check_files(files: tuple[str, ...], svg: str | None, html: str | None, force
 def _draw(files: list[FileVerdict], pictures: dict[str, Output]) -> None:
     from playground.checks.picture import results_html, results_svg
 
-    named = [(f"{file.name} {service}".strip(), each) for file in files for service, each in file.results.items()]
+    named = [(f"{file.name} {service}".strip(), result) for file in files for service, result in file.results.items()]
     for option, output in pictures.items():
         output.write((results_svg if option == "--svg" else results_html)(named).encode())
 
@@ -209,7 +211,9 @@ def _results(history: History, options: Options, own: OwnModel | None) -> dict[s
     results: dict[str, HistoryResult] = {}
     services = history.services or {"": []}
     if keys:  # Services that have none of the keys are left out, unless that is true of all.
-        having = (name for name, found in services.items() if any(edn.key_text(each.key) in keys for each in found))
+        having = (
+            name for name, found in services.items() if any(edn.key_text(operation.key) in keys for operation in found)
+        )
         services = {name: services[name] for name in having} or services
     for service, operations in services.items():
         try:
@@ -251,13 +255,13 @@ def _check_as_stated(
     levels = [terms.consistency]
     if name in ("list-append", "rw-register") and not terms.consistency and stated.consistency:
         named = list(map(level_named, stated.consistency))
-        levels = [each for each in named if not any(each in weaker(other) for other in named)]
+        levels = [level for level in named if not any(level in weaker(other) for other in named)]
         taken.append(f"the consistency {' and '.join(stated.consistency)}")
     results = [
-        check_operations(operations[:] if levels[1:] else operations, model, replace(terms, consistency=each), keys)
-        for each in levels
+        check_operations(operations[:] if levels[1:] else operations, model, replace(terms, consistency=level), keys)
+        for level in levels
     ]
-    result = min(results, key=lambda each: WORST_FIRST.index(each.holds))
+    result = min(results, key=lambda candidate: WORST_FIRST.index(candidate.holds))
     result.notes[:0] = [f"Taken from {stated.source}: {', '.join(taken)}."] if taken else []
     return result
 
@@ -281,7 +285,7 @@ def deadline(timeout: float | None) -> Callable[[], bool]:
 
 
 def _answer(result: HistoryResult) -> dict[str, Any]:
-    proofs = [_proof(each) for each in result.proofs]
+    proofs = [_proof(proof) for proof in result.proofs]
     return {
         "model": result.model,
         "verdict": as_verdict(result.holds),
@@ -292,7 +296,7 @@ def _answer(result: HistoryResult) -> dict[str, Any]:
         "guess": result.guess
         and {"assumed": result.guess.clause, "verdict_without": as_verdict(result.guess.otherwise)},
         "vacuous": result.vacuous or None,
-        "anomalies": [each.anomaly for each in result.proofs],
+        "anomalies": [proof.anomaly for proof in result.proofs],
         **result.facts,
         "witness": proofs[0] | result.facts.get("witness", {}) if proofs else None,
         "other_witnesses": proofs[1:],

@@ -81,7 +81,7 @@ class Comparison:
         self._request = request
         self._seeds = _seeds(str(self.usual_seeds) if request.seeds is None else request.seeds, seed, scenario.seed)
         self.scenarios = [_under(scenario, settings, design) for design in designs]
-        self._results: dict[str, dict[int, SeedResult]] = {each.typed: {} for each in self.scenarios}
+        self._results: dict[str, dict[int, SeedResult]] = {variant.typed: {} for variant in self.scenarios}
         is_as_written = not (settings or request.texts or scenario.chaos)
         self._question = f"{scenario.question} {scenario.story if is_as_written else ''}" if scenario.question else ""
         """What a script asks, with its comment unless other settings may have made that false."""
@@ -115,7 +115,7 @@ class Comparison:
     def _take_shortcuts(self) -> None:
         """All designs have the same checks, so that no cell says "passes" of one that was not made."""
         if any(self._designs) and not any(map(needs_invariants, self.scenarios)):
-            self.scenarios = [replace(each, is_lean=True) for each in self.scenarios]
+            self.scenarios = [replace(scenario, is_lean=True) for scenario in self.scenarios]
 
     def _distinct(self) -> list[Scenario]:
         """The scenarios that need runs of their own."""

@@ -52,7 +52,7 @@ class EachFault(Comparison):
             raise BadInput('--each-fault measures only simulated clients; for programs, use "playground test"')
         faults = [NO_FAULT, *single_faults(self._spec)]
         super().__init__(scenario, settings, [(fault.setting,) for fault in faults], request, seed)
-        self._faults = {each.typed: fault for each, fault in zip(self.scenarios, faults, strict=True)}
+        self._faults = {variant.typed: fault for variant, fault in zip(self.scenarios, faults, strict=True)}
         self._played = self._faults
         """By scenario: the fault whose runs stand for it."""
         self._cure: TriedCure | None = None
@@ -81,16 +81,18 @@ class EachFault(Comparison):
         # The zone's run stands for its server's, since only it says what is assumed of zones.
         self._played = {typed: fault.widest(self._spec) for typed, fault in self._faults.items()}
         if may_end_early(self.scenarios[0]):
-            self.scenarios = [replace(each, brief_fault=self._faults[each.typed]) for each in self.scenarios]
+            self.scenarios = [
+                replace(scenario, brief_fault=self._faults[scenario.typed]) for scenario in self.scenarios
+            ]
 
     def _distinct(self) -> list[Scenario]:
-        return [each for each in self.scenarios if self._played[each.typed] == self._faults[each.typed]]
+        return [scenario for scenario in self.scenarios if self._played[scenario.typed] == self._faults[scenario.typed]]
 
     def _try(self, cure: Cure, is_exact: bool) -> bool:
         """Run every fault again, since a cure for one can expose the cluster to another. Returns False after Ctrl-C."""
         trial = EachFault(self._scenario, (*self._settings, *cure.settings), self._request, self._seed)
         written = trial.scenarios[0].lines
-        trial.scenarios = [replace(each, lines=cured_lines(each.lines, cure)) for each in trial.scenarios]
+        trial.scenarios = [replace(scenario, lines=cured_lines(scenario.lines, cure)) for scenario in trial.scenarios]
         if not is_exact:
             trial._take_shortcuts()
         if not trial._sweep("mitigation runs"):
@@ -121,9 +123,14 @@ class EachFault(Comparison):
             "assumptions": list(map(str, report.assumptions())),
             "rows": [row._asdict() for row in report.rows],
             "stayed_down": [
-                {"fault": str(each.fault), "seed": each.run.seed, "service": each.service, "stoppages": each.stoppages}
-                for each in survey.harmful
-                if each.stoppages
+                {
+                    "fault": str(effect.fault),
+                    "seed": effect.run.seed,
+                    "service": effect.service,
+                    "stoppages": effect.stoppages,
+                }
+                for effect in survey.harmful
+                if effect.stoppages
             ],
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,

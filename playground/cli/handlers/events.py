@@ -42,7 +42,7 @@ class Recorder:
         """What only a measured run can count, for its report as JSON."""
         if self.traffic is None or self._session is None:
             return {}
-        elected = {name: each.elections for name, each in self._session.timelines.items()}
+        elected = {name: timeline.elections for name, timeline in self._session.timelines.items()}
         # `elections` is the earlier name. The figure of that name leaves out the first leader, and the settle phase.
         leaders = {"leaders_elected": elected, "elections": elected}
         return {**leaders, "disk_syncs": self._session.world.syncs, **self.traffic.facts()}
@@ -65,14 +65,14 @@ def chosen_events(
         if violated_at is None:
             tell("--around matched no events because no check reported a violation with a timestamp")
         lines = around(lines, violated_at, options.time()) if violated_at is not None else []
-    services = [each.name for each in spec.services]
+    services = [service.name for service in spec.services]
     selection = Selection((options.only or "").split(","), services, (*spec.nodes, *spec.clients))
-    lines = [each for each in lines if selection(each)]
+    lines = [line for line in lines if selection(line)]
     if file is not None:
         file.write(json_lines(lines))
     if not options.shown:
         return
-    shown = lines if options.routine else [each for each in lines if not selection.hides(each)]
+    shown = lines if options.routine else [line for line in lines if not selection.hides(line)]
     if shown:
         say("\n".join(text_lines(shown, len(services), options.ids)))
     if len(shown) < len(lines):

@@ -117,7 +117,7 @@ def _grade_class(book: Gradebook | LessonGradebook, folder: str, export: Export 
             os.makedirs(folder, exist_ok=True)
         except OSError as error:
             raise BadInput(f"cannot create {visible(folder)}: {error.strerror}; try another --reports path") from None
-        files = {each: Output("--reports", os.path.join(folder, each)) for each in book.report_names}
+        files = {name: Output("--reports", os.path.join(folder, name)) for name in book.report_names}
         filled = Output("--gradebook", os.path.join(folder, FILLED), True, (export.path,)) if export else None
         tell(f"Using layout {book.layout}: {LAYOUTS[book.layout]}. Override it with --layout.")
         tell(f"Grading {counted(len(files), 'submission')}. Writing reports to {visible(folder)}.")

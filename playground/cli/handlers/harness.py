@@ -88,7 +88,7 @@ class Flags(NamedTuple):
             shapes = {"constant": mean, "uniform": f"0ms..{2 * self.latency}ms", "exponential": f"exponential {mean}"}
             yield f"server_latency={shapes[self.latency_dist]}"
         faults = (self.nemesis or "").replace(",", " ").split()
-        if wrong := next((each for each in faults if each != "partition"), None):
+        if wrong := next((fault for fault in faults if fault != "partition"), None):
             hint = nearest(wrong, ["partition"]) or "; valid faults: partition (for others, use --with faults=kill)"
             raise BadInput(f'unknown --nemesis fault "{brief(wrong)}"{hint}')
         if faults:
@@ -148,8 +148,8 @@ def run_tests(
     """Run one seed after another until one does not pass. `given` has the other options. Returns the exit code."""
     if not program:
         raise BadInput("--bin requires the path to your program")
-    flags = Flags(*(given.pop(each) for each in Flags._fields))
-    log = Log(*(given.pop(each) for each in ("log_stderr", "log_net_send", "log_net_recv")))
+    flags = Flags(*(given.pop(field) for field in Flags._fields))
+    log = Log(*(given.pop(option) for option in ("log_stderr", "log_net_send", "log_net_recv")))
     program = os.path.expanduser(program)
     command = shlex.join((program, *arguments)) if arguments else program
     changes = ",".join((flags.changes(), *given.pop("varied")))

@@ -12,7 +12,7 @@ def list_sweeps(last: int, store: str | None, json: bool) -> None:
     with existing(store) as stored:
         found = stored.latest(last)
     if json:
-        say_json(dumps([facts(each) for each in found]))
+        say_json(dumps([facts(summary) for summary in found]))
     else:
         say(sweeps_text(found))
 
@@ -22,7 +22,7 @@ def list_runs(number: int | None, failed: bool, store: str | None, json: bool) -
     from playground.cli.handlers.sweep_files import print_json
 
     with existing(store) as stored:
-        summary = stored.summary(number or next((each.id for each in stored.latest(1)), 1))
+        summary = stored.summary(number or next((sweep.id for sweep in stored.latest(1)), 1))
         if json:
             print_json(stored, summary, failed)
         else:
@@ -36,7 +36,9 @@ def list_flaky(store: str | None, json: bool) -> int:
         flakes = list(stored.flakes())
         (repeated, across) = stored.repeated()
     if json:
-        say_json(dumps({"repeated": repeated, "across_pythons": across, "flaky": [each._asdict() for each in flakes]}))
+        say_json(
+            dumps({"repeated": repeated, "across_pythons": across, "flaky": [flake._asdict() for flake in flakes]})
+        )
     else:
         say(flaky_text(flakes, repeated, across))
     return int(bool(flakes))

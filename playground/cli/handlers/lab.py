@@ -10,7 +10,7 @@ from playground.io.terminal import say
 def show_or_start(name: str | None, folder: str | None) -> None:
     """List the labs, print the handout of one, or put it into a folder."""
     if name is None:
-        say("\n".join(f"{each.name:<15} {each.title}" for each in built_in()))
+        say("\n".join(f"{lab.name:<15} {lab.title}" for lab in built_in()))
     elif folder is None:
         say(find(name).handout.rstrip())
     else:

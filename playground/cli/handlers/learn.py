@@ -101,12 +101,12 @@ def _lesson_for(word: str) -> str:
 
 def _mode(options: dict[str, Any]) -> str:
     for group in (MODES, ("json", "csv")):
-        if len(given := [each for each in group if options[each]]) > 1:
+        if len(given := [option for option in group if options[option]]) > 1:
             raise BadInput(f"--{given[0]} and --{given[1]} are mutually exclusive")
-    mode = next((each for each in MODES if options[each]), "")
+    mode = next((option for option in MODES if options[option]), "")
     for option, modes in ONLY_WITH.items():
         if options.get(option) and mode not in modes:
-            raise BadInput(f"--{option} requires {' or '.join(f'--{each}' for each in modes)}")
+            raise BadInput(f"--{option} requires {' or '.join(f'--{mode_name}' for mode_name in modes)}")
     return mode
 
 
@@ -144,7 +144,9 @@ def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) 
     elif csv:
         say_file(as_csv(records))
     else:  # An unlisted lesson counts only for those who have begun it, or ask for it.
-        counted = [each for each in records if names or each["page"] or course.key(str(each["lesson"])) not in UNLISTED]
+        counted = [
+            record for record in records if names or record["page"] or course.key(str(record["lesson"])) not in UNLISTED
+        ]
         say(table_text(counted))
 
 
@@ -160,14 +162,14 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
     for name, lesson in lessons.items():
         proofs.append(proof := prove(lesson, seeds or SEEDS))
         if catalogue := course.catalogue(name):
-            proof.flaws += [Flaw(1, f"{course.language}: {each}", []) for each in drift(lesson, catalogue)]
+            proof.flaws += [Flaw(1, f"{course.language}: {difference}", []) for difference in drift(lesson, catalogue)]
         proof.ok = not proof.flaws
         if proof.ok:  # The pictures of an untrue lesson are not those that its author means.
             proof.advice += advice_on_pictures(Sitting(course, name))
             choices += choices_in(course.in_language(lesson, name))
         if not as_json:
             say(proof.report(whole=bool(names)))
-    good = sum(each.ok for each in proofs)
+    good = sum(proof.ok for proof in proofs)
     ok = good == len(proofs) and not misplaced
     advice = list(advice_on_options(choices))
     if as_json:
@@ -176,7 +178,11 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
     for sentence in advice:
         say(f"advice: {sentence}")
     if len(names) != 1:
-        say("\n".join([*(f"✗ {each}" for each in misplaced), f"{good} of {len(proofs)} lessons passed verification"]))
+        say(
+            "\n".join(
+                [*(f"✗ {problem}" for problem in misplaced), f"{good} of {len(proofs)} lessons passed verification"]
+            )
+        )
     return int(not ok)
 
 

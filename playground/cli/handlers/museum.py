@@ -29,7 +29,8 @@ def hunt_bugs(
     scenario = options["scenario"]
     profiles = options["profiles"] or ("" if scenario and not (options["vary"] or options["ablate"]) else "swarm",)
     methods = [
-        Method(range(first, first + seeds), scenario, each, options["vary"], options["ignore"]) for each in profiles
+        Method(range(first, first + seeds), scenario, profile, options["vary"], options["ignore"])
+        for profile in profiles
     ]
     methods = [*dict.fromkeys((*methods, *(ablated(methods[0]) if options["ablate"] else ())))]
     refuse_bad(names, methods)
@@ -38,8 +39,8 @@ def hunt_bugs(
     found = []
     show = say if json != "-" else lambda line: None
     for method in methods:
-        for each in hunt_all(names, method, jobs, repeat):
-            found.append(each)
+        for result in hunt_all(names, method, jobs, repeat):
+            found.append(result)
             if len(found) % repeat == 0:
                 show(row(found[-repeat:], max(map(len, names))))
         show((f"{method.name}: " if len(methods) > 1 else "") + summary(found[-len(names) * repeat :]))
@@ -49,11 +50,11 @@ def hunt_bugs(
         output.write((_as_json(found, first, seeds) + "\n" if option == "--json" else heat_map(found)).encode())
     if json == "-":
         say_json(_as_json(found, first, seeds))
-    return int({each.name for each in found if each.result in ("caught", "equivalent")} != set(names))
+    return int({hunt.name for hunt in found if hunt.result in ("caught", "equivalent")} != set(names))
 
 
 def _as_json(found: list[HuntResult], first: int, seeds: int) -> str:
-    bugs = [msgspec.structs.asdict(each) for each in found]
+    bugs = [msgspec.structs.asdict(result) for result in found]
     return msgspec.json.encode({"museum": bugs, "first_seed": first, "seeds": seeds}).decode()
 
 
@@ -64,7 +65,7 @@ def show_coverage(scenario: str, seeds: int, profile: str | None, jobs: int, var
     loaded = load(scenario)
     wanted = range(1, seeds + 1)
     plain = partial(reached, loaded.with_profile(profile))
-    for each in guided(loaded, profile or "swarm", wanted, jobs) if vary else spread(plain, wanted, jobs):
-        total.add(each)
+    for coverage in guided(loaded, profile or "swarm", wanted, jobs) if vary else spread(plain, wanted, jobs):
+        total.add(coverage)
     say("\n".join(total.lines()))
     return int(bool(total.failures))

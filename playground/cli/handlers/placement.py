@@ -23,8 +23,8 @@ def compare(asked: Question, strategies: Sequence[str], plot: bool, json: str | 
     if json == "-":
         say_json(as_json(asked, answers))
         return
-    for each in written.values():
-        each.write(as_json(asked, answers).encode() + b"\n")
+    for output in written.values():
+        output.write(as_json(asked, answers).encode() + b"\n")
     console = Report()
     print_table(asked, answers, console)
     if plot:

@@ -24,7 +24,7 @@ SHEET_SEED = 1
 def practise(topics: tuple[str, ...], options: dict[str, Any]) -> int:
     """Do what the `options` ask for. Returns the exit code."""
     for group in EXCLUSIVE:
-        if len(given := [each for each in group if options[each]]) > 1:
+        if len(given := [option for option in group if options[option]]) > 1:
             raise BadInput(f"--{given[0]} and --{given[1]} are mutually exclusive")
     if options["key"] and not options["count"]:
         raise BadInput("--key requires the same --count and --seed as the worksheet")

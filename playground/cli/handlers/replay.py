@@ -59,7 +59,11 @@ def replay(argument: str, options: Options) -> ReplayReport:
     end = _end(options.until) if options.until else recording.until
     paths = {FILE: options.events.file, HISTORY: options.history}
     files = outputs(paths, options.force, (argument,))
-    if options.as_typed and not any(each.typed for each in recording.interventions) and not stored.origin.verdict:
+    if (
+        options.as_typed
+        and not any(intervention.typed for intervention in recording.interventions)
+        and not stored.origin.verdict
+    ):
         tell("playground: this file does not contain the commands as they were typed; using their recorded values")
     work = _Replay(stored, recording, end, options)
     if unavailable is not None:
@@ -141,8 +145,8 @@ class _Replay:
         running = self._running
         if self._options.events.wanted and self._shows_saved and origin.events is not None:
             tell("These events were read from the saved run's file.")
-            lines = [each for each in saved_events(origin, spec.services) if each.at <= self._end]
-            at = min((each.at for each in origin.checks if each.at is not None), default=None)
+            lines = [line for line in saved_events(origin, spec.services) if line.at <= self._end]
+            at = min((check.at for check in origin.checks if check.at is not None), default=None)
             chosen_events(self._options.events, lines, at, spec, files.get(FILE))
         elif self._recorder is not None and running is not None:
             self._warn("These events are")
@@ -172,18 +176,18 @@ class _Replay:
                 return
             how = "the commands as they were typed" if self._options.as_typed else "commands"
             yield f"Today's run from the same seed and {how}:"
-            yield from (f"  {each}" for each in self._changes)
+            yield from (f"  {change}" for change in self._changes)
         elif warning := unverified(self._stored):
             yield warning
         assert running is not None, "Only a run that has diverged may end early."
         if self.divergence is None and origin.verdict and self._end == self._stored.recording.until:
             first, *others = verdict_lines(origin.verdict, origin.checks)
             yield f"This is the saved run ({about(self._stored)}); its {first}"
-            yield from (f"  {each}" for each in others)
+            yield from (f"  {line}" for line in others)
             yield from self._second_opinion(running)
         yield from _state(running)
         if self.divergence is not None:
-            yield from (f"  {each}" for each in verdict_lines(*verdict_of(of_the_systems(running.result().checks))))
+            yield from (f"  {line}" for line in verdict_lines(*verdict_of(of_the_systems(running.result().checks))))
         yield f"digest {running.digest}"
 
     def _second_opinion(self, running: Run) -> Iterator[str]:
@@ -192,10 +196,10 @@ class _Replay:
         if origin.release == this_release():
             return
         verdict, checks = verdict_of(of_the_systems(running.result().checks))
-        before = {each.name for each in origin.checks if each.held is False} - {LIVENESS, STEPS}
-        if before != {each.name for each in checks if each.held is False}:
+        before = {check.name for check in origin.checks if check.held is False} - {LIVENESS, STEPS}
+        if before != {check.name for check in checks if check.held is False}:
             yield "Today's checks give another verdict:"
-            yield from (f"  {each}" for each in verdict_lines(verdict, checks))
+            yield from (f"  {line}" for line in verdict_lines(verdict, checks))
 
 
 def _state(running: Run) -> Iterator[str]:

@@ -44,7 +44,7 @@ def _write(run: Run, files: Mapping[str, Output], more: Mapping[str, Callable[[]
         "--history": lambda: files["--history"].write(history_of(run, run.script.not_done())),
         **more,
     }
-    for option in (each for each in writers if each in files):
+    for option in (name for name in writers if name in files):
         try:
             writers[option]()
         except Exception as error:  # The first error may have left the run in any state, and must still be told.

@@ -171,7 +171,7 @@ def _announce(ports: Ports, control: ControlPort, is_brief: bool) -> None:
     examples: dict[str, str] = {}
     for title, group in ports.groups().items():
         adapter = ports.session.system(group[0].service).load_adapter()
-        say(f"{title} speaks {adapter.protocol}: {', '.join(f'{each.server} {each}' for each in group)}")
+        say(f"{title} speaks {adapter.protocol}: {', '.join(f'{port.server} {port}' for port in group)}")
         (host, port) = group[0].address
         addresses = ",".join(map(str, group))
         examples.setdefault(adapter.protocol, adapter.example.format(host=host, port=port, addresses=addresses))
@@ -283,6 +283,6 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
             say(sentence)
     if again:
         (tell if options.json else say)(again)
-    if [each.name for each in result.checks if each.verdict != "pass"] == ["program"]:
+    if [check.name for check in result.checks if check.verdict != "pass"] == ["program"]:
         refuse_gaps((gateway for _, gateway in server.ports.gateways), "the program has failed")
     return result.exit_code

@@ -81,7 +81,7 @@ def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str],
         if used() > LAST:
             show("stopped early; this is the best so far")
             break
-    return [shrinker.fails_under(each) for each in OTHER_SEEDS if used() < 1]
+    return [shrinker.fails_under(seed) for seed in OTHER_SEEDS if used() < 1]
 
 
 def shrink_class(
@@ -160,7 +160,7 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
     check = shrinker.violation
     planting = f" --plant {plant}" if plant else ""
     paragraphs = (str(check.violations[0]), seeds + (f" It needs{planting}." if plant else ""))
-    story = "".join(f"{textwrap.fill(each, 116, break_on_hyphens=False)}\n" for each in paragraphs)
+    story = "".join(f"{textwrap.fill(paragraph, 116, break_on_hyphens=False)}\n" for paragraph in paragraphs)
     what = "ends in an exception" if check.name == EXCEPTION else f"breaks {check.name}"
     text = tidied(as_scenario(shrinker.best, f"A small run that {what}", shrinker.settle, story))
     if lines := _expectations(shrinker):
@@ -225,14 +225,14 @@ def shrunk(bug: str, seeds: int, seconds: float, first: int = 1) -> ShrinkResult
 def museum_lines(bugs: Sequence[str], results: Iterator[ShrinkResult | None]) -> Iterator[str]:
     """A line for each bug as soon as it is known, and the medians."""
     found = []
-    for bug, each in zip(bugs, results, strict=True):
-        yield f"{bug:<{max(map(len, bugs))}}  {each or 'no failure to shrink'}"
-        found += [each] if each else []
+    for bug, result in zip(bugs, results, strict=True):
+        yield f"{bug:<{max(map(len, bugs))}}  {result or 'no failure to shrink'}"
+        found += [result] if result else []
     if found:
-        size = median(each.after for each in found)
-        took = median(each.cpu_seconds for each in found)
-        free = sum(sum(each.tried) == len(OTHER_SEEDS) for each in found)
-        small = sum(each.after <= FEW for each in found)
+        size = median(result.after for result in found)
+        took = median(result.cpu_seconds for result in found)
+        free = sum(sum(result.tried) == len(OTHER_SEEDS) for result in found)
+        small = sum(result.after <= FEW for result in found)
         yield f"{small} of {len(found)} end at {FEW} commands and operations or fewer"
         yield f"median of {counted(len(found), 'bug')}: {size:g} commands and operations, {took:.0f} CPU seconds"
         yield f"{free} of {len(found)} fail under all {len(OTHER_SEEDS)} other seeds"

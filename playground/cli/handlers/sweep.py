@@ -234,7 +234,7 @@ def follow(sweep: Sweep, workers: Workers, progress: SweepProgress, take: Callab
 def _exit_code(summary: Summary, outcomes: Iterable[Outcomes]) -> int:
     if summary.state == INTERRUPTED:
         return 130
-    if any(each.errors for each in summary.totals):
+    if any(total.errors for total in summary.totals):
         return BUG
     verdicts = [scenario.decision.verdict for scenario in outcomes]
     if any(total.never for total in summary.totals):
@@ -253,11 +253,11 @@ class Follower:
         speak: Callable[[str], None],
         known: Sequence[str] = (),
     ) -> None:
-        self._scenarios = {each.typed: each for each in scenarios}
+        self._scenarios = {scenario.typed: scenario for scenario in scenarios}
         self._store = store
         self._progress = progress
         self._speak = speak
-        self.outcomes = {each.typed: Outcomes(known) for each in scenarios}
+        self.outcomes = {scenario.typed: Outcomes(known) for scenario in scenarios}
         self._printed = 0
         self.first_failure: SeedResult | None = None
 
@@ -274,12 +274,12 @@ class Follower:
         return "stopped at its time limit" if progress.elapsed >= progress.limit else ""
 
     def _take(self, results: list[SeedResult], until_failure: bool) -> str:
-        results = [self.outcomes[each.scenario].add(each) for each in results]
+        results = [self.outcomes[result.scenario].add(result) for result in results]
         self._store.add(results)
         self._progress.count(results)
-        for each in results:
-            if each.verdict != "pass":
-                self._print(each)
+        for result in results:
+            if result.verdict != "pass":
+                self._print(result)
         return self._early_end(until_failure)
 
     def _print(self, failure: SeedResult) -> None:

@@ -53,11 +53,11 @@ class Files:
             totals = ((total, store.runs(summary.id, total.scenario)) for total in summary.totals)
             output.write(junit([_suite(total, runs, figures[name_of(total)]) for total, runs in totals]))
         failures = list(islice(store.runs(summary.id, failed=True), MOST_ON_A_PAGE))
-        named = {each.typed: each for each in scenarios}
+        named = {scenario.typed: scenario for scenario in scenarios}
         for total in summary.totals:
             for case in _never(total):
                 annotate(named[total.scenario], case, self.speak)
-        first = next((_as_run(named[each.scenario], each) for each in failures if each.digest), None)
+        first = next((_as_run(named[failure.scenario], failure) for failure in failures if failure.digest), None)
         if output := self._outputs.get("--html"):
             from playground.debug.reports.page import sweep_page
 
@@ -120,7 +120,7 @@ def print_json(store: Store, summary: Summary, failed: bool = False) -> None:
 
 def _as_json(store: Store, summary: Summary, failed: bool = False) -> Iterator[str]:
     yield json.dumps(facts(summary) | {"runs": []}).removesuffix("]}")
-    names = {each.scenario: name_of(each) for each in summary.totals}
+    names = {total.scenario: name_of(total) for total in summary.totals}
     for number, run in enumerate(store.runs(summary.id, failed=failed)):
         lists = {"checks": run.checks.split(), "missed": run.missed.splitlines()}
         stored = {name: value for name, value in run._asdict().items() if name != "details"}

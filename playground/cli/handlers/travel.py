@@ -113,6 +113,6 @@ def _say_where(found: Divergence | None, runs: str) -> None:
 def _under_seeds(
     one: Recording | Scenario, other: Recording | Scenario, pairs: int, jobs: int
 ) -> tuple[list[RunFigures], list[RunFigures]]:
-    runs = [replace(each, seed=seed) for seed in range(1, pairs + 1) for each in (one, other)]
+    runs = [replace(run, seed=seed) for seed in range(1, pairs + 1) for run in (one, other)]
     figures = list(spread(measured, runs, jobs))
     return figures[::2], figures[1::2]

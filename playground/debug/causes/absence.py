@@ -65,7 +65,7 @@ def absences(graph: Graph, point: Point) -> Iterator[Absence]:
     if heard is not None and heard.kind in kinds and (not named or heard.sender.node in named):
         found = list(_silence(graph, point, heard.sender.node, heard.sender, heard.kind))
         # A check that has run many times does not wait for the message that once set it going.
-        if found and (not repeats or any(each.fault for each in found)):
+        if found and (not repeats or any(absence.fault for absence in found)):
             yield from found
             return
     peers = _missed_peers(graph, point)
@@ -89,10 +89,13 @@ def _last_heard(point: Point, peer: str) -> Point:
 def _missing_quorum(graph: Graph, point: Point, peers: list[str]) -> Iterator[Absence]:
     """No single peer is needed, so only the fault that has tipped the balance is named. A repetition has none."""
     found = [it for peer in peers for it in _silence(graph, point, peer, _last_heard(point, peer), has_asked=True)]
-    times = [each.fault.at for each in found if each.fault] if first_of_series(point) is point else []
+    times = [absence.fault.at for absence in found if absence.fault] if first_of_series(point) is point else []
     set_at = point.cause.at if point.cause else point.at
     tipped_at = max((at for at in times if at <= set_at), default=min(times, default=None))
-    return (each if each.fault and each.fault.at == tipped_at else each._replace(fault=None, said="") for each in found)
+    return (
+        absence if absence.fault and absence.fault.at == tipped_at else absence._replace(fault=None, said="")
+        for absence in found
+    )
 
 
 def is_about_others(graph: Graph, point: Point, origin: Point) -> bool:
@@ -109,18 +112,18 @@ def resignation(graph: Graph, point: Point) -> Point | None:
         return None
     machine = heard.sender.node, point.service
     times = [at for at, _ in graph.roles.changes.get(machine, [])[1:] if heard.sender.at < at < point.at]
-    turns = (each for at in times[:1] for each in graph.between(at, at) if (each.node, each.service) == machine)
-    return next((each for each in turns if each.notes), None)
+    turns = (turn for at in times[:1] for turn in graph.between(at, at) if (turn.node, turn.service) == machine)
+    return next((turn for turn in turns if turn.notes), None)
 
 
 def _missed_peers(graph: Graph, point: Point) -> list[str]:
     """A periodic check says whom it misses, and the timeout of a request misses those that were asked."""
-    asked = [each.target for each in point.cause.sent] if point.cause else []
+    asked = [flight.target for flight in point.cause.sent] if point.cause else []
     named = _named_peers(graph, point)
-    peers = [each for each in named if each in asked] or named or [*dict.fromkeys(asked)]
+    peers = [peer for peer in named if peer in asked] or named or [*dict.fromkeys(asked)]
     if not peers and any(since == point.at for since, _, _ in graph.bands(point.node, point.service)):
         # A leader that steps down names nobody, and misses any of the servers.
-        peers = [each for each in graph.nodes if each not in (point.node, *graph.recording.spec.clients)]
+        peers = [node for node in graph.nodes if node not in (point.node, *graph.recording.spec.clients)]
     return peers
 
 
@@ -154,7 +157,7 @@ def _sets_any(point: Point, timers: Collection[str]) -> bool:
 
 def has_older_silence(graph: Graph, point: Point) -> bool:
     """Whether a timeout misses a running peer whose last message to it is older than the graph."""
-    heard = {each.cause.node for each in point.earlier() if each.received and each.cause}
+    heard = {turn.cause.node for turn in point.earlier() if turn.received and turn.cause}
     silent = (peer for peer in _missed_peers(graph, point) if peer not in heard)
     return not all(graph.roles.is_stopped(peer, point.service, point.at) for peer in silent)
 
@@ -166,21 +169,23 @@ def _silence(
 
     If the node `has_asked`, its lost questions come first, since the peer's lost messages are then about other things.
     """
-    turns = [each for each in graph.points[last.number + 1 : point.number] if each.service == point.service]
+    turns = [turn for turn in graph.points[last.number + 1 : point.number] if turn.service == point.service]
     missing = [
         flight
-        for each in turns
-        for flight in each.sent
+        for turn in turns
+        for flight in turn.sent
         if flight.receiver is None or flight.receiver.number > point.number
     ]
-    coming = [each for each in missing if (each.sender.node, each.target) == (peer, point.node)]
-    found = list(fates(graph, [each for each in coming if kind in ("", each.kind)], point.at))
-    is_late = any(each.fault and not each.flights[0].loss for each in found)  # Further messages would be late too.
+    coming = [flight for flight in missing if (flight.sender.node, flight.target) == (peer, point.node)]
+    found = list(fates(graph, [flight for flight in coming if kind in ("", flight.kind)], point.at))
+    is_late = any(
+        absence.fault and not absence.flights[0].loss for absence in found
+    )  # Further messages would be late too.
     for since, until, state in graph.bands(peer, point.service):
         if state in (DOWN, PAUSED) and since <= point.at and until > last.at and not is_late:
             fault = stopped_by(graph, peer, since, state, point.service)
             text = f"{peer} sent {f'no further {kind}' if kind else 'nothing more'}: it was {state}"
-            is_stopped = fault is not None and any(type(each) is faults.StopService for each in fault.faults)
+            is_stopped = fault is not None and any(type(action) is faults.StopService for action in fault.faults)
             be = "is" if until >= point.at else "was"
             how = f"where {point.service} {be} stopped" if is_stopped else f"which {be} {state}"
             said = f"{point.node} receives nothing more from {peer}, {how}."
@@ -188,14 +193,14 @@ def _silence(
                 said = f"{point.node} still receives nothing from {peer}, where {point.service} {be} {state}."
             found.append(Absence(text, fault or last, fault, said=said, nodes=(point.node, peer)))
             break
-    going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]
+    going = [flight for flight in missing if (flight.sender.node, flight.target) == (point.node, peer)]
     found = [it for it in found if not (it.fault and is_needless(graph, it.fault, peer, point.node, point.at))]
     unheard = [
         it
         for it in fates(graph, going, point.at)
         if it.fault and not is_needless(graph, it.fault, point.node, peer, point.at)
     ]
-    if has_asked and unheard and all(each.flights for each in found):
+    if has_asked and unheard and all(absence.flights for absence in found):
         found = unheard
     yield from found or unheard
 
@@ -203,15 +208,15 @@ def _silence(
 def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
     """One sentence for all messages with the same fate."""
     groups: dict[str, list[Flight]] = {}
-    for each in flights:
-        groups.setdefault(each.loss if each.lost_at <= now else "", []).append(each)
+    for flight in flights:
+        groups.setdefault(flight.loss if flight.lost_at <= now else "", []).append(flight)
     for loss, group in groups.items():
         fate = f"lost ({loss})" if loss else "still under way"
         first = group[0]
-        numbers = " ".join(f"#{each.number}" for each in group[:3]) + (
+        numbers = " ".join(f"#{flight.number}" for flight in group[:3]) + (
             f" and {len(group) - 3} more" if len(group) > 3 else ""
         )
-        kinds = ", ".join(dict.fromkeys(each.kind for each in group))
+        kinds = ", ".join(dict.fromkeys(flight.kind for flight in group))
         fault = lost_by(graph, first) if loss else delayed_by(graph, first, now)
         text = f"{kinds} {numbers} from {first.sender.node} to {first.target}: {fate}"
         ending = f"lost: {first.loss}" if loss else "held up"
@@ -255,13 +260,13 @@ def stalled_by(graph: Graph, flight: Flight, now: int) -> Point | None:
     if not flight.has_tcp or not (flight.setbacks or now - flight.at >= RTO_MIN):
         return None
     for way in (flight.ends, flight.ends[::-1]):
-        concerning = [each for each in graph.faults if each.at <= now and _concerns(each, flight, way)]
+        concerning = [fault for fault in graph.faults if fault.at <= now and _concerns(fault, flight, way)]
         healed_at = now
-        for each in reversed(concerning):
-            if fault_line(each.faults[0])[0] is Sort.HEALED:
-                healed_at = each.at
-            elif flight.at - healed_at <= min(healed_at - each.at + RTO_MIN, RTO_MAX):
-                return each  # TCP doubles its wait, which so outlasts a fault by at most the fault's own length.
+        for fault in reversed(concerning):
+            if fault_line(fault.faults[0])[0] is Sort.HEALED:
+                healed_at = fault.at
+            elif flight.at - healed_at <= min(healed_at - fault.at + RTO_MIN, RTO_MAX):
+                return fault  # TCP doubles its wait, which so outlasts a fault by at most the fault's own length.
     return None
 
 
@@ -278,7 +283,7 @@ def stopped_by(graph: Graph, node: str, at: int, state: str, service: str) -> Po
 
 
 def _last(graph: Graph, at: int, wanted: Callable[[faults.Fault], bool]) -> Point | None:
-    return next((each for each in reversed(graph.faults) if each.at <= at and any(map(wanted, each.faults))), None)
+    return next((fault for fault in reversed(graph.faults) if fault.at <= at and any(map(wanted, fault.faults))), None)
 
 
 def _hits(

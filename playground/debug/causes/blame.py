@@ -84,7 +84,7 @@ def fails(future: Future) -> bool:
     (run, settle, check, plant) = future.case
     at = future.at
     with with_bug(plant), Run.guarded(run, settle=settle) as running:
-        running.replay([each for each in run.interventions if each.at <= at], max(0, at))
+        running.replay([intervention for intervention in run.interventions if intervention.at <= at], max(0, at))
         if future.luck:
             _change_luck(running.session.world, future.luck)
         running.continue_with((Line(0, Wait(max(0, run.until - max(0, at)))),), _commands(future))
@@ -94,20 +94,24 @@ def fails(future: Future) -> bool:
         except Crash:  # A planted bug may crash a machine; the checks still say what it broke before.
             if plant is None:
                 raise
-        return any(each.name == check and each.verdict == "fail" for each in running.result().checks)
+        return any(result.name == check and result.verdict == "fail" for result in running.result().checks)
 
 
 def _commands(future: Future) -> Iterator[Line]:
     """What is done after the moment. Other faults are chosen at random; the requests of clients stay."""
     run = future.case.run
     now = max(0, future.at)
-    later = [At(each.at - now, (StepAction(parse(each.text)),)) for each in run.interventions if each.at > future.at]
+    later = [
+        At(intervention.at - now, (StepAction(parse(intervention.text)),))
+        for intervention in run.interventions
+        if intervention.at > future.at
+    ]
     if future.other_faults:
         chaos = Chaos(0, max(0, run.until - now), kinds=kinds_for(run.spec))
-        faults = (each.step for each in uniform_faults(chaos, future.luck, run.spec) if isinstance(each.step, At))
-        requests = [each for each in later if isinstance(each.actions[0].command, Ask)]
+        faults = (line.step for line in uniform_faults(chaos, future.luck, run.spec) if isinstance(line.step, At))
+        requests = [step for step in later if isinstance(step.actions[0].command, Ask)]
         later = list(merge(requests, faults, key=lambda step: step.at))
-    return (Line(0, each) for each in later)
+    return (Line(0, step) for step in later)
 
 
 def _change_luck(world: World, luck: int) -> None:
@@ -134,7 +138,7 @@ def odds(case: Case, instants: Sequence[int], other_faults: bool, budget: int, p
     def measure(turns: int) -> Odds:
         nonlocal spent
         at = instants[turns - 1] if turns else -1
-        futures = [Future(case, at, spent + each, other_faults) for each in range(1, BATCH + 1)]
+        futures = [Future(case, at, spent + offset, other_faults) for offset in range(1, BATCH + 1)]
         spent += BATCH
         return Odds(turns, max(0, at), sum(play(futures)), BATCH)
 
@@ -145,7 +149,7 @@ def odds(case: Case, instants: Sequence[int], other_faults: bool, budget: int, p
             break
         found = sorted([*found, measure((before.turns + after.turns) // 2)])
     ends = steepest(found)
-    return [measure(each.turns) if each in ends else each for each in found]
+    return [measure(estimate.turns) if estimate in ends else estimate for estimate in found]
 
 
 def steepest(found: Sequence[Odds]) -> tuple[Odds, Odds]:
@@ -163,5 +167,5 @@ def causes(case: Case, play: Player) -> list[Intervention]:
     """The commands without each of which, by itself and with the same seed, the check holds."""
     given = case.run.interventions
     others = (replace(case.run, interventions=given[:place] + given[place + 1 :]) for place in range(len(given)))
-    stays = play([Future(case._replace(run=each), -1) for each in others])
-    return [each for each, still_fails in zip(given, stays, strict=True) if not still_fails]
+    stays = play([Future(case._replace(run=recording), -1) for recording in others])
+    return [intervention for intervention, still_fails in zip(given, stays, strict=True) if not still_fails]

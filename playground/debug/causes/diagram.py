@@ -52,12 +52,12 @@ class Diagram:
         return self.only.replace(",", " ").split()
 
     def _chosen(self, names: list[str]) -> list[str]:
-        wanted = [each for each in names if each in self._words] or names
-        return [each for each in wanted if f"-{each}" not in self._words]
+        wanted = [name for name in names if name in self._words] or names
+        return [name for name in wanted if f"-{name}" not in self._words]
 
     @cached_property
     def services(self) -> list[str]:
-        return self._chosen([each.name for each in self.graph.recording.spec.services])
+        return self._chosen([service.name for service in self.graph.recording.spec.services])
 
     @cached_property
     def _nodes(self) -> list[str]:
@@ -66,18 +66,18 @@ class Diagram:
     @cached_property
     def rows(self) -> list[str]:
         """The nodes that are drawn: the servers, and the clients that are asked for or take part in this stretch."""
-        idle = self._silent_clients - {each.node for each in self.points}
-        return [each for each in self.graph.nodes if f"-{each}" not in self._words and each not in idle]
+        idle = self._silent_clients - {point.node for point in self.points}
+        return [node for node in self.graph.nodes if f"-{node}" not in self._words and node not in idle]
 
     @cached_property
     def _patterns(self) -> list[tuple[re.Pattern[str], bool]]:
         """What a text must have (True) and must not have."""
-        names = (*self.graph.nodes, *(each.name for each in self.graph.recording.spec.services))
+        names = (*self.graph.nodes, *(service.name for service in self.graph.recording.spec.services))
         words: dict[bool, list[str]] = {}
-        for each in self._words:
-            if (word := each.removeprefix("-")) and word not in names:
-                words.setdefault(word == each, []).append(re.escape(word))
-        return [(re.compile(rf"(?<!\w)({'|'.join(each)})(?!\w)", re.I), must) for must, each in words.items()]
+        for term in self._words:
+            if (word := term.removeprefix("-")) and word not in names:
+                words.setdefault(word == term, []).append(re.escape(word))
+        return [(re.compile(rf"(?<!\w)({'|'.join(patterns)})(?!\w)", re.I), must) for must, patterns in words.items()]
 
     def _fits(self, *things: object) -> bool:
         return all(bool(pattern.search(" ".join(map(str, things)))) == must for pattern, must in self._patterns)
@@ -90,8 +90,8 @@ class Diagram:
         """Whether `only` lets it through. A fault always passes."""
         if isinstance(thing, Flight):
             ends = (thing.sender.node, thing.target)
-            is_hidden = any(f"-{each}" in self._words for each in ends)
-            is_between = not is_hidden and any(each in self._nodes for each in ends)
+            is_hidden = any(f"-{node}" in self._words for node in ends)
+            is_between = not is_hidden and any(node in self._nodes for node in ends)
             if thing.sender.service not in self.services or not is_between:
                 return False
             return not self._patterns or self._fits(*self.texts_of(thing))
@@ -104,19 +104,19 @@ class Diagram:
     @cached_property
     def _silent_clients(self) -> set[str]:
         """The clients that are not asked for, and have no message here. Starting alone earns them no row."""
-        ends = (end for each in self.flights for end in (each.sender.node, each.target))
+        ends = (end for flight in self.flights for end in (flight.sender.node, flight.target))
         return set(self.graph.recording.spec.clients).difference(ends, self._words)
 
     @cached_property
     def points(self) -> list[Point]:
-        return [each for each in self.graph.between(self.since, self.until) if self.shows(each)]
+        return [point for point in self.graph.between(self.since, self.until) if self.shows(point)]
 
     @cached_property
     def flights(self) -> list[Flight]:
         """The messages that leave or arrive in this stretch, in the order in which they left."""
         points = self.graph.between(self.since, self.until)
-        found = {flight.number: flight for each in points for flight in (*each.sent, each.received) if flight}
-        return [each for _, each in sorted(found.items()) if self.shows(each)]
+        found = {flight.number: flight for point in points for flight in (*point.sent, point.received) if flight}
+        return [flight for _, flight in sorted(found.items()) if self.shows(flight)]
 
     def end_of(self, flight: Flight) -> tuple[int, float]:
         """Where its line ends: an instant and a row from 0. One that has not arrived ends just short of its target."""
@@ -147,7 +147,7 @@ class Diagram:
 
 def as_svg(diagram: Diagram) -> Svg:
     """A picture that needs no other file. Every line and dot has its sentence as a tooltip."""
-    kinds = list(dict.fromkeys(each.kind for each in diagram.flights))
+    kinds = list(dict.fromkeys(flight.kind for flight in diagram.flights))
     bottom = _y(len(diagram.rows) - 0.5)
     height = bottom + 70 + 18 * (len(kinds) // 6)
     parts = [element("rect", width=WIDTH, height=height, fill="#fff")]
@@ -155,7 +155,7 @@ def as_svg(diagram: Diagram) -> Svg:
         x = _x(diagram, at)
         parts += [element("path", d=f"M{x} {TOP - 30}V{bottom}", stroke="#eee"), _text(x - 16, bottom + 14, label)]
     parts += _lanes(diagram)
-    parts += [_arrow(diagram, each, kinds.index(each.kind)) for each in diagram.flights[-MOST_LINES:]]
+    parts += [_arrow(diagram, flight, kinds.index(flight.kind)) for flight in diagram.flights[-MOST_LINES:]]
     parts += _marks(diagram, bottom)
     parts.append(element("rect", width=LEFT - 6, height=bottom, fill="#fff"))
     parts += [_text(10, _y(row) + 4, node, "#000") for row, node in enumerate(diagram.rows)]
@@ -214,16 +214,18 @@ def _arrow(diagram: Diagram, flight: Flight, kind: int) -> Svg:
 def _marks(diagram: Diagram, bottom: int) -> Iterator[Svg]:
     """A dot for each turn with a remark, and a line through all rows for each fault."""
     free = [0.0] * 4
-    for each in [each for each in diagram.points if each.turn is None or each.actions][-MOST_LINES:]:
-        x = _x(diagram, each.at)
-        if each.turn is not None:
-            yield element("circle", _tooltip(each), cx=x, cy=_y(diagram.rows.index(each.node)), r=3.5)
+    for point in [candidate for candidate in diagram.points if candidate.turn is None or candidate.actions][
+        -MOST_LINES:
+    ]:
+        x = _x(diagram, point.at)
+        if point.turn is not None:
+            yield element("circle", _tooltip(point), cx=x, cy=_y(diagram.rows.index(point.node)), r=3.5)
             continue
         line = free.index(min(free))
-        yield element("path", _tooltip(each), d=f"M{x} {8 + 15 * line}V{bottom}", stroke=TROUBLE, opacity=0.6)
+        yield element("path", _tooltip(point), d=f"M{x} {8 + 15 * line}V{bottom}", stroke=TROUBLE, opacity=0.6)
         if free[line] <= x:
-            free[line] = x + 7 * len(each.command) + 8
-            yield _text(x + 4, 18 + 15 * line, each.command, TROUBLE)
+            free[line] = x + 7 * len(point.command) + 8
+            yield _text(x + 4, 18 + 15 * line, point.command, TROUBLE)
 
 
 # ---------------------------------------------------------------- for other programs
@@ -231,7 +233,9 @@ def _marks(diagram: Diagram, bottom: int) -> Iterator[Svg]:
 
 def as_shiviz(diagram: Diagram) -> str:
     """A log with vector clocks. It has all turns of the chosen services, because ShiViz allows no gaps."""
-    points = [each for each in diagram.graph.between(diagram.since, diagram.until) if each.service in diagram.services]
+    points = [
+        point for point in diagram.graph.between(diagram.since, diagram.until) if point.service in diagram.services
+    ]
     lines = [SHIVIZ, ""]
     notice = f" ({visible(diagram.notice)})" if diagram.notice else ""
     for point, _, vector in clocks(points):
@@ -252,16 +256,16 @@ def as_perfetto(diagram: Diagram) -> str:
     if diagram.notice:
         events.append({"ph": "i", "s": "g", "name": diagram.notice, "ts": diagram.since, "pid": 1, "tid": 100})
     places = {}
-    for each in diagram.points:
-        if each.turn is None:
-            events.append({"ph": "i", "s": "g", "name": each.command, "ts": each.at, "pid": 1, "tid": 100})
+    for point in diagram.points:
+        if point.turn is None:
+            events.append({"ph": "i", "s": "g", "name": point.command, "ts": point.at, "pid": 1, "tid": 100})
             continue
-        pid = diagram.rows.index(each.node) + 1
-        places[each] = {"ts": each.at, "pid": pid, "tid": pid * 100 + diagram.services.index(each.service)}
-        name = each.received.kind if each.received else each.trigger
-        details = {"what": str(each), "sent": [str(flight) for flight in each.sent]}
+        pid = diagram.rows.index(point.node) + 1
+        places[point] = {"ts": point.at, "pid": pid, "tid": pid * 100 + diagram.services.index(point.service)}
+        name = point.received.kind if point.received else point.trigger
+        details = {"what": str(point), "sent": [str(flight) for flight in point.sent]}
         takes = max(1, diagram.graph.recording.spec.service_time)
-        events.append({"ph": "X", "name": name, "dur": takes, **places[each], "args": details})
+        events.append({"ph": "X", "name": name, "dur": takes, **places[point], "args": details})
     for flight in diagram.flights:
         if flight.sender in places and flight.receiver in places:
             flow = {"name": flight.kind, "cat": "message", "id": flight.number}

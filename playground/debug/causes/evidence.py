@@ -28,9 +28,9 @@ def evidence(point: Point) -> list[list[Point]]:
         return []
     history = since_a_state(point)
     senders: dict[str, list[Point]] = {}
-    for each in history[1:][-WINDOW:]:
-        if each.received is not None and each.received.kind == point.received.kind:
-            senders.setdefault(each.received.sender.node, []).append(each)
+    for turn in history[1:][-WINDOW:]:
+        if turn.received is not None and turn.received.kind == point.received.kind:
+            senders.setdefault(turn.received.sender.node, []).append(turn)
     senders.pop(point.received.sender.node, None)
     if not senders:
         return []
@@ -47,16 +47,16 @@ def evidence(point: Point) -> list[list[Point]]:
 
 def decision(effects: Sequence[Effect]) -> list[object]:
     """What a turn decides: its notes and answers or, if it has none, which kind of message it sends to whom."""
-    said: list[object] = [each for each in effects if type(each) is Note or type(each) is Answer]
-    return said or [(each.target, type(each.message)) for each in effects if type(each) is Send]
+    said: list[object] = [effect for effect in effects if type(effect) is Note or type(effect) is Answer]
+    return said or [(effect.target, type(effect.message)) for effect in effects if type(effect) is Send]
 
 
 def since_a_state(point: Point) -> list[Point]:
     """The machine's turns up to the point, beginning with one that has a state; empty if none has."""
     found = [point]
-    for each in point.earlier():
-        found.append(each)
-        if each.state and len(found) > WINDOW:
+    for turn in point.earlier():
+        found.append(turn)
+        if turn.state and len(found) > WINDOW:
             break
     return found[::-1] if found[-1].state else []
 
@@ -71,24 +71,24 @@ def machine_after(point: Point) -> Machine:
 def _is_needed(withheld: list[Point], state: Snapshot, turns: list[Point]) -> bool:
     """Whether the last turn needs them. What an earlier round needed is left to the explanation of that round."""
     try:
-        changed = _repeat(state.copy(), [each for each in turns if each not in withheld])
+        changed = _repeat(state.copy(), [turn for turn in turns if turn not in withheld])
     except Exception:
         # The later events no longer fit, such as a timer that was never set. That proves nothing about the decision.
         return False
     last = turns[-1]
     request = last.cause and last.cause.cause
     is_same_round = request is not None and request.node == last.node and request.number < withheld[0].number
-    is_direct = is_same_round or (request not in withheld and not any(each.notes for each in changed[:-1]))
+    is_direct = is_same_round or (request not in withheld and not any(turn.notes for turn in changed[:-1]))
     return last in changed and is_direct
 
 
 def _repeat(machine: Machine, turns: list[Point]) -> list[Point]:
     """Give the machine the events of these turns. Returns those in which it decides otherwise than it did."""
     changed = []
-    for each in turns:
-        assert each.turn is not None, "A machine's history consists of turns."
-        if decision(retake(machine, each)) != decision(each.turn.effects):
-            changed.append(each)
+    for turn in turns:
+        assert turn.turn is not None, "A machine's history consists of turns."
+        if decision(retake(machine, turn)) != decision(turn.turn.effects):
+            changed.append(turn)
     return changed
 
 

@@ -90,7 +90,7 @@ class Point:
 
     @property
     def notes(self) -> list[Note]:
-        return [each for each in self.turn.effects if type(each) is Note] if self.turn else []
+        return [effect for effect in self.turn.effects if type(effect) is Note] if self.turn else []
 
     @property
     def timer(self) -> str:
@@ -122,21 +122,23 @@ class Point:
     def actions(self) -> list[str]:
         """The notes of the turn, and the operations that it begins and ends."""
         found = []
-        for each in self.turn.effects if self.turn else ():
-            if type(each) is Note:
-                found.append(each.text)
-            elif type(each) is Invoke:
-                found.append(f"begins {request_words(each.command)}")
-            elif type(each) is Answer:
-                found.append(f"the request ends: {outcome_words(each.result)}")
+        for effect in self.turn.effects if self.turn else ():
+            if type(effect) is Note:
+                found.append(effect.text)
+            elif type(effect) is Invoke:
+                found.append(f"begins {request_words(effect.command)}")
+            elif type(effect) is Answer:
+                found.append(f"the request ends: {outcome_words(effect.result)}")
         return found
 
     def __str__(self) -> str:
         if self.turn is None:
             return self.command
-        sends = ", ".join(dict.fromkeys(each.kind for each in self.sent))
-        notes = {each.text: each for each in self.notes}
-        told = (note_clause(self.system, self.node, notes[each]) if each in notes else each for each in self.actions)
+        sends = ", ".join(dict.fromkeys(flight.kind for flight in self.sent))
+        notes = {note.text: note for note in self.notes}
+        told = (
+            note_clause(self.system, self.node, notes[action]) if action in notes else action for action in self.actions
+        )
         what = "; ".join(told) or (sends and f"sends {sends}")
         return f"{self.node}: {self.trigger}{' → ' if what else ''}{what}"
 
@@ -217,9 +219,9 @@ class Graph:
         """By the instant of a command and by service: who took itself for the leader just before, newest first."""
         self.resets: dict[tuple[str, str], dict[str, None]] = {}
         """By service and first word of a timer: the kinds of message that have reset or cancelled it."""
-        self._kinds = {each.name: each.kind for each in recording.spec.services}
+        self._kinds = {service_spec.name: service_spec.kind for service_spec in recording.spec.services}
         self._systems = {name: system_of(kind) for name, kind in self._kinds.items() if service in ("", name)}
-        self._own = [each.name for each in recording.spec.services if _is_own(each)]
+        self._own = [service_spec.name for service_spec in recording.spec.services if _is_own(service_spec)]
         self._machines: dict[tuple[str, str], _Life] = {}
         self._requests: dict[int, str] = {}
         self._command = ""
@@ -236,8 +238,8 @@ class Graph:
             self._recall_faults(start)
             self._recall_unfinished()
         self._is_booted = True
-        for each in self.points:
-            self._keep_state(each)
+        for point in self.points:
+            self._keep_state(point)
         self.look_at_all()
 
     @classmethod
@@ -253,17 +255,17 @@ class Graph:
 
     def play(self) -> Iterator[Point]:
         """Play the recording. Yields the newest point whenever the world has done all that belongs to it."""
-        for each in self.recording.interventions[len(self.session.interventions) :]:
-            yield from self._run(each.at)
-            if not each.is_request:
+        for intervention in self.recording.interventions[len(self.session.interventions) :]:
+            yield from self._run(intervention.at)
+            if not intervention.is_request:
                 self._note_leaders()
-            self._command = each.text
+            self._command = intervention.text
             self._command_point = len(self.points)
-            request_id = self.session.do(each.text, "the recording").request_id
+            request_id = self.session.do(intervention.text, "the recording").request_id
             self._command = ""
             self._idle = ()
             if request_id is not None:
-                self._requests[request_id] = each.text
+                self._requests[request_id] = intervention.text
             if len(self.points) > self._command_point:
                 self.look_at_all()
                 yield self.points[self._command_point]
@@ -296,8 +298,8 @@ class Graph:
         for command, faults in groupby(start.past.faults, attrgetter("command")):
             self._command = "" if command is None else start.interventions[command].text
             self._command_point = len(self.points)
-            for each in faults:
-                self._disturb(each.seen, each.is_void)
+            for fault in faults:
+                self._disturb(fault.seen, fault.is_void)
             self._command = ""
             self._idle = ()
         self.points.clear()
@@ -313,12 +315,12 @@ class Graph:
             packets += node.queued_packets()
             self.timers_at_start |= {(name, *key): timer.set_at for key, timer in node.timers.items()}
             for service in self._systems:
-                sends = [each for each in node.waiting.get(service, ()) if type(each) is Send]
+                sends = [effect for effect in node.waiting.get(service, ()) if type(effect) is Send]
                 if service in node.work:
                     sends += node.work[service].sends()
-                unsent = [(each, sender_of(world.now, name, service)) for each in sends]
+                unsent = [(send, sender_of(world.now, name, service)) for send in sends]
                 self._machines[name, service] = _Life(None, unsent=unsent)
-        for _, packet in sorted({each.number: each for each in packets}.items()):
+        for _, packet in sorted({packet.number: packet for packet in packets}.items()):
             if packet.number and packet.service in self._systems and type(packet.message) is not Disconnected:
                 self._add_flight(packet, sender_of(packet.sent, packet.source, packet.service))
 
@@ -378,7 +380,7 @@ class Graph:
         elif self.faults and self.faults[-1].at == turn.at:
             point.cause = self.faults[-1]
         else:  # It has taken its start time.
-            point.cause = next((each for each in reversed(self.faults) if Restart(turn.node) in each.faults), None)
+            point.cause = next((fault for fault in reversed(self.faults) if Restart(turn.node) in fault.faults), None)
         self._effects(turn, point, life)
         if self._is_booted:
             clock = self.session.world.node(turn.node).clock
@@ -389,15 +391,17 @@ class Graph:
         life.turns = life.turns + 1
 
     def _effects(self, turn: Turn, point: Point, life: _Life) -> None:
-        for each in turn.effects:
-            if type(each) is Send:
-                life.unsent.append((each, point))
-            elif type(each) is SetTimer or type(each) is CancelTimer:
-                if life.timers.pop(each.name, None) and point.received:
-                    self.resets.setdefault((turn.service, each.name.partition(" ")[0]), {})[point.received.kind] = None
-                if type(each) is SetTimer:
-                    life.timers[each.name] = point
-            elif type(each) is Note and self._is_booted:
+        for effect in turn.effects:
+            if type(effect) is Send:
+                life.unsent.append((effect, point))
+            elif type(effect) is SetTimer or type(effect) is CancelTimer:
+                if life.timers.pop(effect.name, None) and point.received:
+                    self.resets.setdefault((turn.service, effect.name.partition(" ")[0]), {})[point.received.kind] = (
+                        None
+                    )
+                if type(effect) is SetTimer:
+                    life.timers[effect.name] = point
+            elif type(effect) is Note and self._is_booted:
                 # A view in every turn would double the time.
                 self.roles.look(self.session.world, turn.node, turn.service)
 
@@ -437,10 +441,10 @@ class Graph:
     def last_end(self, node: str, service: str, at: int) -> Point | None:
         """The last fault or crash by this instant that has ended the process of a service."""
         ends = *(kind(node) for kind in ENDS), StopService(node, service)
-        for each in reversed(self.faults):
-            is_crash = not each.faults and each.node == node
-            if each.at <= at and (is_crash or any(fault in ends for fault in each.faults)):
-                return each
+        for fault_point in reversed(self.faults):
+            is_crash = not fault_point.faults and fault_point.node == node
+            if fault_point.at <= at and (is_crash or any(fault in ends for fault in fault_point.faults)):
+                return fault_point
         return None
 
     def untraced_cause(self, point: Point) -> int | None:
@@ -473,17 +477,17 @@ class Graph:
     def past(self, point: Point, since: int = 0) -> set[Point]:
         """The point, and those from the instant `since` on that happened before it in Lamport's sense."""
         found = {point}
-        for each in reversed(self.between(since, point.at)):
-            if each in found:
-                found.update(filter(None, (each.before, each.cause)))
+        for candidate in reversed(self.between(since, point.at)):
+            if candidate in found:
+                found.update(filter(None, (candidate.before, candidate.cause)))
         return found
 
     def future(self, point: Point, until: int) -> set[Point]:
         """The point, and those up to the instant `until` that it happened before."""
         found = {point}
-        for each in self.between(point.at, until):
-            if each.before in found or each.cause in found:
-                found.add(each)
+        for candidate in self.between(point.at, until):
+            if candidate.before in found or candidate.cause in found:
+                found.add(candidate)
         return found
 
 
@@ -512,13 +516,13 @@ def clocks(points: list[Point]) -> Iterator[tuple[Point, int, dict[str, int]]]:
     Services exchange no messages, so each has clocks of its own.
     """
     known: dict[Point | None, tuple[int, dict[str, int]]] = {}
-    for each in points:
-        if each.turn is not None:
-            (ours, own), (theirs, other) = (known.get(earlier, (0, {})) for earlier in (each.before, each.cause))
+    for point in points:
+        if point.turn is not None:
+            (ours, own), (theirs, other) = (known.get(earlier, (0, {})) for earlier in (point.before, point.cause))
             vector = {node: max(own.get(node, 0), other.get(node, 0)) for node in own | other}
-            vector[each.node] = vector.get(each.node, 0) + 1
-            known[each] = max(ours, theirs) + 1, vector
-            yield each, *known[each]
+            vector[point.node] = vector.get(point.node, 0) + 1
+            known[point] = max(ours, theirs) + 1, vector
+            yield point, *known[point]
 
 
 def _booted(recording: Recording, watch: Watch) -> Session:

@@ -15,16 +15,16 @@ def groundwork(graph: Graph, point: Point) -> tuple[list[Reason], Point | None]:
     reversal = log_of(point.system).reversals.get(words.rule) if words else None
     if words is None or reversal is None:
         return [], None
-    turns = [each for each in graph.points[: point.number] if each.service == point.service]
+    turns = [turn for turn in graph.points[: point.number] if turn.service == point.service]
     # Another node may have decided the same without effect, after it was deposed.
-    own = [each for each in turns if each.node == point.node]
+    own = [turn for turn in turns if turn.node == point.node]
     undone = _latest(graph, own, reversal.undoes, words) or _latest(graph, turns, reversal.undoes, words)
     if undone is not None:
         turns = turns[turns.index(undone.point) :]
     may_be_older = undone is None or undone.point.node != point.node
     needs = graph.since if may_be_older and graph.start is not None else None
     rule = Reason(point, reversal.remark, aside=True, said=reversal.remark, needs=needs, is_remark=True)
-    steps = filter(None, (_latest(graph, turns, each, words) for each in reversal.waits_for))
+    steps = filter(None, (_latest(graph, turns, prerequisite, words) for prerequisite in reversal.waits_for))
     return [rule, *steps], undone.point if undone else None
 
 

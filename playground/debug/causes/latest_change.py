@@ -40,7 +40,7 @@ def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change
             fault_at = line.at
         elif line.loud and line.service == service:
             nodes = line.node.split()
-            if any(latest.get(each) != line.text for each in nodes):
+            if any(latest.get(node_name) != line.text for node_name in nodes):
                 # Those who say the same later have often only heard of it.
                 changes.setdefault(fault_at, {}).setdefault(line.text, line)
             latest |= dict.fromkeys(nodes, line.text)

@@ -34,18 +34,28 @@ DISTINCTIVE = 4
 
 def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[Absence]:
     """If the finding is about a read that lacks an acknowledged write: what became of that write, newest first."""
-    proof = [each for each in finding.evidence if isinstance(each, Operation)]
+    proof = [item for item in finding.evidence if isinstance(item, Operation)]
     operations = proof or _history(graph, finding, service)
-    read = next((each for each in operations if each.f in READS and each.ended_at == finding.at), None)
+    read = next(
+        (operation for operation in operations if operation.f in READS and operation.ended_at == finding.at), None
+    )
     if read is None:
         return
-    missed = [each for each in operations if _is_missed(each, read) and (proof or _is_named(each, finding))]
-    seen = [each.began for each in operations if each.f not in READS and _shows(read, each)]
+    missed = [
+        operation
+        for operation in operations
+        if _is_missed(operation, read) and (proof or _is_named(operation, finding))
+    ]
+    seen = [operation.began for operation in operations if operation.f not in READS and _shows(read, operation)]
     if not isinstance(plain(read.result), list):  # A later write, which the read has seen, may have replaced it.
-        missed = [each for each in missed if each.f == "append" or (each.ended or 0) > max(seen, default=0)]
+        missed = [
+            operation
+            for operation in missed
+            if operation.f == "append" or (operation.ended or 0) > max(seen, default=0)
+        ]
     if not missed:
         return
-    write = max(missed, key=lambda each: each.ended or 0)
+    write = max(missed, key=lambda operation: operation.ended or 0)
     begun, done = (_turn(graph, write.client, service, at) for at in (write.invoked_at, write.ended_at))
     answered = _turn(graph, read.client, service, read.ended_at)
     if begun is None or done is None or answered is None:  # The write is older than the graph.
@@ -60,19 +70,19 @@ def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[Absen
 
 def _history(graph: Graph, finding: Finding, service: str) -> tuple[Operation, ...]:
     spec = graph.recording.spec
-    kind = next((each.kind for each in spec.services if each.name == service), None)
-    if kind is None or not any(each in spec.clients for each in finding.nodes):
+    kind = next((service_spec.kind for service_spec in spec.services if service_spec.name == service), None)
+    if kind is None or not any(node in spec.clients for node in finding.nodes):
         return ()
     recorder = HistoryRecorder(service, spec.clients, system_of(kind).requests.reading)
-    for each in graph.between(0, finding.at or 0):
-        if each.turn is not None:
-            recorder.observe(each.turn)
+    for point in graph.between(0, finding.at or 0):
+        if point.turn is not None:
+            recorder.observe(point.turn)
     return recorder.operations
 
 
 def _turn(graph: Graph, client: str, service: str, at: int | None) -> Point | None:
     points = graph.between(at, at) if at is not None else ()
-    return next((each for each in points if (each.node, each.service) == (client, service) and each.turn), None)
+    return next((point for point in points if (point.node, point.service) == (client, service) and point.turn), None)
 
 
 # ---------------------------------------------------------------- operations
@@ -117,39 +127,44 @@ def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answ
     """
     server = answer.node
     clients = graph.recording.spec.clients
-    turns = [each for each in graph.points[begun.number : answer.number] if each.service == answer.service]
-    carrying = [each for turn in turns for each in turn.sent if _carries(each.message, write)]
-    tries = [each.receiver for each in carrying if each.sender.node in clients and each.target == acknowledged.node]
-    taken = [each for each in tries if each and each.number <= acknowledged.number]
+    turns = [point for point in graph.points[begun.number : answer.number] if point.service == answer.service]
+    carrying = [flight for turn in turns for flight in turn.sent if _carries(flight.message, write)]
+    tries = [
+        flight.receiver for flight in carrying if flight.sender.node in clients and flight.target == acknowledged.node
+    ]
+    taken = [attempt for attempt in tries if attempt and attempt.number <= acknowledged.number]
     if not taken:
         return
-    passed_on = [each for each in carrying if each.sender.node not in (*clients, each.target)]
-    passed_on = [each for each in passed_on if each.target not in clients]
-    receipts = (each.receiver for each in passed_on if each.receiver and each.receiver.number <= answer.number)
+    passed_on = [flight for flight in carrying if flight.sender.node not in (*clients, flight.target)]
+    passed_on = [flight for flight in passed_on if flight.target not in clients]
+    receipts = (flight.receiver for flight in passed_on if flight.receiver and flight.receiver.number <= answer.number)
     holders: dict[str, Point] = {}
-    for each in (taken[-1], *sorted(receipts, key=lambda receipt: receipt.number)):
-        holders.setdefault(each.node, each)
+    for point in (taken[-1], *sorted(receipts, key=lambda receipt: receipt.number)):
+        holders.setdefault(point.node, point)
     if server in holders:
         yield from _after_receiving(graph, holders[server], answer)
         return
     reached = listed(sorted(holders))
     said = f"The write of {_written(write)} reaches only {reached} before {server} answers the read."
     yield Absence(f"it had reached only {reached} when {server} answered", taken[-1], said=said)
-    coming = [each for each in passed_on if each.target == server]
+    coming = [flight for flight in passed_on if flight.target == server]
     yield from fates(graph, coming, answer.at)
     if not coming:
-        sender = next((each.sender for each in passed_on if each.sender.node == acknowledged.node), taken[-1])
+        sender = next((flight.sender for flight in passed_on if flight.sender.node == acknowledged.node), taken[-1])
         yield Absence(f"no server sent its value to {server}; {sender.node} could have done so in this turn:", sender)
         yield Absence(str(sender), sender)
         later = (
-            each for turn in turns if turn.node == sender.node and turn.number >= sender.number for each in turn.sent
+            flight
+            for turn in turns
+            if turn.node == sender.node and turn.number >= sender.number
+            for flight in turn.sent
         )
-        yield from fates(graph, [each for each in later if each.target == server and each.loss], answer.at)
+        yield from fates(graph, [flight for flight in later if flight.target == server and flight.loss], answer.at)
 
 
 def _after_receiving(graph: Graph, receipt: Point, answer: Point) -> Iterator[Absence]:
     server = answer.node
-    starts = (each for each in graph.points[receipt.number : answer.number] if each.node == server and each.is_boot)
+    starts = (point for point in graph.points[receipt.number : answer.number] if point.node == server and point.is_boot)
     boot = next(starts, None)
     if boot is None:
         said = f"{server} gets the write, but will answer without it."
@@ -164,11 +179,11 @@ def _carries(message: object, write: Operation) -> bool:
     """A number such as 2 is in most messages, so it counts only outside counters, and together with its key."""
     value = _value(write)
     leaves = list(_leaves(message, ""))
-    names = [name for name, each in leaves if type(each) is type(value) and each == value]
+    names = [name for name, leaf in leaves if type(leaf) is type(value) and leaf == value]
     if isinstance(value, str) and len(value) >= DISTINCTIVE:
         return bool(names)
     key = str(write.key)
-    has_key = not key or any(key in (name, str(each)) for name, each in leaves)
+    has_key = not key or any(key in (name, str(leaf)) for name, leaf in leaves)
     return has_key and any(name == key or not COUNTER_FIELD.search(name) for name in names)
 
 
@@ -178,10 +193,10 @@ def _leaves(value: object, name: str) -> Iterator[tuple[str, object]]:
         value = msgspec.json.decode(text)
     parts = value if isinstance(value, Mapping) else fields_of(value)
     if parts:
-        for field, each in parts.items():
-            yield from _leaves(each, str(field))
+        for field, part in parts.items():
+            yield from _leaves(part, str(field))
     elif isinstance(value, tuple | list):
-        for each in value:
-            yield from _leaves(each, name)
+        for item in value:
+            yield from _leaves(item, name)
     else:
         yield name, value

@@ -81,7 +81,7 @@ def news_in(flight: Flight) -> Point | None:
     """The sender's last turn with a note without which the message would have said something else."""
 
     def contents(effects: Sequence[Effect]) -> list[object]:
-        return [each.message for each in effects if type(each) is Send and each.target == flight.target]
+        return [effect.message for effect in effects if type(effect) is Send and effect.target == flight.target]
 
     return next((setting for setting, _ in _reliances(flight.sender, contents, only_noted=True)), None)
 
@@ -110,7 +110,7 @@ def _reliances(
     for path, history in histories.items():
         if history.point.notes or not only_noted:
             changed.setdefault(history.point, []).append(path)
-    for setting in sorted(changed, key=lambda each: -each.number):
+    for setting in sorted(changed, key=lambda change: -change.number):
         if paths := [path for path in changed[setting] if matters(path)]:
             yield setting, paths
 
@@ -122,14 +122,14 @@ def _decider(graph: Graph, point: Point) -> Callable[[Sequence[Effect]], list[ob
 
     def decision(effects: Sequence[Effect]) -> list[object]:
         found: list[object] = []
-        for each in effects:
-            if type(each) is Note:
-                found.append(each.rule or each.text)
-            elif type(each) is Answer:
-                found.append(each)
-            elif type(each) is Send and each.target in clients:
-                found.append(system.messaging.payload(each.message))
-        return found or [*sorted({system.message_name(each.message) for each in effects if type(each) is Send})]
+        for effect in effects:
+            if type(effect) is Note:
+                found.append(effect.rule or effect.text)
+            elif type(effect) is Answer:
+                found.append(effect)
+            elif type(effect) is Send and effect.target in clients:
+                found.append(system.messaging.payload(effect.message))
+        return found or [*sorted({system.message_name(effect.message) for effect in effects if type(effect) is Send})]
 
     return decision
 

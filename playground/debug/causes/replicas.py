@@ -36,8 +36,8 @@ def diverged(graph: Graph, finding: Finding, service: str) -> Diverged | None:
     """None unless the finding names several servers, and stores have differed by its time."""
     spec = graph.recording.spec
     world = graph.session.world
-    servers = [each for each in finding.nodes if each in graph.nodes and each not in spec.clients]
-    if finding.at is None or len(servers) < 2 or not any(_state(world, each, service) for each in graph.nodes):
+    servers = [node for node in finding.nodes if node in graph.nodes and node not in spec.clients]
+    if finding.at is None or len(servers) < 2 or not any(_state(world, node, service) for node in graph.nodes):
         return None
     by_index = _samples(graph, service, min(finding.at + LATER, graph.recording.until))
     conflicts = [(one, other) for group in by_index for one in group for other in group if one.store != other.store]
@@ -48,14 +48,14 @@ def diverged(graph: Graph, finding: Finding, service: str) -> Diverged | None:
     if not early:
         return None
     # Where two disagree and nobody else has a say, the one that came to the entry later is named.
-    first = min(early, key=lambda each: (-opponents[each.point.node], each.entry, -each.point.number))
+    first = min(early, key=lambda sample: (-opponents[sample.point.node], sample.entry, -sample.point.number))
     others = [other for one, other in conflicts if one is first]
-    agreeing = sorted({each.point.node for each in others if each.store == others[0].store})
+    agreeing = sorted({sample.point.node for sample in others if sample.store == others[0].store})
     place, own, theirs = difference(first.store, others[0].store)
     node = first.point.node
     what = f"key {place}" if place[:1].isdigit() else place or "its store"
     text = f"{node} diverged at entry {first.entry}: {what} is {own} there, and {theirs} on {listed(agreeing)}"
-    turns = (each for each in graph.between(first.point.at, first.point.at) if each.turn == first.point.turn)
+    turns = (point for point in graph.between(first.point.at, first.point.at) if point.turn == first.point.turn)
     point = next(turns, None)
     return None if point is None else Diverged(point, text)
 
@@ -68,7 +68,7 @@ def _samples(graph: Graph, service: str, until: int) -> list[list[_Sample]]:
     seen = len(again.points)
     for _ in again.play():
         # One step can have several turns, such as the boots after a restart. The state is that after the last one.
-        turns = {each.node: each for each in again.points[seen:] if each.service == service}
+        turns = {point.node: point for point in again.points[seen:] if point.service == service}
         seen = len(again.points)
         for node, point in turns.items():
             state = _state(again.session.world, node, service)

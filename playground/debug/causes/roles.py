@@ -17,7 +17,7 @@ class Roles:
 
     def __init__(self, spec: Spec) -> None:
         self._clients = spec.clients
-        self._inspections = {each.name: system_of(each.kind).inspection for each in spec.services}
+        self._inspections = {service.name: system_of(service.kind).inspection for service in spec.services}
         self.changes: dict[tuple[str, str], list[tuple[int, str]]] = {}
         """By node and service: each change of its role, `DOWN` and `PAUSED` included, with its time."""
 

@@ -38,7 +38,7 @@ def outcome_words(outcome: Record) -> str:
 
 def contents_words(message: Record) -> str:
     """What a message says. Of a packet with bytes only those are shown, and not its header."""
-    payloads = [value_words(each) for each in stated_fields(message).values() if isinstance(each, bytes)]
+    payloads = [value_words(value) for value in stated_fields(message).values() if isinstance(value, bytes)]
     return brief(json_text(message) or ", ".join(payloads) or field_words(message), LONGEST_MESSAGE)
 
 
@@ -47,6 +47,7 @@ def _phrase(record: Record) -> str:
     fields = stated_fields(record)
     first = record.__struct_fields__[:1]
     told = (
-        value_words(each) if name in first else f"{spaced(name)} {value_words(each)}" for name, each in fields.items()
+        value_words(value) if name in first else f"{spaced(name)} {value_words(value)}"
+        for name, value in fields.items()
     )
     return f"{spaced(type(record).__name__)} {', '.join(told)}".rstrip()

@@ -34,7 +34,9 @@ def graph_of(recording: Recording, keyframes: Keyframes, since: int, until: int,
 
 
 def _start(recording: Recording, keyframes: Keyframes, since: int) -> Keyframe | None:
-    return keyframes.before(since, [each for each in recording.interventions if each.at < since])
+    return keyframes.before(
+        since, [intervention for intervention in recording.interventions if intervention.at < since]
+    )
 
 
 class Question(NamedTuple):
@@ -58,7 +60,7 @@ class Question(NamedTuple):
             return found
         until = found.graph.recording.until
         earlier = until - GROWTH * (until - start.at)
-        needed = [each.needs for each in found.reasons if each.needs is not None]
+        needed = [reason.needs for reason in found.reasons if reason.needs is not None]
         suspects = _suspects(found)
         wanted = min([*needed, *(suspects or [earlier])])
         next_start = _start(self.recording, self.keyframes, wanted - MARGIN)
@@ -67,7 +69,7 @@ class Question(NamedTuple):
             return self.answer(wanted)
         if (needed or suspects) and added_turns <= spare_turns:
             return self.answer(wanted, spare_turns - added_turns)
-        is_cut = needed or any(each.is_cut for each in found.reasons)
+        is_cut = needed or any(reason.is_cut for reason in found.reasons)
         limit = "The chain of causes starts before" if is_cut else "Causes were not traced before"
         limit = f"({limit} {start.at / 1e6:.1f} s.)"
         heading = f"{found.heading} {limit}".lstrip()
@@ -81,7 +83,9 @@ def explained(graph: Graph, keyframes: Keyframes, subject: Point | Flight) -> Ex
     def ask(other: Graph) -> Explanation:
         if isinstance(subject, Flight):
             return of_message(other, other.flights[subject.number])
-        same = (each for each in other.between(point.at, point.at) if point.turn and each.turn == point.turn)
+        same = (
+            candidate for candidate in other.between(point.at, point.at) if point.turn and candidate.turn == point.turn
+        )
         return Explanation(other, "", chain(other, point if other is graph else next(same, point)))
 
     if graph.start is None or not point.service:
@@ -94,10 +98,10 @@ def _suspects(found: Explanation) -> list[int]:
 
     It may have left the state that the event relied on, as when a node keeps a hint for one that it believes dead.
     """
-    points = [each.point for each in found.reasons if not each.aside]
-    if not points or any(each.turn is None for each in points):
+    points = [reason.point for reason in found.reasons if not reason.aside]
+    if not points or any(point.turn is None for point in points):
         return []
     if all(is_routine(points[0], note) for note in points[0].notes):
         return []
-    recent = [each for each in found.graph.faults if each.at >= points[0].at - AFTERMATH and not is_repair(each)]
-    return [each.at for each in recent[-1:] if each.number < 0]
+    recent = [fault for fault in found.graph.faults if fault.at >= points[0].at - AFTERMATH and not is_repair(fault)]
+    return [fault.at for fault in recent[-1:] if fault.number < 0]

@@ -65,7 +65,7 @@ class Reason(NamedTuple):
     @property
     def at(self) -> int:
         """When it happened. Messages that are missed can be lost after the turn that sent them."""
-        return max([self.point.at, *(each.lost_at for each in self.flights[:1] if self.aside and each.loss)])
+        return max([self.point.at, *(flight.lost_at for flight in self.flights[:1] if self.aside and flight.loss)])
 
     @property
     def line(self) -> str:
@@ -76,17 +76,21 @@ class Reason(NamedTuple):
 def summary(reasons: Sequence[Reason]) -> list[Reason]:
     """At most `MOST_LINES` of the reasons, oldest first. Among equals, those that come first in the chain are kept."""
     kept: dict[str, Reason] = {}
-    for each in sorted(reasons, key=lambda reason: reason.weight):
-        is_wanted = len(kept) < (FEWEST_LINES if each.weight is Weight.PASSING else MOST_LINES)
-        is_repeated = each.weight is Weight.PASSING and any(other.point is each.point for other in kept.values())
-        if each.said and is_wanted and not is_repeated:
-            kept.setdefault(each.said, each)
-    return sorted(kept.values(), key=lambda each: (each.at, each.at > each.point.at, each.point.number, each.aside))
+    for candidate in sorted(reasons, key=lambda reason: reason.weight):
+        is_wanted = len(kept) < (FEWEST_LINES if candidate.weight is Weight.PASSING else MOST_LINES)
+        is_repeated = candidate.weight is Weight.PASSING and any(
+            other.point is candidate.point for other in kept.values()
+        )
+        if candidate.said and is_wanted and not is_repeated:
+            kept.setdefault(candidate.said, candidate)
+    return sorted(
+        kept.values(), key=lambda reason: (reason.at, reason.at > reason.point.at, reason.point.number, reason.aside)
+    )
 
 
 def fault_words(point: Point, servers: Sequence[str]) -> str:
     """`Killed n3.`"""
-    return " ".join(each.text for each in action_lines(point.at, point.faults, servers)) or f"{point.command}."
+    return " ".join(line.text for line in action_lines(point.at, point.faults, servers)) or f"{point.command}."
 
 
 def is_routine(point: Point, note: Note) -> bool:
@@ -95,7 +99,7 @@ def is_routine(point: Point, note: Note) -> bool:
     commits = (rule for rule, sort in log.notes.items() if sort is Sort.COMMIT)
     if note.words is not None and note.words.rule in log.routine_under_load:
         return True
-    return any(each.id == note.rule for each in (*log.routine, *commits))
+    return any(rule.id == note.rule for rule in (*log.routine, *commits))
 
 
 def decision_words(point: Point) -> str:
@@ -111,11 +115,13 @@ def decisive_notes(point: Point, about: str = "") -> list[Note]:
     if not point.notes:
         return []
     log = log_of(point.system)
-    routine = {rule.id for rule in (*log.routine, *(each for each, sort in log.notes.items() if sort is Sort.COMMIT))}
-    notes = [each for each in point.notes if each.rule not in routine] or point.notes
+    routine = {
+        rule.id for rule in (*log.routine, *(note_rule for note_rule, sort in log.notes.items() if sort is Sort.COMMIT))
+    }
+    notes = [note for note in point.notes if note.rule not in routine] or point.notes
     if notes[2:]:
-        notes = [each for each in notes if mentioned_nodes(each, [about])] or notes
-    length = sum(len(note_clause(point.system, point.node, each)) for each in notes[:2])
+        notes = [note for note in notes if mentioned_nodes(note, [about])] or notes
+    length = sum(len(note_clause(point.system, point.node, note)) for note in notes[:2])
     return notes[: 1 if length > LONGEST_PAIR else 2]
 
 
@@ -147,7 +153,7 @@ def trigger_words(point: Point) -> str:
 def passing_words(point: Point) -> str:
     """A turn by its event and its messages, or by the answer that it gives."""
     effects = point.turn.effects if point.turn else ()
-    if answer := next((each for each in effects if type(each) is Answer), None):
+    if answer := next((effect for effect in effects if type(effect) is Answer), None):
         return f"{point.node}'s request ends: {outcome_words(answer.result)}."
     targets: dict[str, dict[str, None]] = {}
     for flight in point.sent:

@@ -145,15 +145,15 @@ def chain(graph: Graph, point: Point) -> list[Reason]:
         else:
             current = _news(current, carried) or _timeout(graph, current, reasons, faults)
             carried = None
-    last = sorted(dict.fromkeys(filter(None, faults)), key=lambda each: -each.number)
+    last = sorted(dict.fromkeys(filter(None, faults)), key=lambda fault: -fault.number)
     if last:  # How things stood before the first fault does not tell what the fault led to.
-        is_old = [each.weight is Weight.BACKGROUND and each.point.number < last[-1].number for each in reasons]
-        reasons = [each._replace(said="") if old else each for each, old in zip(reasons, is_old, strict=True)]
+        is_old = [reason.weight is Weight.BACKGROUND and reason.point.number < last[-1].number for reason in reasons]
+        reasons = [reason._replace(said="") if old else reason for reason, old in zip(reasons, is_old, strict=True)]
         # Without the latest repair, the point would seem to have come about despite the fault.
         later = (it for it in graph.faults if last[-1].number < it.number < point.number and it not in last)
         repairs = [it for it in later if is_repair(it)]
         reasons += [_fault(graph, it, "meanwhile: ", Weight.RELIED_ON) for it in repairs[-1:]]
-    return reasons + [_fault(graph, each) for each in last]
+    return reasons + [_fault(graph, fault) for fault in last]
 
 
 def is_repair(point: Point) -> bool:
@@ -163,7 +163,7 @@ def is_repair(point: Point) -> bool:
 
 def _begins_operation(point: Point) -> bool:
     """Whether a workload's timer begins a request in this turn."""
-    return bool(point.turn and point.timer and any(type(each) is Invoke for each in point.turn.effects))
+    return bool(point.turn and point.timer and any(type(effect) is Invoke for effect in point.turn.effects))
 
 
 def _news(point: Point, carried: Flight | None) -> Point | None:
@@ -172,7 +172,7 @@ def _news(point: Point, carried: Flight | None) -> Point | None:
     news = news_in(carried) if carried and repeats and not point.notes else None
     taker = carried.receiver if carried else None
     if news and taker and taker.notes:
-        is_commit = all(_sort(news, each) is Sort.COMMIT for each in news.notes)
+        is_commit = all(_sort(news, note) is Sort.COMMIT for note in news.notes)
         if is_commit and not is_routine(taker, taker.notes[0]):
             return None  # The receiver has reacted to the heartbeat itself, and not to the commit that it carries.
     return news if news and (origin is None or news.number > origin.number) else None
@@ -200,7 +200,7 @@ def _reliances(graph: Graph, point: Point, reasons: list[Reason], faults: list[P
     weight = Weight.RELIED_ON if is_answer else Weight.BACKGROUND
     peer = point.received.sender.node if point.received else ""
     for setting, fields in relied_on(graph, point):
-        if not is_answer and any(setting.received in each.flights for each in reasons):
+        if not is_answer and any(setting.received in reason.flights for reason in reasons):
             continue
         shown = fields[:3]
         text = f"it relied on {listed([str(field) for field in shown])}, set by: {setting}"
@@ -213,10 +213,10 @@ def _reliances(graph: Graph, point: Point, reasons: list[Reason], faults: list[P
         if origin is not None and origin.notes:
             notes = [] if is_about_others(graph, setting, origin) else decisive_notes(origin)
             reasons.append(note_aside(graph, origin, f"that timer was set by: {origin}", notes, weight))
-            missed = [each for each in absences(graph, setting) if each.fault]
-            for each in missed:  # A line for each link of one fault would crowd out the decisions.
-                reasons.append(_absence(each, Weight.BACKGROUND if each.fault in faults else Weight.DECISION))
-                faults.append(each.fault)
+            missed = [absence for absence in absences(graph, setting) if absence.fault]
+            for absence in missed:  # A line for each link of one fault would crowd out the decisions.
+                reasons.append(_absence(absence, Weight.BACKGROUND if absence.fault in faults else Weight.DECISION))
+                faults.append(absence.fault)
 
 
 def _field_words(field: Field) -> str:
@@ -236,7 +236,7 @@ def _turn(graph: Graph, point: Point, is_asked_about: bool) -> Iterator[Reason]:
     if point.turn is None:
         yield _fault(graph, point)
         return
-    source = ", ".join(dict.fromkeys(each.source for each in point.notes if each.source))
+    source = ", ".join(dict.fromkeys(note.source for note in point.notes if note.source))
     # A client's retries only decide when its request arrives.
     is_client = point.node in graph.recording.spec.clients
     decision = decision_words(point)
@@ -249,7 +249,7 @@ def _turn(graph: Graph, point: Point, is_asked_about: bool) -> Iterator[Reason]:
     needs = None if _begins_operation(point) else graph.untraced_cause(point)
     yield Reason(point, str(point), source, False, flights, said, weight, needs)
     for receipts in evidence(point):
-        flights = tuple(each.received for each in receipts if each.received)
+        flights = tuple(receipt.received for receipt in receipts if receipt.received)
         later = ", or a later one" if len(flights) > 1 else ""
         yield Reason(receipts[0], f"it also needed {flights[0]}{later}", aside=True, flights=flights)
 
@@ -257,7 +257,7 @@ def _turn(graph: Graph, point: Point, is_asked_about: bool) -> Iterator[Reason]:
 def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Point | None]) -> Point | None:
     """Add why a timer ran out. Returns where the chain goes on; None if a fault explains it, or nothing."""
     forced = FireTimer(point.node, point.service, point.timer)
-    if fired := next((each for each in graph.faults if each.at == point.at and forced in each.faults), None):
+    if fired := next((fault for fault in graph.faults if fault.at == point.at and forced in fault.faults), None):
         return fired
     awaited, undone = groundwork(graph, point)
     if awaited:
@@ -265,7 +265,7 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
         return undone
     (origin, repeats) = setter(point)
     missed = list(absences(graph, point))
-    is_explained = any(each.fault for each in missed)
+    is_explained = any(absence.fault for absence in missed)
     if graph.start is not None:
         reasons[-1] = _with_limits(reasons[-1], graph, point, is_explained)
     if origin is not None:
@@ -274,8 +274,8 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
         text = f"it was set {duration(point.at - origin.at)} before{how}{again}"
         reasons.append(note_aside(graph, origin, text, _takeover(origin, missed), Weight.ESSENTIAL))
     weight = Weight.PASSING if point.node in graph.recording.spec.clients else Weight.DECISION
-    reasons += [_absence(each, weight) for each in missed]
-    faults += [each.fault for each in missed]
+    reasons += [_absence(absence, weight) for absence in missed]
+    faults += [absence.fault for absence in missed]
     if is_explained or (repeats and origin is not None and is_about_others(graph, point, origin)):
         return None
     first = first_of_series(point)
@@ -284,9 +284,9 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
 
 def _takeover(origin: Point, missed: list[Absence]) -> list[Note]:
     """The note that a node has set its timer as a new leader, if that was after the fault."""
-    if origin.timer or not any(each.fault and each.fault.number < origin.number for each in missed):
+    if origin.timer or not any(absence.fault and absence.fault.number < origin.number for absence in missed):
         return []
-    return [each for each in origin.notes if _sort(origin, each) is Sort.LEADER][:1]
+    return [note for note in origin.notes if _sort(origin, note) is Sort.LEADER][:1]
 
 
 def _with_limits(reason: Reason, graph: Graph, timeout: Point, is_explained: bool) -> Reason:
@@ -357,14 +357,16 @@ def of_message(graph: Graph, flight: Flight) -> Explanation:
 def of_event(graph: Graph, at: int, nodes: tuple[str, ...], service: str = "") -> Explanation:
     """Explain what one of the nodes did at the instant `at`, or else the last thing that it remarked on before."""
     points = [
-        each
-        for each in reversed(graph.between(0, at))
-        if (not nodes or _is_of(each, nodes)) and (not service or each.service in ("", service))
+        point
+        for point in reversed(graph.between(0, at))
+        if (not nodes or _is_of(point, nodes)) and (not service or point.service in ("", service))
     ]
-    exact = [each for each in points if each.at == at] or points
-    point = next((each for each in exact if each.turn is None or each.actions), next(iter(exact), None))
+    exact = [point for point in points if point.at == at] or points
+    point = next(
+        (candidate for candidate in exact if candidate.turn is None or candidate.actions), next(iter(exact), None)
+    )
     if point is None and all(graph.roles.is_stopped(node, service, at) for node in nodes):
-        point = next((each for each in reversed(graph.faults) if each.at <= at and _is_of(each, nodes)), None)
+        point = next((fault for fault in reversed(graph.faults) if fault.at <= at and _is_of(fault, nodes)), None)
     if point is None:
         return Explanation(graph, f"No turn of {', '.join(nodes) or 'the cluster'} was found", [])
     reasons = chain(graph, point)
@@ -374,7 +376,7 @@ def of_event(graph: Graph, at: int, nodes: tuple[str, ...], service: str = "") -
 
 
 def _is_of(point: Point, nodes: tuple[str, ...]) -> bool:
-    return point.node in nodes or any(getattr(each, "node", "") in nodes for each in point.faults)
+    return point.node in nodes or any(getattr(fault, "node", "") in nodes for fault in point.faults)
 
 
 def of_line(graph: Graph, line: Happening) -> Explanation:
@@ -387,9 +389,9 @@ def of_line(graph: Graph, line: Happening) -> Explanation:
             if is_then and flight.sender.node in nodes and (flight.sender.service, flight.target) == lost:
                 return of_message(graph, flight)
     found = of_event(graph, line.at, nodes, line.service)
-    if line.service and any(each.point.at == line.at and each.point.actions for each in found.reasons[:1]):
+    if line.service and any(reason.point.at == line.at and reason.point.actions for reason in found.reasons[:1]):
         return found._replace(reasons=_narrowed(graph, found.reasons, line))
-    if faults := [_fault(graph, each) for each in reversed(graph.faults) if each.at == line.at]:
+    if faults := [_fault(graph, fault) for fault in reversed(graph.faults) if fault.at == line.at]:
         return Explanation(graph, "The faults and repairs of that moment:", faults)
     return found._replace(heading=f"The nearest turn, which need not be the cause: {found.heading}")
 
@@ -397,12 +399,12 @@ def of_line(graph: Graph, line: Happening) -> Explanation:
 def _narrowed(graph: Graph, reasons: list[Reason], line: Happening) -> list[Reason]:
     """One timeout can find several peers silent. The story keeps the line's own note, and the finding behind it."""
     point = reasons[0].point
-    notes = [each for each in point.notes if not is_routine(point, each)]
-    asked = next((each for each in notes if each.text == line.text), None)
+    notes = [note for note in point.notes if not is_routine(point, note)]
+    asked = next((note for note in notes if note.text == line.text), None)
     if asked is None or not point.timer:
         return reasons
-    findings = [each for each in notes if each.rule == notes[0].rule]
-    finding = [each for each in notes[: notes.index(asked) + 1] if each in findings][-1]
+    findings = [note for note in notes if note.rule == notes[0].rule]
+    finding = [note for note in notes[: notes.index(asked) + 1] if note in findings][-1]
     kept = [asked] if asked is finding else [finding, asked]
     other_peers = set(graph.mentioned_in(findings)) - {point.node, *graph.mentioned_in(kept)}
     narrowed = [reasons[0]._replace(said=note_words(point, kept))]
@@ -419,7 +421,7 @@ def of_violation(graph: Graph, check: CheckResult) -> Explanation:
     """
     finding = check.violations[0]
     at = graph.recording.until if finding.at is None else finding.at
-    nodes = tuple(each for each in finding.nodes if each in graph.nodes)
+    nodes = tuple(node for node in finding.nodes if node in graph.nodes)
     if (origin := diverged(graph, finding, check.service)) is not None:
         at = origin.point.at
         reasons = [Reason(origin.point, origin.text, said=f"{origin.text}."), *chain(graph, origin.point)]
@@ -428,17 +430,17 @@ def of_violation(graph: Graph, check: CheckResult) -> Explanation:
         if reasons and reasons[0].point.at < at == graph.recording.until:
             reasons = []  # It was found in the final state. What the nodes did last has no bearing on it.
     if finding.lasting:  # The turn itself was in order. What undid it came later.
-        reasons = [each._replace(said="") if each.weight is Weight.RELIED_ON else each for each in reasons]
+        reasons = [reason._replace(said="") if reason.weight is Weight.RELIED_ON else reason for reason in reasons]
     if omissions := _omissions(graph, finding, check.service):
         both = [*reasons, *omissions]
-        faults = {each.point: each for each in both if each.point.turn is None and not each.aside}
-        reasons = [*(each for each in both if each.point.turn or each.aside), *faults.values()]
-    told = [each.point for each in reasons]
-    others = [each for each in graph.faults if each not in told]
+        faults = {reason.point: reason for reason in both if reason.point.turn is None and not reason.aside}
+        reasons = [*(reason for reason in both if reason.point.turn or reason.aside), *faults.values()]
+    told = [reason.point for reason in reasons]
+    others = [fault for fault in graph.faults if fault not in told]
     if reasons and not finding.lasting:  # A fault of the same instant may have come after the violation.
-        others = [each for each in others if each.at < at or each.number < reasons[0].point.number]
-    later = [_fault(graph, each, "later: ") for each in others if finding.lasting and each.at > at][:3]
-    earlier = [_fault(graph, each, "earlier: ", Weight.BACKGROUND) for each in others if each.at <= at][-3:]
+        others = [fault for fault in others if fault.at < at or fault.number < reasons[0].point.number]
+    later = [_fault(graph, fault, "later: ") for fault in others if finding.lasting and fault.at > at][:3]
+    earlier = [_fault(graph, fault, "earlier: ", Weight.BACKGROUND) for fault in others if fault.at <= at][-3:]
     return Explanation(graph, f"{check.name}: {finding.in_words}", [*later[::-1], *reasons, *earlier[::-1]])
 
 
@@ -446,12 +448,14 @@ def _omissions(graph: Graph, finding: Finding, service: str) -> list[Reason]:
     """The moments that the check points to, and the write that a read has missed with the faults that kept it away."""
     reasons = []
     for lead in finding.leads:
-        turns = [each for each in graph.between(lead.at, lead.at) if (each.node, each.service) == (lead.node, service)]
+        turns = [
+            point for point in graph.between(lead.at, lead.at) if (point.node, point.service) == (lead.node, service)
+        ]
         for point in turns[-1:]:
             reasons += [Reason(point, lead.text, said=sentence(lead.text)), Reason(point, str(point), aside=True)]
     missed = list(missed_write(graph, finding, service))
-    reasons += [_absence(each, Weight.ESSENTIAL, place > 0) for place, each in enumerate(missed)]
-    return reasons + [_fault(graph, each.fault) for each in missed if each.fault]
+    reasons += [_absence(absence, Weight.ESSENTIAL, place > 0) for place, absence in enumerate(missed)]
+    return reasons + [_fault(graph, absence.fault) for absence in missed if absence.fault]
 
 
 def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explanation:
@@ -463,8 +467,8 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
             change = point if values else None
             values = [*values[-1:], value]
     if change is not None and (role := ROLE.match(subject)):  # After a restart, it is the boot that gives the role.
-        boots = [each for each in graph.between(change.at, change.at) if each.is_boot and each.cause is change]
-        change = next((each for each in boots if (each.node, each.service) == role.groups()), change)
+        boots = [point for point in graph.between(change.at, change.at) if point.is_boot and point.cause is change]
+        change = next((boot for boot in boots if (boot.node, boot.service) == role.groups()), change)
     now = probe(graph.session)
     subject = ROLE.sub(r"\1's role in \2", subject)
     if values and now != values[-1]:
@@ -511,10 +515,10 @@ def _told(value: object) -> str:
 
 def _asks(subject: str, session: Session, service: str) -> tuple[str, Probe]:
     """The question as it is understood, and what answers it."""
-    for each in sorted(session.spec.services, key=lambda each: each.name != service):
-        inspection = session.system(each.name).inspection
+    for service_spec in sorted(session.spec.services, key=lambda candidate: candidate.name != service):
+        inspection = session.system(service_spec.name).inspection
         for role in (*inspection.roles, *inspection.stand_ins):
-            subject = re.sub(rf"(?<![\w-]){re.escape(role)}\(\s*\)", f"{role}({each.name})", subject)
+            subject = re.sub(rf"(?<![\w-]){re.escape(role)}\(\s*\)", f"{role}({service_spec.name})", subject)
     typed = parse_condition(subject, "why")
     if not any(calls_in(typed)):
         raise BadInput(f'{brief(subject)} does not refer to anything in this run; try "role(n1)", n1.term or "#48"')
@@ -545,7 +549,7 @@ def _field(subject: str, usual: str) -> Probe:
             if name in fields:
                 value = getattr(value, name)
             elif isinstance(value, Pairs):
-                value = next((each.value for each in value.pairs if str(each.key) == name), None)
+                value = next((pair.value for pair in value.pairs if str(pair.key) == name), None)
             elif isinstance(value, tuple):
                 value = _item(value, name)
             elif value is not None:
@@ -557,5 +561,5 @@ def _field(subject: str, usual: str) -> Probe:
 
 def _item(items: tuple[object, ...], name: str) -> object:
     """By its place, or as in the inspector by its first field, such as a peer's name."""
-    named = {str(first): each for each in items if isinstance(each, Record) for first in astuple(each)[:1]}
-    return (named | {str(place): each for place, each in enumerate(items)}).get(name)
+    named = {str(first): item for item in items if isinstance(item, Record) for first in astuple(item)[:1]}
+    return (named | {str(place): item for place, item in enumerate(items)}).get(name)

@@ -100,9 +100,9 @@ class _Camera:
         self.log.commands = self.session.interventions
 
     def play(self) -> None:
-        for each in self.recording.interventions:
-            self._run(each.at)
-            self.session.do(each.text, "the recording")
+        for intervention in self.recording.interventions:
+            self._run(intervention.at)
+            self.session.do(intervention.text, "the recording")
         self._run(self.recording.until)
 
     def _run(self, until: int) -> None:
@@ -149,8 +149,8 @@ class _Camera:
         """Sample what cannot wait until the instant `following`."""
         world = self.session.world
         if self._is_disturbed:
-            troubled = [each for each in world.network.links() if each.source != each.target and _trouble(each)]
-            self.links.note(world.now, [(each.source, each.target, _trouble(each)) for each in troubled])
+            troubled = [link for link in world.network.links() if link.source != link.target and _trouble(link)]
+            self.links.note(world.now, [(link.source, link.target, _trouble(link)) for link in troubled])
             for service in self.machines:
                 self._sample(service)
             self._is_disturbed = False
@@ -184,7 +184,7 @@ class _Camera:
         for client in self.recording.spec.clients:
             counts = zip(self._outcomes.get((service, client), ()), ("ok", "failed", "unknown"), strict=False)
             status[client] += [f"{count} {word}" for count, word in counts if count]
-        leaders = [each.node for each in self.session.state(service).leaders]
+        leaders = [leader.node for leader in self.session.state(service).leaders]
         for node, lines in status.items():
             state = node and self._role(service, node), brief("; ".join(lines), LONGEST), node in leaders
             self.machines[service].setdefault(node, _Track()).note(world.now, state)
@@ -209,12 +209,12 @@ def film(
     until = recording.until
     camera = _Camera(recording, since, most_tiles, hidden, replicas)
     camera.play()
-    lines = merged(each for each in camera.log.lines if not is_routine(each))
-    events = [each for each in together(lines, violations(checks, until)) if each.at >= since]
-    messages = [each for each in camera.messages.values() if each.ended is None or each.ended >= since]
-    marks = [since, *(each.at for each in events if each.loud)]
-    kept_events = _nearest(events, lambda each: each.at, marks, MOST_EVENTS)
-    kept_messages = _nearest(messages, lambda each: each.sent, marks, MOST_MESSAGES)
+    lines = merged(line for line in camera.log.lines if not is_routine(line))
+    events = [event for event in together(lines, violations(checks, until)) if event.at >= since]
+    messages = [message for message in camera.messages.values() if message.ended is None or message.ended >= since]
+    marks = [since, *(event.at for event in events if event.loud)]
+    kept_events = _nearest(events, lambda event: event.at, marks, MOST_EVENTS)
+    kept_messages = _nearest(messages, lambda message: message.sent, marks, MOST_MESSAGES)
     servers = [node for node in camera.session.world.names if node not in recording.spec.clients]
     services = [_service(camera, service, kept_messages) for service in camera.machines]
     return {
@@ -225,7 +225,7 @@ def film(
         "links": camera.links.packed(),
         "services": services,
         "board": camera.tiles.packed(),
-        "events": [_event(each) for each in kept_events],
+        "events": [_event(event) for event in kept_events],
         "omitted": {"messages": len(messages) - len(kept_messages), "events": len(events) - len(kept_events)},
     }
 
@@ -259,9 +259,14 @@ def _nearest(items: list[Item], time: Callable[[Item], int], marks: list[int], m
 def _columns(messages: list[_Message]) -> dict[str, Any]:
     """`routes` has each kind, source, target and whether it is lost. One that is still under way has no duration."""
     routes: dict[tuple[str, str, str, bool], int] = {}
-    numbers = [routes.setdefault((*each.route[1:], each.lost), len(routes)) for each in messages]
-    durations = [None if each.ended is None else each.ended - each.sent for each in messages]
-    return {"routes": list(routes), "route": numbers, "gaps": _gaps(each.sent for each in messages), "took": durations}
+    numbers = [routes.setdefault((*message.route[1:], message.lost), len(routes)) for message in messages]
+    durations = [None if message.ended is None else message.ended - message.sent for message in messages]
+    return {
+        "routes": list(routes),
+        "route": numbers,
+        "gaps": _gaps(message.sent for message in messages),
+        "took": durations,
+    }
 
 
 def _event(line: Happening) -> tuple[Any, ...]:

@@ -67,8 +67,8 @@ def _in_full(check: CheckResult) -> str:
 
 def suite_of(result: RunResult, seconds: float) -> Suite:
     """A run, with a case for each check. A check that could not decide is an error."""
-    cases = [Case(each.name, each.verdict, _in_full(each), result.repeat) for each in result.checks]
-    verdicts = [each.verdict for each in cases]
+    cases = [Case(check.name, check.verdict, _in_full(check), result.repeat) for check in result.checks]
+    verdicts = [case.verdict for case in cases]
     properties = {
         f"{service}.{name}": value
         for service, own in result.figures.items()
@@ -97,14 +97,14 @@ def junit(suites: Sequence[Suite]) -> Iterator[bytes]:
         if suite.properties:
             pairs = (f'name="{_xml(name)}" value="{_xml(str(value))}"' for name, value in suite.properties.items())
             yield f"<properties>{''.join(f'<property {pair}/>' for pair in pairs)}</properties>\n".encode()
-        yield from (_element(suite.name, each).encode() for each in suite.cases)
+        yield from (_element(suite.name, case).encode() for case in suite.cases)
         yield b"</testsuite>\n"
     yield b"</testsuites>\n"
 
 
 def _numbers(suites: Sequence[Suite]) -> str:
-    counts = (f'{name}="{sum(getattr(each, name) for each in suites)}"' for name in ("tests", "failures", "errors"))
-    return f'{" ".join(counts)} time="{sum(each.seconds for each in suites):.3f}"'
+    counts = (f'{name}="{sum(getattr(suite, name) for suite in suites)}"' for name in ("tests", "failures", "errors"))
+    return f'{" ".join(counts)} time="{sum(suite.seconds for suite in suites):.3f}"'
 
 
 def _element(suite: str, case: Case) -> str:

@@ -106,7 +106,7 @@ class ComparisonTable:
             *self._unasked(),
             *self._misread(),
             *self._weaknesses(),
-            *(str(each) for each in self._shortfalls() if not each.is_assumption),
+            *(str(warning) for warning in self._shortfalls() if not warning.is_assumption),
         )
         yield from map(visible, dict.fromkeys(reasons))
 
@@ -221,15 +221,15 @@ class ComparisonTable:
 
     def assumptions(self) -> list[Shortfall]:
         """What the runs have assumed."""
-        return [each for each in self._shortfalls() if each.is_assumption]
+        return [warning for warning in self._shortfalls() if warning.is_assumption]
 
     def _shortfalls(self) -> Iterator[Shortfall]:
         """Each remark once. One that holds only under some designs names them."""
         found: dict[tuple[int, str, str], dict[str, Shortfall]] = {}
         for column in self.columns:
-            for each in (shortfall for run in column.runs for shortfall in run.shortfalls):
-                key = each.line, each.kind, each.text if each.is_assumption else ""
-                found.setdefault(key, {}).setdefault(column.heading, each)
+            for warning in (shortfall for run in column.runs for shortfall in run.shortfalls):
+                key = warning.line, warning.kind, warning.text if warning.is_assumption else ""
+                found.setdefault(key, {}).setdefault(column.heading, warning)
         for by_heading in found.values():
             heading, first = next(iter(by_heading.items()))
             if len(by_heading) == len(self.columns):

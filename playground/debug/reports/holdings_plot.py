@@ -21,13 +21,13 @@ Sample = tuple[int, Mapping[str, int]]
 
 def holdings_plot(found: Sequence[Development], end: int) -> Svg:
     """It has the axis of the latency plot, up to the instant `end` (us). A node has one colour throughout."""
-    samples = [list(_samples(each, end)) for each in found]
+    samples = [list(_samples(development, end)) for development in found]
     names = dict.fromkeys(name for own in samples for _, counts in own for name in counts)
     colours = {name: f"hsl({(200 + place * HUE_STEP) % 360} 60% 55% / .45)" for place, name in enumerate(names)}
     parts: list[Svg] = []
     top = 0
-    for each, own in zip(found, samples, strict=True):
-        parts.append(element("text", each.label, x=LEFT, y=top + TITLE - 7, font_weight=700))
+    for development, own in zip(found, samples, strict=True):
+        parts.append(element("text", development.label, x=LEFT, y=top + TITLE - 7, font_weight=700))
         parts += _bands(own, colours, top + TITLE, end)
         top += TITLE + TALL
     for at, label in time_ticks(0, end, 12):
@@ -35,16 +35,16 @@ def holdings_plot(found: Sequence[Development], end: int) -> Svg:
     return picture("Distribution over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
 
 
-def _samples(each: Development, end: int) -> Iterator[Sample]:
+def _samples(history: Development, end: int) -> Iterator[Sample]:
     """The counts at the beginning and the end of each move. Moves of one plan share their beginning."""
-    if each.after.kind is not Held.COPIES:  # Keys come and go without a move, so they were not counted then.
-        yield 0, each.moves[0].before.counts
+    if history.after.kind is not Held.COPIES:  # Keys come and go without a move, so they were not counted then.
+        yield 0, history.moves[0].before.counts
     latest = 0
-    for move in each.moves:
+    for move in history.moves:
         yield max(latest, move.since), move.before.counts
         latest = max(latest, move.until)
         yield latest, move.after.counts
-    yield end, each.after.counts
+    yield end, history.after.counts
 
 
 def _bands(samples: Sequence[Sample], colours: Mapping[str, str], top: int, end: int) -> Iterator[Svg]:

@@ -73,7 +73,7 @@ def chapter(
     recording = running.recording
     result = running.with_overview(result)
     changed = developments(result.figures)
-    moved = [each for each in developments(result.figures, only_changed=False) if each.moves]
+    moved = [development for development in developments(result.figures, only_changed=False) if development.moves]
     check, finding = first_violation(result.checks) or (None, Finding(""))
     service, focus = _focus(running, result, check, finding)
     overview = result.overview
@@ -192,11 +192,15 @@ def _diagram(graph: Graph, service: str, finding: Finding | None, idle: Sequence
     """The time that leads to the finding, or else the time that follows the first fault, without `idle` nodes."""
     end = graph.recording.until
     if finding is None:
-        at = next((each.at for each in graph.faults if each.command != "calm"), 0)
+        at = next((fault.at for fault in graph.faults if fault.command != "calm"), 0)
     else:
         at = end if finding.at is None else finding.at
     before, after = (NEAR, FAR) if finding is None or finding.lasting else (FAR, NEAR)
-    times = [max(0, graph.since), *(each.at for each in graph.flights.values() if each.sender.service == service), end]
+    times = [
+        max(0, graph.since),
+        *(flight.at for flight in graph.flights.values() if flight.sender.service == service),
+        end,
+    ]
     place = bisect_right(times, at)
     only = " ".join((service, *(f"-{node}" for node in idle)))
     return Diagram(graph, times[max(0, place - before)], times[min(place + after, len(times) - 1)], only)
@@ -204,17 +208,21 @@ def _diagram(graph: Graph, service: str, finding: Finding | None, idle: Sequence
 
 def _served(operations: Sequence[Operation], end: int) -> list[int]:
     """How many operations succeeded in each slice of the run."""
-    counts = Counter((each.ended_at or 0) * SLICES // (end + 1) for each in operations if each.outcome == "ok")
-    return [counts[each] for each in range(SLICES)]
+    counts = Counter(
+        (operation.ended_at or 0) * SLICES // (end + 1) for operation in operations if operation.outcome == "ok"
+    )
+    return [counts[index] for index in range(SLICES)]
 
 
 def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) -> Iterator[tuple[str, str]]:
     """Drawings with their captions: the proof of the finding, and the operations on each service near its moment."""
-    if proof := [each for each in found.evidence if isinstance(each, Operation)]:
-        culprit = next((each for each in proof if each.ended_at == found.at), None)
+    if proof := [item for item in found.evidence if isinstance(item, Operation)]:
+        culprit = next((operation for operation in proof if operation.ended_at == found.at), None)
         yield "Those that prove the violation", operations_svg(proof, proof, culprit)
     for name, operations in histories.items():
-        first = max(0, bisect_right(operations, found.at or 0, key=lambda each: each.invoked_at or 0) - EARLIER)
+        first = max(
+            0, bisect_right(operations, found.at or 0, key=lambda operation: operation.invoked_at or 0) - EARLIER
+        )
         if shown := operations[first : first + 5 * EARLIER]:
             caption = (
                 f"On {name}: {len(shown)} of {len(operations):,}, from {(shown[0].invoked_at or 0) / 1e6:.3f} s on"
@@ -223,7 +231,7 @@ def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) ->
 
 
 def page(chapters: Sequence[Chapter]) -> bytes:
-    title = ", ".join(f"{MARKS[each.verdict][0]} {each.name}" for each in chapters)
+    title = ", ".join(f"{MARKS[chapter.verdict][0]} {chapter.name}" for chapter in chapters)
     return _render("page.html", title=title, chapters=chapters).encode()
 
 
@@ -231,7 +239,7 @@ def sweep_page(sweep: Mapping[str, Any], failures: Sequence[object], first: Scen
     """The page of a sweep, with some of its `failures`, and a chapter on the run of `first`."""
     running = played(first) if first is not None else None
     chapters = [chapter(running, running.result())] if running is not None else []
-    title = f"Sweep of {', '.join(each['scenario'] for each in sweep['scenarios']) or 'nothing'}"
+    title = f"Sweep of {', '.join(entry['scenario'] for entry in sweep['scenarios']) or 'nothing'}"
     tables = {total["scenario"]: sweep_rows(total["figures"]) for total in sweep["scenarios"] if total.get("figures")}
     return _render("sweep.html", tables=tables, title=title, sweep=sweep, failures=failures, chapters=chapters).encode()
 

@@ -68,7 +68,7 @@ def actions_in(stretch: Stretch) -> Iterator[Mark]:
 
 def everything(stretch: Stretch) -> Choice:
     """All messages, actions and notes that the stretch's filter lets through."""
-    return Choice({each.flight for each in arrows_in(stretch)}, _marks_in(stretch))
+    return Choice({arrow.flight for arrow in arrows_in(stretch)}, _marks_in(stretch))
 
 
 def _marks_in(stretch: Stretch) -> list[Mark]:
@@ -77,11 +77,11 @@ def _marks_in(stretch: Stretch) -> list[Mark]:
 
 def arranged(stretch: Stretch, choice: Choice, has_folds: bool = True, shows_waits: bool = False) -> SequenceDiagram:
     """The rows of what is chosen. If it `shows_waits`, a message to a paused node stands where it began to wait."""
-    arrows = (_during_pause(each, stretch) if shows_waits else each for each in arrows_in(stretch))
+    arrows = (_during_pause(arrow, stretch) if shows_waits else arrow for arrow in arrows_in(stretch))
     whole = Choice(marks=list(choice.marks))
     whole.add(Choice(marks=_marks_in(stretch)))
-    events: list[tuple[Arrow | Mark, bool]] = [(each, each.flight in choice.flights) for each in arrows]
-    events += [(each, place < len(choice.marks)) for place, each in enumerate(whole.marks)]
+    events: list[tuple[Arrow | Mark, bool]] = [(arrow, arrow.flight in choice.flights) for arrow in arrows]
+    events += [(mark, place < len(choice.marks)) for place, mark in enumerate(whole.marks)]
     builder = _Builder(stretch.since, has_folds)
     for event, is_drawn in sorted(events, key=lambda pair: _place_in_run(pair[0])):
         if is_drawn:
@@ -186,14 +186,18 @@ class _Builder:
         return len(self.rows) - 1
 
     def _fits_copies(self, arrow: Arrow, row: Messages, place: int) -> bool:
-        is_copy = all(each.source == arrow.source and each.target != arrow.target for each in row.arrows)
+        is_copy = all(
+            other_arrow.source == arrow.source and other_arrow.target != arrow.target for other_arrow in row.arrows
+        )
         return is_copy and self._latest.get(arrow.target, -1) < place
 
     def _fits_replies(self, arrow: Arrow, row: Messages, place: int) -> bool:
         """A lost copy stays with the other copies, which arrive later."""
         if arrow.arrival is None and len(arrow.flight.sender.sent) > 1:
             return False
-        is_alike = all(each.target == arrow.target and each.source != arrow.source for each in row.arrows)
+        is_alike = all(
+            other_arrow.target == arrow.target and other_arrow.source != arrow.source for other_arrow in row.arrows
+        )
         return is_alike and self._latest.get(arrow.target, -1) <= place and self._latest.get(arrow.source, -1) < place
 
 
@@ -206,7 +210,7 @@ def _set_orders(rows: list[Row]) -> None:
     """By link: the latest arrival, and the highest number of a message that has arrived."""
     for row in rows:
         arrows = row.arrows if isinstance(row, Messages) else []
-        turns = [(node, each.point) for each in row.marks for node in each.nodes] if isinstance(row, Marks) else []
+        turns = [(node, mark.point) for mark in row.marks for node in mark.nodes] if isinstance(row, Marks) else []
         for arrow in arrows:
             flight = arrow.flight
             link = (arrow.source, arrow.target)

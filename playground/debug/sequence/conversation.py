@@ -34,7 +34,7 @@ class Conversation:
         self.selection = selection or Selection()
         self._beginning = beginning
         self._names = names
-        self._grouped = [each.name for each in beginning.spec.services if each.name in names]
+        self._grouped = [service_spec.name for service_spec in beginning.spec.services if service_spec.name in names]
         self._only = " ".join(self._grouped) or service
         self._graph: Graph | None = None
         self._first = 0
@@ -55,7 +55,7 @@ class Conversation:
         diagram = self._diagram
         columns = self.columns(diagram.stretch.graph.nodes)
         if self.selection.clocks:
-            everyone = [Column(each, (each,)) for each in diagram.stretch.graph.nodes]
+            everyone = [Column(node, (node,)) for node in diagram.stretch.graph.nodes]
             return EventLayout(diagram, width, columns or everyone, self.selection.clocks)
         kind = SpreadLayout if 0 < len(columns) <= MOST_SPREAD else Layout
         return kind(diagram, width, columns)
@@ -81,29 +81,29 @@ class Conversation:
             value = reading.read(graph.session)
             if value not in (None, "", self._values.get(reading)):
                 columns = self.columns(graph.nodes)
-                nodes = (node for each in columns if each.name == reading.column for node in each.nodes)
-                latest = next(each for each in reversed(graph.points) if each.turn)
+                nodes = (node for column in columns if column.name == reading.column for node in column.nodes)
+                latest = next(point for point in reversed(graph.points) if point.turn)
                 point = replace(latest, number=len(graph.points) - 1, at=at, node=next(nodes, reading.column))
                 self._changes.append(Mark(point, brief(visible(f"{reading.label} {value}".strip()), LONGEST_READING)))
             self._values[reading] = value
 
     def columns(self, nodes: Iterable[str]) -> list[Column]:
         """The named columns, in a cluster of these nodes."""
-        servers = (each for each in nodes if each not in self._beginning.spec.clients)
-        others = tuple(each for each in servers if each not in self._names)
+        servers = (node for node in nodes if node not in self._beginning.spec.clients)
+        others = tuple(server for server in servers if server not in self._names)
         return [Column(name, others if name in self._grouped else (name,)) for name in self._names]
 
     def _arranged(self, graph: Graph) -> SequenceDiagram:
         stretch = Stretch(graph, self._beginning.until, graph.recording.until, self._only)
-        columns = self.columns(graph.nodes) or [Column(each, (each,)) for each in graph.nodes]
+        columns = self.columns(graph.nodes) or [Column(node, (node,)) for node in graph.nodes]
         column_of = {node: column.name for column in columns for node in column.nodes}
         whole = everything(stretch)
         flights = set()
-        for each in whole.flights:
-            ends = {column_of.get(each.sender.node), column_of.get(each.target)}
-            if len(ends) == 2 and None not in ends and each.sender.number >= self._first and self._draws(each):
-                flights.add(each)
-        changes = [each for each in self._changes if each.point.node in column_of]
+        for flight in whole.flights:
+            ends = {column_of.get(flight.sender.node), column_of.get(flight.target)}
+            if len(ends) == 2 and None not in ends and flight.sender.number >= self._first and self._draws(flight):
+                flights.add(flight)
+        changes = [change for change in self._changes if change.point.node in column_of]
         choice = Choice(flights, [*self._marks(whole.marks, column_of), *changes])
         # With clocks, a message has a row for each of its ends.
         diagram = arranged(stretch, choice, has_folds=False, shows_waits=not self.selection.clocks)
@@ -129,9 +129,9 @@ class Conversation:
         A lesson that names what to draw gets those notes, and no faults of links or fired timers: the arrows show
         what these do.
         """
-        for each in marks:
-            point = each.point
-            note = each.note
+        for mark in marks:
+            point = mark.point
+            note = mark.note
             if point.number < self._first or (point.is_boot and point.at <= 0):
                 continue
             if note is None:
@@ -143,14 +143,17 @@ class Conversation:
             else:
                 is_drawn = column_of.get(point.node) == point.node and not is_routine(point, note)
             if is_drawn:
-                yield each
+                yield mark
 
 
 def _continues(recording: Recording, earlier: Recording) -> bool:
     known = len(earlier.interventions)
     if recording.interventions[:known] != earlier.interventions:
         return False
-    return all(at >= earlier.until for at in (recording.until, *(each.at for each in recording.interventions[known:])))
+    return all(
+        at >= earlier.until
+        for at in (recording.until, *(intervention.at for intervention in recording.interventions[known:]))
+    )
 
 
 def _is_routine(flight: Flight) -> bool:

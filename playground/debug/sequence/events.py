@@ -36,7 +36,7 @@ class EventLayout(SpreadLayout):
 
     def __init__(self, diagram: SequenceDiagram, width: int, columns: Sequence[Column], clocks: str) -> None:
         super().__init__(diagram, width, columns)
-        self._events = sorted(_events_in(diagram), key=lambda each: (each.point.number, each.is_sending))
+        self._events = sorted(_events_in(diagram), key=lambda event: (event.point.number, event.is_sending))
         self._labels = [f"{_letter(number)} {clock}".strip() for number, clock in enumerate(self._clocks(clocks))]
 
     def _clocks(self, kind: str) -> Iterator[str]:

@@ -25,7 +25,7 @@ def around(stretch: Stretch, marks: list[Mark]) -> Choice:
     decisions: dict[str, list[Point]] = {}
     explained: set[str] = set()
     """The kinds of timer whose wait has been shown since the last fault."""
-    for mark in sorted(marks, key=lambda each: each.point.number):
+    for mark in sorted(marks, key=lambda mark: mark.point.number):
         point = mark.point
         if point.turn is None:
             explained.clear()
@@ -43,7 +43,7 @@ def around(stretch: Stretch, marks: list[Mark]) -> Choice:
             choice.flights.update(_answers(choice.flights.intersection(point.sent), by=following))
     if not explained:
         decided_at = min((turns[0].at for turns in decisions.values()), default=stretch.until)
-        if not any(each.at <= decided_at and _is_struck(stretch, each) for each in choice.flights):
+        if not any(flight.at <= decided_at and _is_struck(stretch, flight) for flight in choice.flights):
             choice.flights.update(_struck(stretch))
     return choice
 
@@ -67,8 +67,8 @@ def _led_to(stretch: Stretch, mark: Mark) -> Iterator[Flight]:
     if not _is_answer(flight) or question is None or question.sender.node != point.node:
         yield flight
     elif is_named or not speech_of(question).is_routine(question.message):
-        questions = [each for each in question.sender.sent if each.kind == question.kind]
-        if len({each.target for each in questions}) < len(questions):  # One message of a batch stands for the rest.
+        questions = [flight for flight in question.sender.sent if flight.kind == question.kind]
+        if len({flight.target for flight in questions}) < len(questions):  # One message of a batch stands for the rest.
             questions = [question]
         yield from questions
         yield from _answers(questions, by=point)
@@ -77,19 +77,21 @@ def _led_to(stretch: Stretch, mark: Mark) -> Iterator[Flight]:
 def _told_by(point: Point) -> Iterable[Flight]:
     """What a turn tells or asks others, without its routine. The first message of a batch stands for the rest."""
     first: dict[tuple[str, str], Flight] = {}
-    for each in point.sent:
-        if not _is_answer(each) and not speech_of(each).is_routine(each.message):
-            first.setdefault((each.target, each.kind), each)
+    for flight in point.sent:
+        if not _is_answer(flight) and not speech_of(flight).is_routine(flight.message):
+            first.setdefault((flight.target, flight.kind), flight)
     return first.values()
 
 
 def _answers(questions: Iterable[Flight], by: Point) -> Iterator[Flight]:
     """The answers that the asker has at this turn, and those that were lost before it."""
     for question in questions:
-        for each in question.receiver.sent if question.receiver else ():
-            is_in_time = each.receiver.number <= by.number if each.receiver else each.loss and each.lost_at <= by.at
-            if each.target == question.sender.node and _is_answer(each) and is_in_time:
-                yield each
+        for flight in question.receiver.sent if question.receiver else ():
+            is_in_time = (
+                flight.receiver.number <= by.number if flight.receiver else flight.loss and flight.lost_at <= by.at
+            )
+            if flight.target == question.sender.node and _is_answer(flight) and is_in_time:
+                yield flight
 
 
 def _add_silence(stretch: Stretch, point: Point, choice: Choice, is_first: bool) -> bool:
@@ -97,12 +99,12 @@ def _add_silence(stretch: Stretch, point: Point, choice: Choice, is_first: bool)
     if unanswered := list(_unanswered(point)):
         choice.flights.update(unanswered)
         return True
-    missed = [each for each in absences(stretch.graph, point) if each.said] if is_first else []
-    choice.flights.update(examples_of(each.flights for each in missed))
-    for each in missed:
-        if not any(flight.loss for flight in each.flights):
-            begins_here = each.point is each.fault and each.point.at >= stretch.since
-            choice.marks.append(Mark(each.point if begins_here else point, each.said, is_remark=True))
+    missed = [absence for absence in absences(stretch.graph, point) if absence.said] if is_first else []
+    choice.flights.update(examples_of(absence.flights for absence in missed))
+    for absence in missed:
+        if not any(flight.loss for flight in absence.flights):
+            begins_here = absence.point is absence.fault and absence.point.at >= stretch.since
+            choice.marks.append(Mark(absence.point if begins_here else point, absence.said, is_remark=True))
     return bool(missed)
 
 
@@ -113,12 +115,12 @@ def _unanswered(point: Point) -> Iterator[Flight]:
         return
     for question in origin.sent:
         onward = question.receiver.sent if question.receiver else []
-        answers = [each for each in onward if each.target == point.node]
-        if _asks(question) and any(_is_missing(each, point) for each in (question, *answers)):
+        answers = [flight for flight in onward if flight.target == point.node]
+        if _asks(question) and any(_is_missing(flight, point) for flight in (question, *answers)):
             yield question
             yield from answers
         # A helper may have asked in the node's place, as in an indirect probe.
-        if passed_on := [each for each in onward if _asks(each) and _is_missing(each, point)]:
+        if passed_on := [flight for flight in onward if _asks(flight) and _is_missing(flight, point)]:
             yield question
             yield from passed_on
 
@@ -153,7 +155,7 @@ def _behind(answered: Point) -> Iterator[Flight]:
     answer = answered.received
     if answer is not None:
         yield answer
-        for point in (answer.sender, *(each[0] for each in evidence(answer.sender))):
+        for point in (answer.sender, *(receipts[0] for receipts in evidence(answer.sender))):
             if point.received is not None:
                 yield from filter(None, (point.received, point.received.sender.received))
 
@@ -161,9 +163,9 @@ def _behind(answered: Point) -> Iterator[Flight]:
 def _struck(stretch: Stretch) -> list[Flight]:
     """The first messages that the stretch's faults have lost or delayed, one of each kind."""
     first: dict[str, Flight] = {}
-    for each in stretch.flights:
-        if each.kind not in first and len(first) < MOST_STRUCK and _is_struck(stretch, each):
-            first[each.kind] = each
+    for flight in stretch.flights:
+        if flight.kind not in first and len(first) < MOST_STRUCK and _is_struck(stretch, flight):
+            first[flight.kind] = flight
     return list(first.values())
 
 

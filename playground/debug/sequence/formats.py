@@ -43,18 +43,18 @@ def as_text(diagrams: Sequence[SequenceDiagram], notice: str = "") -> str:
 def as_mermaid(diagrams: Sequence[SequenceDiagram], notice: str = "") -> str:
     """One diagram of Mermaid, with a section for each of these. A row with several arrows gives a line for each."""
     everyone = diagrams[0].stretch.graph.nodes
-    drawn = {node for each in diagrams for node in each.nodes} or {everyone[0]}
+    drawn = {node for diagram in diagrams for node in diagram.nodes} or {everyone[0]}
     # A node may be called "end" or "note", which are keywords.
     ids = {node: f"p{number}" for number, node in enumerate(everyone, 1) if node in drawn}
     lines = [WRAPPING, *(f"participant {name} as {_escaped(node)}" for node, name in ids.items())]
     if notice:
         lines.append(_note(list(ids.values()), visible(notice)))
     for diagram in diagrams:
-        lines += [_note(list(ids.values()), each) for each in (_title(diagram), *diagram.preface)]
+        lines += [_note(list(ids.values()), text) for text in (_title(diagram), *diagram.preface)]
         lines += [line for row in diagram.rows for line in _statements(row, ids)]
-    if any(arrow.order is not Order.AS_DRAWN for each in diagrams for arrow in each.arrows()):
+    if any(arrow.order is not Order.AS_DRAWN for diagram in diagrams for arrow in diagram.arrows()):
         lines.append(_note(list(ids.values()), "A dashed arrow was sent earlier, and is drawn where it arrives."))
-    lines = [f"{INDENT}{each}\n" for each in lines]
+    lines = [f"{INDENT}{line}\n" for line in lines]
     fitting = bisect_right(list(accumulate(map(len, lines))), LONGEST_MERMAID)
     if rest := len(lines) - fitting:
         advice = f"Mermaid has no room for {counted(rest, 'more line')}. Choose less with --since, --until or --only."
@@ -65,7 +65,7 @@ def as_mermaid(diagrams: Sequence[SequenceDiagram], notice: str = "") -> str:
 def _statements(row: Row, ids: Mapping[str, str]) -> Iterator[str]:
     words = words_of(row)
     if isinstance(row, Messages):
-        yield from (_arrow(each, words, ids) for each in row.arrows)
+        yield from (_arrow(arrow, words, ids) for arrow in row.arrows)
     else:
         over = [name for node, name in ids.items() if node in row.nodes or not row.nodes]
         yield _note(over, words if isinstance(row, Fold) else f"{seconds(row.at)} s - {words}")

@@ -109,13 +109,13 @@ class Layout:
         time = "" if isinstance(row, Fold) else seconds(row.at)
         first, *further = wrapped(self._sentence(row), self.width - self._margin - self._span)
         lines = [[Span(f"{time} ".rjust(self._margin)), *self._signs(row), *first]]
-        lines += [[Span(" " * self._margin), *self._lifelines(row.at), *each] for each in further]
+        lines += [[Span(" " * self._margin), *self._lifelines(row.at), *spans] for spans in further]
         return lines
 
     def blocks(self, most: int | None = None) -> list[list[Line]]:
         """The lines of each row, or of the `most` newest."""
         rows = self.diagram.rows
-        return [self.lines(each) for each in (rows[-most:] if most else rows)]
+        return [self.lines(row) for row in (rows[-most:] if most else rows)]
 
     def blank_line(self) -> Line:
         """The lifelines as they go on below the last row."""
@@ -133,28 +133,28 @@ class Layout:
                 lacks_subject = isinstance(row, Marks) and row.words
                 yield f"{self._named(row.nodes)}: {words_of(row)}" if lacks_subject else words_of(row)
                 continue
-            for fate in dict.fromkeys(each.fate for each in row.arrows):
-                arrows = [each for each in row.arrows if each.fate is fate]
-                sources = self._named(each.source for each in arrows)
-                targets = self._named(each.target for each in arrows)
+            for fate in dict.fromkeys(arrow.fate for arrow in row.arrows):
+                arrows = [arrow for arrow in row.arrows if arrow.fate is fate]
+                sources = self._named(arrow.source for arrow in arrows)
+                targets = self._named(arrow.target for arrow in arrows)
                 yield f"{sources} to {targets}: {words_of(row)} {remark_on(arrows, has_times=False)}".strip()
 
     def _named(self, nodes: Iterable[str]) -> str:
-        return ", ".join(dict.fromkeys(self._column_of[each].name for each in nodes))
+        return ", ".join(dict.fromkeys(self._column_of[node].name for node in nodes))
 
     def legend(self, rows: Sequence[Row]) -> str:
         """What the signs in these rows mean."""
-        signs = {each.text for row in rows for each in self._signs(row)}
+        signs = {span.text for row in rows for span in self._signs(row)}
         return "  ".join(f"{sign} {meaning}" for sign, meaning in LEGEND.items() if sign in signs)
 
     def _sentence(self, row: Row) -> Line:
         if not isinstance(row, Messages):
             return [Span(words_of(row), _ink_of(row))]
-        speakers = list(dict.fromkeys(each.source for each in row.arrows))
-        line = [Span(f"{each}, ", Ink.NODE, each) for each in speakers[:-1]]
+        speakers = list(dict.fromkeys(arrow.source for arrow in row.arrows))
+        line = [Span(f"{sender}, ", Ink.NODE, sender) for sender in speakers[:-1]]
         line.append(Span(speakers[-1], Ink.NODE, speakers[-1]))
-        if any(self._column_of[each.target].name == OTHERS for each in row.arrows):
-            targets = (each.target + ENDS.get(each.fate, "") for each in row.arrows)
+        if any(self._column_of[arrow.target].name == OTHERS for arrow in row.arrows):
+            targets = (arrow.target + ENDS.get(arrow.fate, "") for arrow in row.arrows)
             line.append(Span(f" to {', '.join(dict.fromkeys(targets))}"))
         return [*line, Span(": "), *self._speech(row)]
 
@@ -191,12 +191,12 @@ class Layout:
         speaker = self._column_of[row.arrows[0].source].name
         for x in range(min(places), max(places)):
             cells[x] = Span(DASHED if row.is_dashed else SOLID, Ink.NODE, speaker)
-        for arrow in sorted(row.arrows, key=lambda each: each.fate is Fate.ARRIVED):
+        for arrow in sorted(row.arrows, key=lambda arrow: arrow.fate is Fate.ARRIVED):
             source = self._place(arrow.source)
             target = self._place(arrow.target)
             head = Span("►" if source < target else "◄", Ink.NODE, speaker)
             cells[target] = Span(ENDS[arrow.fate], Ink.TROUBLE) if arrow.fate in ENDS else head
-        sources = [self._place(each.source) for each in row.arrows]
+        sources = [self._place(arrow.source) for arrow in row.arrows]
         if min(sources) < target < max(sources) and row.arrows[0].fate is Fate.ARRIVED:
             cells[target - 1 : target + 2] = [Span("►", Ink.NODE, speaker), Span("│"), Span("◄", Ink.NODE, speaker)]
         for arrow in row.arrows:
@@ -212,21 +212,21 @@ def _ink_of(row: Marks | Fold) -> Ink:
 
 
 def _cells(columns: Sequence[Column]) -> int:
-    return sum(len(each.name) + 1 for each in columns)
+    return sum(len(column.name) + 1 for column in columns)
 
 
 def _fitting_columns(diagram: SequenceDiagram, room: int) -> list[Column]:
     """A column for each node that takes part. If that is too wide, the nodes that do least share the last."""
     nodes = diagram.nodes
-    columns = [Column(each, (each,)) for each in nodes]
+    columns = [Column(node, (node,)) for node in nodes]
     if _cells(columns) <= room:
         return columns
     parts = Counter(node for row in diagram.rows for node in row.nodes)
-    struck = {each.node for each in diagram.stretch.graph.faults}
-    for node in sorted(nodes, key=lambda each: (each in struck, parts[each], -nodes.index(each))):
+    struck = {fault.node for fault in diagram.stretch.graph.faults}
+    for node in sorted(nodes, key=lambda node: (node in struck, parts[node], -nodes.index(node))):
         if _cells(columns) + len(OTHERS) >= room:
             columns.remove(Column(node, (node,)))
-    return [*columns, Column(OTHERS, tuple(each for each in nodes if Column(each, (each,)) not in columns))]
+    return [*columns, Column(OTHERS, tuple(node for node in nodes if Column(node, (node,)) not in columns))]
 
 
 def wrapped(sentence: Line, width: int) -> list[Line]:
@@ -248,10 +248,10 @@ def _words(sentence: Line, longest: int) -> Iterator[Span]:
     """Each with the spaces behind it. A number keeps its unit."""
     for span in sentence:
         for word in re.findall(r"\d+ m?s\b\S*\s*|\S+\s*|\s+", span.text):
-            yield from (span._replace(text=each) for each in chop_cells(word, longest))
+            yield from (span._replace(text=chunk) for chunk in chop_cells(word, longest))
 
 
 def joined(line: Line) -> Line:
     """The line with one span for each run of one colour."""
     runs = groupby(line, key=lambda span: (span.ink, span.node))
-    return [Span("".join(each.text for each in spans), *style) for style, spans in runs]
+    return [Span("".join(span.text for span in spans), *style) for style, spans in runs]

@@ -50,7 +50,11 @@ MOST_OF_A_RULE = 6
 
 def actions_for(recording: Recording, service: str) -> list[Intervention]:
     """The commands that concern the service: all but the requests to other services."""
-    return [each for each in recording.interventions if not each.is_request or _concerns(each, service)]
+    return [
+        intervention
+        for intervention in recording.interventions
+        if not intervention.is_request or _concerns(intervention, service)
+    ]
 
 
 def _concerns(request: Intervention, service: str) -> bool:
@@ -60,7 +64,7 @@ def _concerns(request: Intervention, service: str) -> bool:
 
 def last_action(recording: Recording, service: str, before: int) -> int | None:
     """The instant at which the last action before this one began; None if there was none."""
-    times = [each.at for each in actions_for(recording, service) if each.at < before]
+    times = [action.at for action in actions_for(recording, service) if action.at < before]
     while times[1:] and times[-1] - times[-2] <= NEARBY and before - times[-2] <= LONGEST:
         times.pop()
     return times[-1] if times else None
@@ -73,17 +77,25 @@ def _has_faults(command: Command) -> bool:
 
 def first_fault(recording: Recording) -> int | None:
     """The instant of the first fault, or of the first change of the nodes; None if there is neither."""
-    for each in recording.interventions:
-        command = parse(each.text)
+    for intervention in recording.interventions:
+        command = parse(intervention.text)
         if changes_nodes(command) if isinstance(command, Ask) else _has_faults(command) and command != Calm():
-            return each.at
+            return intervention.at
     return None
 
 
 def before_settling(recording: Recording) -> Recording:
     """The run before its settle phase, which begins with the last `calm`, unless a fault would be left out."""
-    commands = [each for each in recording.interventions if not each.is_request and _has_faults(parse(each.text))]
-    if not commands or commands[-1].text != write(Calm()) or any(each.at == commands[-1].at for each in commands[:-1]):
+    commands = [
+        intervention
+        for intervention in recording.interventions
+        if not intervention.is_request and _has_faults(parse(intervention.text))
+    ]
+    if (
+        not commands
+        or commands[-1].text != write(Calm())
+        or any(command.at == commands[-1].at for command in commands[:-1])
+    ):
         return recording
     return recording.up_to(commands[-1].at - 1)
 
@@ -100,7 +112,9 @@ def reaction_in(
     recording: Recording, keyframes: Keyframes, service: str, since: int, until: int | None = None
 ) -> Excerpt:
     """What the service does from `since` to `until`, or else until it has reacted to the last action."""
-    is_disturbed = any(each.at < since and not each.is_request for each in recording.interventions)
+    is_disturbed = any(
+        intervention.at < since and not intervention.is_request for intervention in recording.interventions
+    )
     traced_from = since - LEAD_IN if is_disturbed else since
     graph = graph_of(recording, keyframes, traced_from, recording.until if until is None else until, service)
     follower = _follow(graph, service, since, stops_when_over=until is None)
@@ -109,14 +123,14 @@ def reaction_in(
     actions = list(actions_in(stretch))
     choice = around(stretch, [*actions, *decisions])
     idle = list(idle_commands(stretch))
-    has_fault = idle or any(each.point.turn is None for each in actions)
-    if not decisions and (not (has_fault or choice.flights) or any(each.is_own for each in stretch.flights)):
+    has_fault = idle or any(action.point.turn is None for action in actions)
+    if not decisions and (not (has_fault or choice.flights) or any(flight.is_own for flight in stretch.flights)):
         choice = everything(stretch)  # Nothing stands out, as in users' code that writes no notes.
     else:
         last = _last_word(follower, stretch) if actions or idle else None
-        if not decisions and not any(each.point.turn for each in actions):
+        if not decisions and not any(action.point.turn for action in actions):
             choice.marks += _no_reaction(stretch, last, follower.is_over)
-        if last and all(each.at <= last.at for each in decisions):
+        if last and all(decision.at <= last.at for decision in decisions):
             choice.marks.append(last)
     choice.preface = [*other_faults(graph, since), *earlier_move(stretch, traced_from, decisions), *idle]
     return Excerpt(stretch, choice)
@@ -137,7 +151,9 @@ def _no_reaction(stretch: Stretch, last_word: Mark | None, is_over: bool) -> Ite
     """The sentence for a fault without consequences, unless no time has passed."""
     words = f"{'Nothing reacted' if is_over else 'Nothing has reacted so far'}: no server made a new decision."
     clients = stretch.graph.recording.spec.clients
-    if any(not is_routine(each, note) for each in stretch.points if each.node not in clients for note in each.notes):
+    if any(
+        not is_routine(point, note) for point in stretch.points if point.node not in clients for note in point.notes
+    ):
         words = "No major decision has followed; minor ones are folded."
     for point in [last_word.point] if last_word and last_word.at > stretch.since else stretch.points[-1:]:
         if point.at > stretch.since:
@@ -152,8 +168,8 @@ def _last_word(follower: _Walk, stretch: Stretch) -> Mark | None:
     if place < 0 or place in follower.turns or follower.steps[place].nodes:
         return None
     step = follower.steps[place]
-    point = next((each for each in reversed(stretch.points) if each.at <= step.at), None)
-    if point is None or any(each.at == step.at for each in stretch.graph.faults):
+    point = next((candidate for candidate in reversed(stretch.points) if candidate.at <= step.at), None)
+    if point is None or any(fault.at == step.at for fault in stretch.graph.faults):
         return None
     conclusion = follower.conclusion()
     if conclusion == step.text:
@@ -168,14 +184,14 @@ def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> _W
     if since > session.world.now:
         _play_until(graph, recording, since - 1)
     follower = _Walk(session, service)
-    acted_at = max([since, *(each.at for each in actions_for(recording, service))])
+    acted_at = max([since, *(action.at for action in actions_for(recording, service))])
     slowest = longest_reaction(recording.spec)
     # The walk may take an earlier fault's timeout for the reaction, and end before the real one.
     shortest = SHORTEST + slowest if in_force(graph, since - 1) or acted_at > since + NEARBY else 0
     for now in chain(range(since, recording.until, GRID), [recording.until]):
         _play_until(graph, recording, now)
         follower.look()
-        quiet_for = now - max([acted_at, *(each.at for each in follower.steps[-1:])])
+        quiet_for = now - max([acted_at, *(step.at for step in follower.steps[-1:])])
         is_over = follower.is_over or quiet_for > PATIENCE + slowest or now - acted_at > LONGEST + slowest
         if stops_when_over and is_over:
             at_least = SHORTEST_WHILE_HINDERED if _hindered_links(graph) else shortest
@@ -188,7 +204,7 @@ def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> _W
 def _hindered_links(graph: Graph) -> set[tuple[str, str]]:
     """The slow and the lossy ones. They do harm now and again, also after the walk has ended."""
     links = graph.session.world.network.links()
-    return {(each.source, each.target) for each in links if each.is_disturbed and not each.blocked}
+    return {(link.source, link.target) for link in links if link.is_disturbed and not link.blocked}
 
 
 def _play_until(graph: Graph, recording: Recording, until: int) -> None:
@@ -198,7 +214,7 @@ def _play_until(graph: Graph, recording: Recording, until: int) -> None:
 
 def _kind(note: Note) -> Hashable:
     """A note's sentence without its values."""
-    return note.words.rule if note.words else "".join(each for each in note.text if not each.isdigit())
+    return note.words.rule if note.words else "".join(character for character in note.text if not character.isdigit())
 
 
 class _Decisions:
@@ -206,7 +222,7 @@ class _Decisions:
 
     def __init__(self, stretch: Stretch, follower: ActionFollower) -> None:
         self._stretch = stretch
-        self._rules = {each.rule for each in follower.steps}
+        self._rules = {step.rule for step in follower.steps}
         self._steps = {id(turn): follower.steps[place] for place, turn in reversed(follower.turns.items())}
         self._first: dict[Hashable, int] = {}
         """By the words of a note: when they were first drawn."""
@@ -225,17 +241,17 @@ class _Decisions:
                 self._first.clear()
                 self._counts.clear()
                 self._action = point.number
-                touched = {(each.source, each.target) for each in point.faults if isinstance(each, LinkFault)}
+                touched = {(fault.source, fault.target) for fault in point.faults if isinstance(fault, LinkFault)}
                 self._hindered |= touched & _hindered_links(self._stretch.graph)
             step = self._steps.get(id(point.turn))
             if step is not None and point.node not in step.nodes[:1]:
                 step = None
-            notes = [each for each in point.notes if self._is_news(point, each, is_step=step is not None)]
+            notes = [note for note in point.notes if self._is_news(point, note, is_step=step is not None)]
             if notes:
                 yield from self._untold_causes(point)
                 yield from self._opening(point, notes[0])
             yield from self._retracted(point, notes)
-            yield from (Mark(point, note=each) for each in notes)
+            yield from (Mark(point, note=note) for note in notes)
             if step is not None and not step.rule and not point.notes:
                 yield Mark(point, step.text, about=step.nodes)
 
@@ -257,7 +273,7 @@ class _Decisions:
             if note.words is None:
                 continue
             begun = retractions.get(note.words.rule)
-            if begun or any(each.id == note.rule for each in retractions.values()):
+            if begun or any(rule.id == note.rule for rule in retractions.values()):
                 key = point.node, begun.id if begun else note.rule, *note.words.values.values()
                 earlier = self._folded.pop(key, None)
                 if begun and earlier and note in drawn:

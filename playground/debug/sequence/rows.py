@@ -27,10 +27,10 @@ def phrase_of(flight: Flight) -> str:
 
 def example_of(flights: Sequence[Flight]) -> Sequence[Flight]:
     """The first of the messages, if any. Among lost ones it is the first heartbeat, since timers wait for those."""
-    for each in flights:
-        speech = speech_of(each)
-        if each.loss and speech.is_routine(each.message) and speech.expects_answer(each.message):
-            return [each]
+    for flight in flights:
+        speech = speech_of(flight)
+        if flight.loss and speech.is_routine(flight.message) and speech.expects_answer(flight.message):
+            return [flight]
     return flights[:1]
 
 
@@ -56,10 +56,10 @@ class Stretch(Diagram):
 def services_in(only: str, spec: Spec) -> tuple[list[str], str]:
     """The services that a filter lets through, and its other words. A sequence diagram has one service."""
     words = only.replace(",", " ").split()
-    names = [each.name for each in spec.services]
-    named = [each for each in names if each in words] or names
-    rest = " ".join(each for each in words if each.removeprefix("-") not in names)
-    return [each for each in named if f"-{each}" not in words], rest
+    names = [service.name for service in spec.services]
+    named = [name for name in names if name in words] or names
+    rest = " ".join(word for word in words if word.removeprefix("-") not in names)
+    return [name for name in named if f"-{name}" not in words], rest
 
 
 class Fate(Enum):
@@ -130,8 +130,8 @@ class Mark(NamedTuple):
         """The nodes on whose lifelines it has a sign."""
         if self.is_remark:
             return []
-        named = (self.point.node, *(getattr(each, "node", "") for each in self.point.faults))
-        return [each for each in dict.fromkeys(named) if each]
+        named = (self.point.node, *(getattr(fault, "node", "") for fault in self.point.faults))
+        return [node for node in dict.fromkeys(named) if node]
 
 
 @dataclass(eq=False, slots=True)
@@ -150,11 +150,11 @@ class Messages:
 
     @property
     def nodes(self) -> list[str]:
-        return list(dict.fromkeys(node for each in self.arrows for node in (each.source, each.target)))
+        return list(dict.fromkeys(node for arrow in self.arrows for node in (arrow.source, arrow.target)))
 
     @property
     def is_dashed(self) -> bool:
-        return any(each.order is not Order.AS_DRAWN for each in self.arrows)
+        return any(arrow.order is not Order.AS_DRAWN for arrow in self.arrows)
 
 
 @dataclass(eq=False, slots=True)
@@ -172,7 +172,7 @@ class Marks:
 
     @property
     def nodes(self) -> list[str]:
-        return [node for each in self.marks for node in each.nodes]
+        return [node for mark in self.marks for node in mark.nodes]
 
 
 @dataclass(eq=False, slots=True)
@@ -207,8 +207,8 @@ class Choice:
 
     def add(self, other: Choice) -> None:
         """Also draw what the other has. A turn that is told in other words keeps those."""
-        told = {each.point for each in self.marks if each.note is None and not each.is_remark}
-        known = {(each.point, id(each.note)) for each in self.marks if each.note is not None}
+        told = {mark.point for mark in self.marks if mark.note is None and not mark.is_remark}
+        known = {(mark.point, id(mark.note)) for mark in self.marks if mark.note is not None}
         self.preface += other.preface
         self.flights |= other.flights
         self.marks += [it for it in other.marks if it.point not in told and (it.point, id(it.note)) not in known]
@@ -232,8 +232,8 @@ class SequenceDiagram(NamedTuple):
     def nodes(self) -> list[str]:
         """The nodes that take part: the servers, then the clients."""
         drawn = {node for row in self.rows for node in row.nodes}
-        return [each for each in self.stretch.graph.nodes if each in drawn]
+        return [node for node in self.stretch.graph.nodes if node in drawn]
 
     def arrows(self) -> Iterator[Arrow]:
         """The arrows that are drawn, from top to bottom."""
-        return (each for row in self.rows if isinstance(row, Messages) for each in row.arrows)
+        return (arrow for row in self.rows if isinstance(row, Messages) for arrow in row.arrows)

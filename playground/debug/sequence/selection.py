@@ -56,9 +56,9 @@ def _parts(record: Record, outer: Mapping[str, object]) -> Iterator[tuple[str, M
     fields = {**outer, **own}
     yield type_name(record), fields
     for value in own.values():
-        for each in value if isinstance(value, tuple) else (value,):
-            if isinstance(each, Record):
-                yield from _parts(each, fields)
+        for item in value if isinstance(value, tuple) else (value,):
+            if isinstance(item, Record):
+                yield from _parts(item, fields)
 
 
 def _words(template: str, values: Mapping[str, object]) -> str:

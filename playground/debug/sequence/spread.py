@@ -28,7 +28,7 @@ class SpreadLayout(Layout):
 
     def _place_columns(self) -> int:
         steps = max(1, len(self.columns) - 1)
-        edge = max(len(each.name) for each in self.columns) + 2
+        edge = max(len(column.name) for column in self.columns) + 2
         wanted = min(WIDEST_STEP, max(USUAL_STEP, (self.width - MARGINS) // steps))
         step = max(2, min(wanted, (self.width - edge) // steps))
         left = max(0, (self.width - step * steps) // 2)
@@ -55,10 +55,10 @@ class SpreadLayout(Layout):
         if not isinstance(row, Messages):
             return self._mark(row, places or [self._places[self.columns[0]]])
         # Two arrows share a line only if they lie on either side of their common end.
-        reaches = {self._reach(each): each for each in sorted(row.arrows, key=lambda it: it.fate is Fate.ARRIVED)}
+        reaches = {self._reach(arrow): arrow for arrow in sorted(row.arrows, key=lambda it: it.fate is Fate.ARRIVED)}
         if all(one[1] <= other[0] for one, other in pairwise(sorted(reaches))):
             return self._arrows(row, list(reaches.values()))
-        return [line for each in reaches.values() for line in self._arrows(row, [each])]
+        return [line for arrow in reaches.values() for line in self._arrows(row, [arrow])]
 
     def _reach(self, arrow: Arrow) -> tuple[int, int]:
         ends = self._place(arrow.source), self._place(arrow.target)
@@ -119,11 +119,11 @@ class SpreadLayout(Layout):
 
 def _padded(words: Line) -> Line:
     words = words if not words or words[-1].text.strip() else words[:-1]
-    return [Span(" "), *words[:-1], *(each._replace(text=each.text.rstrip()) for each in words[-1:]), Span(" ")]
+    return [Span(" "), *words[:-1], *(span._replace(text=span.text.rstrip()) for span in words[-1:]), Span(" ")]
 
 
 def _cells(words: Line) -> int:
-    return sum(cell_len(each.text) for each in words)
+    return sum(cell_len(span.text) for span in words)
 
 
 def write(cells: Line, x: int, words: Line) -> None:

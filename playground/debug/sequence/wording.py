@@ -43,13 +43,13 @@ def action_words(graph: Graph, fault: Point, services: Sequence[str]) -> str:
     leaders = graph.leaders.get((fault.at, services[0])) if len(services) == 1 else None
     if not leaders:
         return words
-    title = next(log_of(each.kind).leader_title for each in spec.services if each.name in services)
+    title = next(log_of(service.kind).leader_title for service in spec.services if service.name in services)
     if fault.node in leaders[1:]:
         return f"{words} It still took itself for the {title}, but {leaders[0]} had replaced it."
     if fault.node == leaders[0]:
         return f"{words} It was the {title}."
     servers = [node for node in graph.nodes if node not in spec.clients]
-    if any(leaders[0] in _targets(each, servers) for each in fault.faults):
+    if any(leaders[0] in _targets(action, servers) for action in fault.faults):
         return f"{words} The {title} was {leaders[0]}."
     return words
 
@@ -85,22 +85,22 @@ def _fold_words(fold: Fold) -> str:
 def remark_on(arrows: list[Arrow], has_times: bool = True) -> str:
     """What is unusual about the way of these messages, in parentheses; empty if nothing is."""
     remarks = []
-    if len({each.fate for each in arrows}) == 1 and arrows[0].fate in FATES:
+    if len({arrow.fate for arrow in arrows}) == 1 and arrows[0].fate in FATES:
         remarks.append(FATES[arrows[0].fate])
     if arrows[0].is_duplicate:
         remarks.append("duplicate")
-    if unread_for := min(each.unread_for for each in arrows):
+    if unread_for := min(arrow.unread_for for arrow in arrows):
         remarks.append(f"read {lasting(unread_for)} later")
     # Without times, a late copy is told by how long it took. What it has passed on its way would only add words.
     ordered = [] if arrows[0].is_duplicate and not has_times else arrows
     for order, words in ORDERS.items():
-        if early := [each for each in ordered if each.order is order and (not has_times or _is_notable(each))]:
-            whose = f"{early[0].source}'s " if len({each.source for each in arrows}) > 1 else ""
+        if early := [arrow for arrow in ordered if arrow.order is order and (not has_times or _is_notable(arrow))]:
+            whose = f"{early[0].source}'s " if len({arrow.source for arrow in arrows}) > 1 else ""
             when = f"at {seconds(early[0].flight.at)}" if has_times else "earlier"
             words = "sent" if has_times and order is Order.CROSSED else words
             remarks.append(f"{whose}{words} {when}")
             break
-    times = [each.at - each.flight.at for each in arrows if each.fate is Fate.ARRIVED]
+    times = [arrow.at - arrow.flight.at for arrow in arrows if arrow.fate is Fate.ARRIVED]
     if times and min(times) >= SLOW:
         remarks.append(f"took {lasting(min(times))}")
     return f"({', '.join(remarks)})" if remarks else ""
@@ -116,16 +116,16 @@ def details_of(row: Row) -> Iterator[str]:
     if isinstance(row, Messages):
         flight = row.arrows[0].flight
         yield speech_of(flight).details(flight.message)
-        troubled_first = sorted(row.arrows, key=lambda each: each.fate is Fate.ARRIVED)
+        troubled_first = sorted(row.arrows, key=lambda arrow: arrow.fate is Fate.ARRIVED)
         yield " ".join(map(_way_of, troubled_first))
     elif isinstance(row, Marks) and not row.marks[0].is_remark:
         point = row.point
-        sources = listed(list(dict.fromkeys(each.source for each in point.notes if each.source)))
+        sources = listed(list(dict.fromkeys(note.source for note in point.notes if note.source)))
         what = f"{point.node}: {point.trigger}" if point.turn else point.command
         yield visible(f"{point.at / 1e6:.6f} s  {what}" + (f"  [{sources}]" if sources else ""))
     elif isinstance(row, Fold):
-        kinds = Counter(each.flight.kind for each in row.arrows)
-        lost = sum(each.fate is Fate.LOST for each in row.arrows)
+        kinds = Counter(arrow.flight.kind for arrow in row.arrows)
+        lost = sum(arrow.fate is Fate.LOST for arrow in row.arrows)
         if kinds:
             counts = ", ".join(f"{count} {kind}" for kind, count in kinds.most_common())
             total = f"{counted(len(row.arrows), 'message')} from {seconds(row.arrows[0].at)} s on"

@@ -44,13 +44,13 @@ class AsTyped:
     def play(self) -> Iterator[int]:
         """Run to the recording's end. Yields the virtual time at intervals, microseconds."""
         commands = self._recording.interventions
-        times = [*(each.at for each in commands), self._recording.until]
+        times = [*(command.at for command in commands), self._recording.until]
         lets: dict[int, list[Name]] = {}
-        for name in dict.fromkeys(name for each in commands for name in each.names if name.selector):
+        for name in dict.fromkeys(name for command in commands for name in command.names if name.selector):
             lets.setdefault(name.place, []).append(name)
         for place, command in enumerate(commands):
             latest = times[min(bisect_right(times, command.at), len(commands))]
-            for name in sorted(lets.get(place, ()), key=lambda each: each.at):
+            for name in sorted(lets.get(place, ()), key=lambda name: name.at):
                 yield from self._go_to(min(name.at, command.at))
                 with suppress(BadInput):  # The commands that use the name report it.
                     self._given[name] = self._patiently(partial(self._denoted, name.selector), latest)
@@ -75,7 +75,7 @@ class AsTyped:
     def _do(self, place: int, command: Intervention, latest: int) -> None:
         typed = command.typed or command.text
         try:
-            names = {each.name: self._nodes_of(each) for each in command.names}
+            names = {binding.name: self._nodes_of(binding) for binding in command.names}
             parsed = parse(typed, WHERE)
             # Consent is given for the resolved command, which also has the file's digest.
             do = partial(self._session.do, command.text if reads_a_file(parsed) else parsed, WHERE, names)

@@ -37,7 +37,7 @@ class Divergence(NamedTuple):
     why: str
 
     def __str__(self) -> str:
-        first, last = (f"{each / 1e6:.3f} s" for each in (self.earliest, self.latest))
+        first, last = (f"{instant / 1e6:.3f} s" for instant in (self.earliest, self.latest))
         where = (
             "from its start" if not self.latest else f"at {last}" if first == last else f"between {first} and {last}"
         )
@@ -196,14 +196,16 @@ def applicable(recording: Recording) -> Applicable:
     with crash_handler(recording.spec, recording.seed) as handler, with_bug(recording.plant or None):
         session = Session(recording.spec, recording.seed)
         handler.recording = session.recording
-        for place, each in enumerate(recording.interventions):
-            session.run_until(each.at)
+        for place, intervention in enumerate(recording.interventions):
+            session.run_until(intervention.at)
             try:
-                session.repeat(each, f"command {place + 1} of {len(recording.interventions)}")
+                session.repeat(intervention, f"command {place + 1} of {len(recording.interventions)}")
             except BadInput as error:
-                ending = f"Today's run ends at {each.at / 1e6:.3f} s, where a command no longer applies ({error})."
+                ending = (
+                    f"Today's run ends at {intervention.at / 1e6:.3f} s, where a command no longer applies ({error})."
+                )
                 earlier = recording.interventions[:place]
-                return Applicable(replace(recording, interventions=earlier, until=each.at), ending)
+                return Applicable(replace(recording, interventions=earlier, until=intervention.at), ending)
     return Applicable(recording)
 
 
@@ -213,8 +215,8 @@ def _played(session: Session, stored: StoredRun) -> Iterator[int]:
             yield session.world.now
             session.run_until(min(at, session.world.now + STRIDE))
 
-    for number, each in enumerate(stored.recording.interventions, 1):
-        yield from go_to(each.at)
-        session.repeat(each, f"recording, intervention {number}")
+    for number, intervention in enumerate(stored.recording.interventions, 1):
+        yield from go_to(intervention.at)
+        session.repeat(intervention, f"recording, intervention {number}")
     yield from go_to(stored.recording.until)
     session.run_until(stored.recording.until)

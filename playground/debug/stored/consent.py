@@ -20,7 +20,9 @@ def must_be_allowed(recording: Recording, where: str, ask: Callable[[str], bool]
     """Raise BadInput if the recording reads files, unless the environment or the answer to `ask` allows it."""
     if os.environ.get(CONSENT) == "1":
         return
-    for text in dict.fromkeys(each.text for each in recording.interventions if not is_socket_line(each.text)):
+    for text in dict.fromkeys(
+        intervention.text for intervention in recording.interventions if not is_socket_line(intervention.text)
+    ):
         try:
             command = parse(text)
         except BadInput:

@@ -139,9 +139,9 @@ CORRECTIONS = (
 
 def corrected_since(release: Release, spec: Spec) -> str:
     """What later releases have corrected in this cluster's systems, as in `raft (leases)`; empty if nothing."""
-    later = [each for each in CORRECTIONS if release.is_before(each.release)]
-    possible = [each for each in later if spec.gateways or not each.real_clients]
-    possible = [each for each in possible if spec.production_edition >= each.production_edition]
+    later = [correction for correction in CORRECTIONS if release.is_before(correction.release)]
+    possible = [correction for correction in later if spec.gateways or not correction.real_clients]
+    possible = [correction for correction in possible if spec.production_edition >= correction.production_edition]
     kinds = dict.fromkeys(service.kind for service in spec.services)
-    found = {kind: [each.what for each in possible if kind in each.systems] for kind in kinds}
+    found = {kind: [correction.what for correction in possible if kind in correction.systems] for kind in kinds}
     return " and ".join(f"{kind} ({'; '.join(fixes)})" for kind, fixes in found.items() if fixes)

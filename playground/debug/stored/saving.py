@@ -51,7 +51,7 @@ class Checkpoints:
 
     def up_to(self, end: int) -> tuple[Checkpoint, ...]:
         """All of them, for a run that has ended at the instant `end`."""
-        earlier = (each for each in self._taken if each.count < self._count)
+        earlier = (checkpoint for checkpoint in self._taken if checkpoint.count < self._count)
         return *earlier, Checkpoint(self._count, end, self._digest.hexdigest())
 
 
@@ -80,12 +80,12 @@ class Notes:
         history = events = None
         if self._log is not None:
             history = PackedLines.of(
-                [f"{each}\n".encode() for each in write_histories(running.histories, result.not_done)]
+                [f"{line}\n".encode() for line in write_histories(running.histories, result.not_done)]
             )
             violated = violations(checks, end)
             lines = together(self._log.lines, violated)
-            wanted = bisect_left(lines, violated[0].at, key=lambda each: each.at) if violated else len(lines)
-            events = PackedLines.of([json_lines([each]) for each in lines], wanted)
+            wanted = bisect_left(lines, violated[0].at, key=lambda line: line.at) if violated else len(lines)
+            events = PackedLines.of([json_lines([line]) for line in lines], wanted)
         programs = fingerprint_of(running.session.spec)
         origin = Origin(this_release(), *verdict_of(checks), self._checkpoints.up_to(end), history, events, *programs)
         given = len(result.faults) + len(result.requests)
@@ -120,12 +120,12 @@ def stored_run_of(scenario: Scenario) -> StoredRun:
 
 def of_the_systems(checks: Sequence[CheckResult]) -> list[CheckResult]:
     """The checks that apply to a recording, which ends where it was saved and has no steps."""
-    return [each for each in checks if each.name not in (LIVENESS, STEPS)]
+    return [check for check in checks if check.name not in (LIVENESS, STEPS)]
 
 
 def verdict_of(checks: Sequence[CheckResult]) -> tuple[Verdict, tuple[SavedCheck, ...]]:
     """The verdict of a run with these checks, and those among them that have something to report."""
-    telling = tuple(_saved(each) for each in checks if not each.holds or each.verdict != "pass")
+    telling = tuple(_saved(check) for check in checks if not check.holds or check.verdict != "pass")
     return outcome_of(checks), telling
 
 

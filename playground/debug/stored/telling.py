@@ -70,20 +70,20 @@ def account(stored: StoredRun, divergence: Divergence | None, most: int = SHOWN)
     yield f"The saved run ({about(stored)}):"
     yield from (f"  {line}" for line in verdict_lines(origin.verdict, origin.checks))
     yield f"  saved digest {origin.digest}"
-    failed_at = min((each.at for each in origin.checks if each.at is not None), default=None)
+    failed_at = min((check.at for check in origin.checks if check.at is not None), default=None)
     otherwise = stored.recording.until if divergence is None else divergence.earliest
     moment, before = (otherwise, 0) if failed_at is None else (failed_at, most)
     if origin.history is not None:
-        entries = sorted(_decoded(origin.history, _Entry, "the saved history"), key=lambda each: each.time)
-        shown = _near(entries, [each.time // 1_000 for each in entries], moment, before, most)
+        entries = sorted(_decoded(origin.history, _Entry, "the saved history"), key=lambda entry: entry.time)
+        shown = _near(entries, [entry.time // 1_000 for entry in entries], moment, before, most)
         yield _heading("history", len(shown), len(entries) + origin.history.omitted, "replay --history FILE writes")
-        yield from (f"  {_entry_text(each)}" for each in shown)
+        yield from (f"  {_entry_text(entry)}" for entry in shown)
     if origin.events is not None:
         events = saved_events(origin, stored.recording.spec.services)
-        chosen = _near(events, [each.at for each in events], moment, before, most)
+        chosen = _near(events, [event.at for event in events], moment, before, most)
         yield _heading("events", len(chosen), len(events) + origin.events.omitted, "replay --events prints")
         lines = text_lines(chosen, len(stored.recording.spec.services), rules=False)
-        yield from (f"  {brief(each, LONGEST_LINE)}" for each in lines)
+        yield from (f"  {brief(line, LONGEST_LINE)}" for line in lines)
 
 
 class Account(tuple[str, ...]):
@@ -114,30 +114,30 @@ def about(stored: StoredRun) -> str:
 def verdict_lines(verdict: str, checks: Sequence[SavedCheck]) -> Iterator[str]:
     """The verdict, and a line for each check that has something to report."""
     yield f"verdict: {verdict}"
-    for each in checks:
-        expected = " (an expected failure)" if each.held is False and each.expected != "pass" else ""
-        yield f"{'?' if each.held is None else '✗'} {brief(each.name)}{expected}: {brief(each.detail, LONGEST_LINE)}"
+    for check in checks:
+        expected = " (an expected failure)" if check.held is False and check.expected != "pass" else ""
+        yield f"{'?' if check.held is None else '✗'} {brief(check.name)}{expected}: {brief(check.detail, LONGEST_LINE)}"
 
 
 def saved_events(origin: Origin, services: Sequence[ServiceSpec] = ()) -> list[Happening]:
     """The event log that the file has kept. Raises BadInput if it is damaged."""
-    sorts = {each.value: each for each in Sort}
-    kinds = {each.name: each.kind for each in services}
+    sorts = {sort.value: sort for sort in Sort}
+    kinds = {service.name: service.kind for service in services}
     return [
         Happening(
             0,
-            each.at,
-            sorts.get(each.sort, Sort.NOTE),
-            visible(" ".join(each.nodes)),
-            visible(each.what),
-            visible(each.why),
-            service=visible(each.service),
-            rule=visible(each.rule),
-            messages=each.messages,
-            system=kinds.get(each.service, ""),
-            words=_as_saved(each),
+            event.at,
+            sorts.get(event.sort, Sort.NOTE),
+            visible(" ".join(event.nodes)),
+            visible(event.what),
+            visible(event.why),
+            service=visible(event.service),
+            rule=visible(event.rule),
+            messages=event.messages,
+            system=kinds.get(event.service, ""),
+            words=_as_saved(event),
         )
-        for each in (_decoded(origin.events, _Event, "the saved event log") if origin.events else ())
+        for event in (_decoded(origin.events, _Event, "the saved event log") if origin.events else ())
     ]
 
 

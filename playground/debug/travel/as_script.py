@@ -43,7 +43,7 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
     stated = asked_by(settings)
     pinned = [f"{key}={edition}" for key, edition in _editions_of(run.spec).items() if key not in stated]
     settings = [*pinned, *settings]
-    lines = (f"use {name}", *(f"set {each}" for each in settings), f"seed {run.seed}")
+    lines = (f"use {name}", *(f"set {setting}" for setting in settings), f"seed {run.seed}")
     return "".join(f"{line}\n" for line in lines) + "\n"
 
 
@@ -79,7 +79,7 @@ def _cluster_of(run: Recording, seen: Collection[str]) -> tuple[str, list[str]] 
     if run.plant or not isinstance(run.seed, int):
         return None
     spec = replace(run.spec, script_rules=True)
-    needs_all = any(each.name in seen for each in spec.services[TILES:])
+    needs_all = any(service.name in seen for service in spec.services[TILES:])
     names = (name for name in CLUSTERS if not (name in SCREENS and needs_all))
     ways = {name: _settings_for(spec, named_cluster(name, "save")) for name in names}
     found = [(name, settings) for name, settings in ways.items() if settings is not None]
@@ -88,8 +88,8 @@ def _cluster_of(run: Recording, seen: Collection[str]) -> tuple[str, list[str]] 
 
 def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
     """The settings that make `spec` of `base`; None if there are none."""
-    services = [each.name for each in spec.services]
-    offered = [each.name for each in base.services]
+    services = [service.name for service in spec.services]
+    offered = [service.name for service in base.services]
     is_fewer = base.clients == spec.clients and set(services) < set(offered)
     if services != offered and not is_fewer:
         return None
@@ -157,7 +157,7 @@ def _covered_by_add_node(session: Session, run: Recording, place: int) -> int:
     with suppress(BadInput):
         carry_out(trial, parse(ADD_NODE), "save", {})
     tried = trial.interventions[place:]
-    recorded = [replace(each, reason="") for each in run.interventions[place : place + len(tried)]]
+    recorded = [replace(intervention, reason="") for intervention in run.interventions[place : place + len(tried)]]
     return len(tried) if tried == recorded else 0
 
 

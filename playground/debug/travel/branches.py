@@ -92,11 +92,11 @@ class Branches:
     def steps(self) -> set[str]:
         """The commands of the scenario, which must be set first."""
         lines = self.scenario.lines if self.scenario else ()
-        return {write(action.command) for each in lines for action in getattr(each.step, "actions", ())}
+        return {write(action.command) for line in lines for action in getattr(line.step, "actions", ())}
 
     @property
     def names(self) -> list[str]:
-        return [each.name for each in self.all]
+        return [branch.name for branch in self.all]
 
     @property
     def keyframes(self) -> Keyframes:
@@ -166,20 +166,20 @@ class Branches:
             raise BadInput(f"{name} is the branch that you are in; switch to another one first")
         self.all.remove(gone)
         self.bookmarks = {mark: place for mark, place in self.bookmarks.items() if place[0] is not gone}
-        for each in self.all:
-            if each.parent is gone:
-                each.parent = gone.parent
+        for branch in self.all:
+            if branch.parent is gone:
+                branch.parent = gone.parent
 
     def tree(self, parent: Branch | None = None, depth: int = 0) -> Iterator[tuple[int, Branch]]:
         """Every branch with its depth, followed by those that came from it."""
-        for each in self.all:
-            if each.parent is parent:
-                yield depth, each
-                yield from self.tree(each, depth + 1)
+        for branch in self.all:
+            if branch.parent is parent:
+                yield depth, branch
+                yield from self.tree(branch, depth + 1)
 
 
 def _outline(spec: Spec) -> object:
-    return spec.clients, [(each.name, each.kind) for each in spec.services]
+    return spec.clients, [(service.name, service.kind) for service in spec.services]
 
 
 class Repetition:

@@ -29,9 +29,9 @@ class Chronicle(Struct, frozen=True):
         services = monitor.services
         return cls(
             until=now,
-            losses={name: tuple(each.losses.marks) for name, each in services.items()},
+            losses={name: tuple(service.losses.marks) for name, service in services.items()},
             outcomes=tuple(line for line in monitor.story if line.is_outcome),
-            requests={name: each.measurement.history(now) for name, each in services.items()},
+            requests={name: service.measurement.history(now) for name, service in services.items()},
         )
 
     def instants_of_outcomes(self, services: Container[str]) -> list[int]:

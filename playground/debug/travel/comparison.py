@@ -53,10 +53,10 @@ def divergence(one: Recording, other: Recording, decimals: int = 6, start: Keyfr
     `start` is a keyframe that both runs pass through.
     """
     turns = start.turns if start else 0
-    runs = (_observations_after(start, each) if start else _observations(each) for each in (one, other))
+    runs = (_observations_after(start, recording) if start else _observations(recording) for recording in (one, other))
     for ours, theirs in zip_longest(*runs):
         if _bare(ours) != _bare(theirs):
-            at = min(each.at for each in (ours, theirs) if each is not None)
+            at = min(observation.at for observation in (ours, theirs) if observation is not None)
             words = words_of(ours, theirs, one.spec, decimals), words_of(theirs, ours, other.spec, decimals)
             return Divergence(turns, *words, at)
         turns += type(ours) is Turn
@@ -99,7 +99,7 @@ def words_of(seen: Observation | None, instead: Observation | None, spec: Spec |
         case None:
             return "has ended"
         case Turn():
-            kinds = {each.name: each.kind for each in spec.services} if spec else {}
+            kinds = {service.name: service.kind for service in spec.services} if spec else {}
             what = _turn_words(seen, instead, kinds.get(seen.service, ""))
         case Injected():
             what = fault_sentence(seen.fault).removesuffix(".")
@@ -126,10 +126,12 @@ def _turn_words(turn: Turn, instead: Observation | None, system: str) -> str:
         case _:
             event = "starts"
     others = other.effects if other else ()
-    own: list[Record] = [each for each in turn.effects if each not in others]
-    own = own or [each for each, there in zip(turn.effects, others, strict=False) if each != there]  # Another order.
-    counterparts = (each for each in others if own and each != own[0] and _kind(each) == _kind(own[0]))
-    notes = [note_clause(system, turn.node, each) for each in own if type(each) is Note]
+    own: list[Record] = [effect for effect in turn.effects if effect not in others]
+    own = own or [
+        effect for effect, there in zip(turn.effects, others, strict=False) if effect != there
+    ]  # Another order.
+    counterparts = (effect for effect in others if own and effect != own[0] and _kind(effect) == _kind(own[0]))
+    notes = [note_clause(system, turn.node, effect) for effect in own if type(effect) is Note]
     what = "; ".join(notes) or (_effect_words(own[0], next(counterparts, None)) if own else "")
     return f"{turn.node} ({turn.service}) {event}{what and f' → {what}'}"
 

@@ -220,7 +220,7 @@ def differences(columns: Sequence[Column]) -> list[Row]:
         readings = [[dict(_readings(run, service, clients, shows_load)) for run in column.runs] for column in columns]
         names = dict.fromkeys(name for column in readings for run in column for name in run)
         numbers = [numbers_of(own) for own in figures]
-        telling = [name for name in names if not numbers or not all(adds_nothing(each, name) for each in numbers)]
+        telling = [name for name in names if not numbers or not all(adds_nothing(metrics, name) for metrics in numbers)]
         own = (_row(service, name, readings) for name in sorted(telling, key=_place))
         rows += (row for row in own if row.figure in KEPT_AT_ZERO or not row.is_zero)
     for label in dict.fromkeys(label for run in runs for label in run.shown):
@@ -248,8 +248,8 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str], shows_load:
         is_open = figures.is_lower_bound(name)
         when = " at start" if name == OUTAGE and service in run.starting else ""
         yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
-    for each in balance_of(figures):
-        yield each.name, Reading(each.number, each.text, each.label, figures.is_lower_bound(each.name))
+    for metric in balance_of(figures):
+        yield metric.name, Reading(metric.number, metric.text, metric.label, figures.is_lower_bound(metric.name))
     for name, label in REQUESTS.items():
         count = getattr(figures, name)
         yield name, Reading(count, written(name, count), label)
@@ -301,7 +301,11 @@ def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, Readin
 def _cell(figure: str, readings: tuple[Reading | None, ...]) -> Cell:
     """The median, and in parentheses the worst if that reads differently."""
     sign = -1 if figure == "served" or measure_of(figure).is_more_better else 1
-    taken = [(sign * each.size, each.is_lower_bound, -place, each.text) for place, each in enumerate(readings) if each]
+    taken = [
+        (sign * measurement.size, measurement.is_lower_bound, -place, measurement.text)
+        for place, measurement in enumerate(readings)
+        if measurement
+    ]
     if not taken:
         return Cell("-", readings)
     taken.sort()

@@ -52,7 +52,7 @@ class Journal:
         self._faults = deque(past.faults, MOST_FAULTS)
         self._roles = dict(past.roles)
         inspections = {name: session.system(name).inspection for name in session.timelines}
-        self._inspections = {name: each for name, each in inspections.items() if each.roles}
+        self._inspections = {name: inspection for name, inspection in inspections.items() if inspection.roles}
         self._end_command()
         session.world.add_observer(Watch(self._note_fault, NO_SERVICE, after_faults=self._end_command))
         for service in self._inspections:

@@ -164,7 +164,7 @@ class _Writer(pickle.Pickler):
         others = {kind for kind in set(map(type, values)) if not self._is_constant(kind)}
         if not others or not all(issubclass(kind, tuple) for kind in others):
             return not others
-        return self._are_constant(list(chain.from_iterable([each for each in values if type(each) in others])))
+        return self._are_constant(list(chain.from_iterable([value for value in values if type(value) in others])))
 
 
 class _Reader(pickle.Unpickler):
@@ -341,7 +341,7 @@ class Keyframe:
     def is_part_of(self, interventions: Sequence[Intervention]) -> bool:
         """Whether the run with these interventions passes through this state."""
         count = len(self.interventions)
-        misses_none = all(each.at >= self.at for each in interventions[count : count + 1])
+        misses_none = all(intervention.at >= self.at for intervention in interventions[count : count + 1])
         if not misses_none or len(interventions) < count:
             return False
         # A recording also says why a request has failed, which its session does not.
@@ -365,7 +365,7 @@ class Keyframes:
     def size(self) -> int:
         """Bytes of all that are kept. The records of the last one are those of the running world."""
         self._sizes = {pair: self._sizes.get(pair) or self._size_of(*pair) for pair in pairwise(self.kept)}
-        return sum(self._sizes.values()) + sum(each.size for each in self.kept[-1:])
+        return sum(self._sizes.values()) + sum(keyframe.size for keyframe in self.kept[-1:])
 
     def _size_of(self, keyframe: Keyframe, later: Keyframe) -> int:
         """Its size is scaled up while thinning has moved its neighbour only a little.
@@ -382,9 +382,9 @@ class Keyframes:
 
     def add(self, keyframe: Keyframe) -> None:
         """Keep it. Over the budget, those go whose neighbours are closest together, so the gaps stay even."""
-        kept = self.kept = sorted((*self.kept, keyframe), key=lambda each: each.at)
+        kept = self.kept = sorted((*self.kept, keyframe), key=lambda frame: frame.at)
         while self.size > self._budget and len(kept) > 1:
-            times = [0, *(each.at for each in kept)]
+            times = [0, *(frame.at for frame in kept)]
             gaps = [after - before for before, after in zip(times, times[2:], strict=False)]
             wanted = self._wanted_after(keyframe)
             del kept[min(range(len(gaps)), key=lambda place: (kept[place] in wanted, gaps[place]))]
@@ -394,13 +394,16 @@ class Keyframes:
 
         They take at most a quarter of the budget, so that going far back stays possible.
         """
-        earlier = [each for each in reversed(self.kept) if each.at <= newest.at]
-        before_command = [each for each in earlier if len(each.interventions) < len(newest.interventions)]
+        earlier = [keyframe for keyframe in reversed(self.kept) if keyframe.at <= newest.at]
+        before_command = [keyframe for keyframe in earlier if len(keyframe.interventions) < len(newest.interventions)]
         wanted = dict.fromkeys((*before_command[:2], *earlier[:RECENT]))
         sizes = {keyframe: size for (keyframe, _), size in self._sizes.items()}
-        totals = accumulate(sizes.get(each, 0) for each in wanted)
-        return [each for each, total in zip(wanted, totals, strict=True) if total <= self._budget // 4]
+        totals = accumulate(sizes.get(keyframe, 0) for keyframe in wanted)
+        return [keyframe for keyframe, total in zip(wanted, totals, strict=True) if total <= self._budget // 4]
 
     def before(self, at: int, interventions: Sequence[Intervention]) -> Keyframe | None:
         """The latest one up to the instant `at` of the run with these interventions; None if there is none."""
-        return next((each for each in reversed(self.kept) if each.at <= at and each.is_part_of(interventions)), None)
+        return next(
+            (keyframe for keyframe in reversed(self.kept) if keyframe.at <= at and keyframe.is_part_of(interventions)),
+            None,
+        )

@@ -40,15 +40,15 @@ def landmark(
     if unit == "mark":
         found = [at for own, at in branches.bookmarks.values() if own is branch]
     elif unit == "violation":
-        findings = (each for check in checked(run).result().checks for each in check.violations)
-        found = [each.at for each in findings if each.at is not None]
+        findings = (violation for check in checked(run).result().checks for violation in check.violations)
+        found = [finding.at for finding in findings if finding.at is not None]
     else:
         next_step = branch.script.next_at() if branch.script is not None else None
         end = now if not forward else max(run.until, now) + NEAR if next_step is None else next_step
         found = []
         for start in _ever_earlier(branch, now):
             points = Graph(run.up_to(end), start).play()
-            instants = (each.at for each in points if each.service in ("", service) and POINTS[unit](each))
+            instants = (point.at for point in points if point.service in ("", service) and POINTS[unit](point))
             if forward:
                 return next((at for at in instants if at > now), next_step)
             if (found := [at for at in instants if at < now]) or start is None:

@@ -24,7 +24,9 @@ class SameFaults:
     def __init__(self, old: Session, new: Session, service: str) -> None:
         self._old = old
         self._new = new
-        with_roles = [each.name for each in old.spec.services if old.system(each.name).inspection.roles]
+        with_roles = [
+            service_spec.name for service_spec in old.spec.services if old.system(service_spec.name).inspection.roles
+        ]
         self._service = service if service in with_roles else next(iter(with_roles), "")
         self._counterparts: dict[str, str] = {}
         """By server of the old cluster: the one that has its part in the new one."""

@@ -108,7 +108,9 @@ def settings_tables(spec: Spec) -> dict[str, dict[str, object]]:
 
 
 def _without_empty(table: dict[str, object]) -> dict[str, object]:
-    return {key: _without_empty(each) if isinstance(each, dict) else each for key, each in table.items() if each != {}}
+    return {
+        key: _without_empty(value) if isinstance(value, dict) else value for key, value in table.items() if value != {}
+    }
 
 
 # ---------------------------------------------------------------- the argument of a command

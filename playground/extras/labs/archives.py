@@ -78,7 +78,11 @@ class File(NamedTuple):
 def in_folder(folder: str, without: str) -> Iterator[File]:
     """Its files and folders at all depths, except the folder `without`."""
     for parent, folders, files in os.walk(folder):
-        folders[:] = [each for each in folders if not _is_clutter(each) and not _same(Path(parent, each), without)]
+        folders[:] = [
+            subfolder
+            for subfolder in folders
+            if not _is_clutter(subfolder) and not _same(Path(parent, subfolder), without)
+        ]
         for place in (Path(parent, each) for each in sorted((*folders, *files)) if not _is_clutter(each)):
             path = tuple(map(_composed, place.relative_to(folder).parts))
             if place.is_symlink():

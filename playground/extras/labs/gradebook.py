@@ -51,10 +51,10 @@ class Row(NamedTuple):
     @property
     def note(self) -> str:
         """What is wrong, unless it was graded, and what else the teacher should know."""
-        failed = [each.complaint for each in self.marks if each.complaint and self.status != "graded"]
+        failed = [mark.complaint for mark in self.marks if mark.complaint and self.status != "graded"]
         cause = [brief(each.partition("\n")[0], 400) for each in sorted(failed, key=lambda x: not HANGING.search(x))]
-        unsafe = dict.fromkeys(f"{each.part} is unsafe" for each in self.marks if each.is_unsafe)
-        undecided = dict.fromkeys(f"the search of {each.part} is undecided" for each in self.marks if each.is_undecided)
+        unsafe = dict.fromkeys(f"{mark.part} is unsafe" for mark in self.marks if mark.is_unsafe)
+        undecided = dict.fromkeys(f"the search of {mark.part} is undecided" for mark in self.marks if mark.is_undecided)
         return "; ".join((*cause[:1], *unsafe, *undecided, *self.submission.notes))
 
 
@@ -131,13 +131,13 @@ def _graded(lab: Lab, part: str | None, path: str) -> tuple[str, list[Mark]]:
     except Exception as error:  # One student's run must not cost the class its marks.
         return _unmarked(lab, part, plain(f"no mark, because the playground failed ({type(error).__name__}: {error})"))
     return status_of(marks), [
-        each._replace(
-            complaint=plain(each.complaint),
-            command=plain(each.command),
-            story=tuple(map(plain, each.story)),
-            unfolded=tuple(map(plain, each.unfolded)),
+        mark._replace(
+            complaint=plain(mark.complaint),
+            command=plain(mark.command),
+            story=tuple(map(plain, mark.story)),
+            unfolded=tuple(map(plain, mark.unfolded)),
         )
-        for each in marks
+        for mark in marks
     ]
 
 
@@ -147,9 +147,9 @@ def _unmarked(lab: Lab, part: str | None, cause: str) -> tuple[str, list[Mark]]:
 
 def status_of(marks: Sequence[Mark]) -> str:
     """`graded`, `broken` or `hangs`."""
-    if any(HANGING.search(each.complaint) for each in marks):
+    if any(HANGING.search(mark.complaint) for mark in marks):
         return "hangs"
-    never_ran = all(each.complaint and (not each.command or CRASH.search(each.complaint)) for each in marks)
+    never_ran = all(mark.complaint and (not mark.command or CRASH.search(mark.complaint)) for mark in marks)
     return "broken" if never_ran else "graded"
 
 
@@ -179,7 +179,7 @@ def as_csv(rows: Sequence[Row]) -> str:
     """With a line of headings, and a column for each part."""
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    parts = list(dict.fromkeys(each.part for each in rows[0].marks))
+    parts = list(dict.fromkeys(mark.part for mark in rows[0].marks))
     writer.writerow(map(as_cell, ("student", "id", "late", "status", "score", "max_score", *parts, "note", "report")))
     for row in rows:
         who = row.submission

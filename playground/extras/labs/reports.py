@@ -21,8 +21,8 @@ QUOTED_LINES = 10
 
 
 def _score(marks: Sequence[Mark]) -> dict[str, float]:
-    points = sum(each.points for each in marks)
-    worth = sum(each.worth for each in marks)
+    points = sum(mark.points for mark in marks)
+    worth = sum(mark.worth for mark in marks)
     return {"score": round(points, 2), "max_score": round(worth, 2)}
 
 

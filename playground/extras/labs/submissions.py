@@ -108,7 +108,7 @@ def copy_code(submission: Submission, target: Path) -> None:
         submission.notes.append(f"graded {main.shown}")
     folder = main.path[:-1]
     room = LARGEST_SUBMISSION
-    beside = [each for each in files if each.open and each is not main and each.path[: len(folder)] == folder]
+    beside = [file for file in files if file.open and file is not main and file.path[: len(folder)] == folder]
     beside.sort(key=lambda each: (not is_python(each.name), [-n for n in _rank(submission, each)]))
     for file in beside[:MOST_FILES]:
         name = original_name(file.name)

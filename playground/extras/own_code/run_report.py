@@ -203,7 +203,7 @@ def _fault_words(group: Sequence[Fault], failure: FailedRun) -> str:
     commands = [command_of(fault.begin.text) for fault in group]
     whole = first.begin
     if len(group) > 1 and isinstance(command := commands[0], OnNodes):
-        nodes = tuple(node for each in commands if isinstance(each, OnNodes) for node in each.nodes)
+        nodes = tuple(node for command in commands if isinstance(command, OnNodes) for node in command.nodes)
         whole = replace(whole, text=write(replace(command, nodes=nodes)))
     begin = visible(_short(whole, failure))
     if first.end is None:

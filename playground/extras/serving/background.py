@@ -186,7 +186,7 @@ def serving(
 
 def _names(checks: object) -> Sequence[str]:
     names = [checks] if isinstance(checks, str) else checks
-    if not isinstance(names, list | tuple | set) or not all(isinstance(each, str) for each in names):
+    if not isinstance(names, list | tuple | set) or not all(isinstance(name, str) for name in names):
         raise BadInput(f'may_fail must be a list of checks, such as ["duplicate"], not {brief(repr(checks))}')
     return sorted(names)
 

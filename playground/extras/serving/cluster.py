@@ -41,7 +41,7 @@ def served_scenario(
         if nodes is not None:
             raise BadInput("--nodes cannot be used with a scenario, which has its own cluster")
         scenario = load(what[0])
-        if not any(system_of(each.kind).adapter for each in scenario.spec.services):
+        if not any(system_of(service.kind).adapter for service in scenario.spec.services):
             raise BadInput(
                 f"no service in {scenario.name} supports real clients; valid systems: {', '.join(_speaking())}"
             )
@@ -59,7 +59,7 @@ def served_scenario(
 
 def with_real_timings(scenario: Scenario) -> Scenario:
     """The scenario with the real systems' timings wherever it has the default. Raises BadInput."""
-    if not any(system_of(each.kind).real_timings for each in scenario.spec.services):
+    if not any(system_of(service.kind).real_timings for service in scenario.spec.services):
         raise BadInput(f"real timings exist for {_with_real_timings()}, and this cluster has neither")
     spec = changed(scenario.spec, ["real_timings=true"], "with real timings")
     settle = max(scenario.expect.settle, time_to_settle(spec, SETTLE))
@@ -104,7 +104,7 @@ def _system_for(word: str, notice: Callable[[str], None]) -> str:
 
 def without_steps(spec: Spec) -> Scenario:
     """The scenario in which this cluster only serves."""
-    title = f"real clients on {', '.join(each.name for each in spec.services)}"
+    title = f"real clients on {', '.join(service.name for service in spec.services)}"
     return Scenario.of_spec(for_real_clients(spec), "serve", title, SETTLE)
 
 
@@ -113,7 +113,7 @@ def for_real_clients(spec: Spec, only_limits: bool = False) -> Spec:
 
     `only_limits` leaves what a scenario may rely on, and only raises the limits on the timeouts that clients ask for.
     """
-    services = tuple(_suited(each, only_limits) for each in spec.services)
+    services = tuple(_suited(service, only_limits) for service in spec.services)
     return replace(spec, services=services, network=replace(spec.network, tcp=True))
 
 

@@ -89,7 +89,7 @@ class Admitted:
         self.words: Sequence[bytes] = ()
         """The whole command, if the adapter needs it to interpret the reply."""
         client.requests += 1
-        again = [each for each in subjects if (each, content) in client.failed] if client.failed else []
+        again = [subject for subject in subjects if (subject, content) in client.failed] if client.failed else []
         for each in subjects if client.refused_at else ():
             if began - client.refused_at.pop(each, began) > SILENCE and not again:
                 client.resumed_at[each] = began
@@ -113,11 +113,11 @@ class Admitted:
         client = self.client
         client.failures += 1
         if len(client.failed) < MOST_SUBJECTS:
-            client.failed.update({(each, self.content): None for each in self.subjects})
+            client.failed.update({(subject, self.content): None for subject in self.subjects})
         if has_reply and len(client.refused_at) + len(client.resumed_at) < MOST_SUBJECTS:
             client.refused_at.update(dict.fromkeys(self.subjects, now))
         self.hold_up(self.began)
-        self._stall(min(client.stalled_since.get(each, self.began) for each in self.subjects), now)
+        self._stall(min(client.stalled_since.get(subject, self.began) for subject in self.subjects), now)
 
     def note_error(self) -> None:
         """Its reply, with or without an error, is written."""
@@ -140,7 +140,7 @@ class Admitted:
         client = self.client
         if self.usual_wait is not None and now - since - self.usual_wait > client.longest_wait:
             client.longest_stall = max(client.longest_stall, now - since - self.usual_wait)
-            resumed = min(client.resumed_at.get(each, since) for each in self.subjects)
+            resumed = min(client.resumed_at.get(subject, since) for subject in self.subjects)
             client.longest_wait = max(client.longest_wait, now - max(since, resumed) - self.usual_wait)
 
 

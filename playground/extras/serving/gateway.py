@@ -146,7 +146,7 @@ class Connection:
     @property
     def under_way(self) -> list[Admitted]:
         """The requests that wait for their replies."""
-        return [each.request for each in self.slots if each.request is not None]
+        return [slot.request for slot in self.slots if slot.request is not None]
 
     def frame(self, limit: int) -> bytes | None:
         """Take a frame that follows its length in four bytes; None if it is incomplete. Raises ProtocolError."""
@@ -381,7 +381,9 @@ class Gateway(ABC, Generic[C]):
             case HealWire():
                 self.faults.waiting.clear()
             case ResetConnections(client):
-                for each in [each for each in self.connections.values() if client in ("", each.client)]:
+                for each in [
+                    connection for connection in self.connections.values() if client in ("", connection.client)
+                ]:
                     self._abort(each)
 
     # ------------------------------------------------------------ turns

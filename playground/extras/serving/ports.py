@@ -132,7 +132,7 @@ class Ports:
     def of(self, service: str, client: str = "") -> list[Port]:
         """The ports of a service's servers, for one client node or the first."""
         client = client or self.session.spec.gateways[0]
-        return [each for each in self.ports.values() if (each.client, each.service) == (client, service)]
+        return [port for port in self.ports.values() if (port.client, port.service) == (client, service)]
 
     def groups(self) -> dict[str, list[Port]]:
         """The ports by service, and by client node if there are several: `raft`, or `raft from c2`."""
@@ -145,8 +145,8 @@ class Ports:
     def listed(self) -> list[dict[str, str]]:
         """A row for each port, for JSON."""
         return [
-            {"service": each.service, "server": each.server, "client": each.client, "address": str(each)}
-            for each in self.ports.values()
+            {"service": port.service, "server": port.server, "client": port.client, "address": str(port)}
+            for port in self.ports.values()
         ]
 
     def variables(self) -> dict[str, str]:
@@ -217,10 +217,12 @@ class Ports:
         spec = self.session.spec
         world = self.session.world
         self._nodes = len(world.nodes)
-        services = [each.name for each in spec.services if self.session.system(each.name).adapter]
-        self._adapters = {each: self.session.system(each).load_adapter() for each in services}
+        services = [service.name for service in spec.services if self.session.system(service.name).adapter]
+        self._adapters = {service: self.session.system(service).load_adapter() for service in services}
         servers = [name for name in world.names if name not in spec.clients]
-        for key in ((client, each, server) for client in spec.gateways for each in services for server in servers):
+        for key in (
+            (client, service, server) for client in spec.gateways for service in services for server in servers
+        ):
             if key not in self.ports:
                 port = self.ports[key] = Port(*key, self._bind(key[1]))
                 if port.server not in spec.nodes:
@@ -242,7 +244,7 @@ class Ports:
         first = self.binding.port
         if first is None:
             first = self.session.system(service).load_adapter().port
-        taken = [each.address[1] for each in self.ports.values()]
+        taken = [port.address[1] for port in self.ports.values()]
         return (number for number in range(first, LAST_PORT + 1) if number not in taken)
 
     def _follow_world(self) -> None:
@@ -284,13 +286,13 @@ class Ports:
 
     def _change_machines(self, port: Port, gateway: Machine | None, machine: Machine | None) -> None:
         assert gateway is None or isinstance(gateway, Gateway), f"{port.client} has no gateway to {port.service}."
-        for peer in [each for each in self.peers.values() if each.port is port]:
+        for peer in [peer for peer in self.peers.values() if peer.port is port]:
             if peer.connection is not None:
                 peer.connection.progress.is_broken = True
             self._reset(peer)
         if gateway not in (None, port.gateway):
             self._feed(port, SocketListens(port.server, port.address[1]))
-        if gateway is not None and not any(each is gateway for _, each in self.gateways):
+        if gateway is not None and not any(candidate is gateway for _, candidate in self.gateways):
             self.gateways.append((port.service, gateway))
         port.gateway = gateway
         port.machine = machine
@@ -434,7 +436,7 @@ class Ports:
         if self._unweighed < self.limits.memory // 10:
             return
         self._unweighed = 0
-        sizes = sorted((len(each.unsent) + each.buffered, each.number) for each in self.peers.values())
+        sizes = sorted((len(peer.unsent) + peer.buffered, peer.number) for peer in self.peers.values())
         while sum(size for size, _ in sizes) > self.limits.memory:
             why = f"all connections together buffer more than {self.limits.memory:,} bytes, and this one the most"
             self._cut_off(self.peers[sizes.pop()[1]], why)

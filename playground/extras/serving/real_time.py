@@ -89,7 +89,7 @@ class RealTime:
 
 def marked(check: CheckResult, timed: Collection[str], lags: Sequence[Lag]) -> CheckResult:
     """The result with the host as the cause of what a lag explains. `timed` are the rules that concern timeouts."""
-    findings = tuple(_marked(each, lags) for each in check.findings)
+    findings = tuple(_marked(finding, lags) for finding in check.findings)
     if check.rule not in timed or findings == check.findings:
         return check
     cause = next(new.cause for new, old in zip(findings, check.findings, strict=True) if new != old)
@@ -97,5 +97,5 @@ def marked(check: CheckResult, timed: Collection[str], lags: Sequence[Lag]) -> C
 
 
 def _marked(finding: Finding, lags: Sequence[Lag]) -> Finding:
-    lag = next((each for each in lags if each.explains(finding.at)), None)
+    lag = next((lag for lag in lags if lag.explains(finding.at)), None)
     return finding if lag is None else replace(finding, cause=f"the host's fault: {lag}")

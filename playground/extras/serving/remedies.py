@@ -11,9 +11,9 @@ from playground.session.spec import Spec
 
 def remedy_for(check: CheckResult, spec: Spec) -> str:
     """The change of a client that prevents the failure; empty if none is known."""
-    systems = (system_of(each.kind) for each in spec.services if each.name == check.service)
-    adapters = (each.load_adapter() for each in systems if each.adapter)
-    return next((each.remedies.get(check.name.rpartition(":")[2], "") for each in adapters), "")
+    systems = (system_of(service.kind) for service in spec.services if service.name == check.service)
+    adapters = (system.load_adapter() for system in systems if system.adapter)
+    return next((adapter.remedies.get(check.name.rpartition(":")[2], "") for adapter in adapters), "")
 
 
 def ways_out(checks: tuple[CheckResult, ...], spec: Spec, allowing: Callable[[str], str]) -> Iterator[str]:

@@ -71,7 +71,7 @@ def _is_taken(port: int) -> bool:
 
 def _only_one() -> int:
     names = (each.name for each in _folder().glob("*"))
-    ports = sorted(int(each) for each in names if re.fullmatch("[0-9]{1,5}", each) and _is_taken(int(each)))
+    ports = sorted(int(name) for name in names if re.fullmatch("[0-9]{1,5}", name) and _is_taken(int(name)))
     if not ports:
         raise BadInput('no cluster is being served; start one with "playground serve"')
     if len(ports) > 1:

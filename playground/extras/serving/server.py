@@ -76,7 +76,7 @@ class Server:
         self.in_vain: tuple[str, ...] = ()
         """Once the run has ended: a sentence for each fault that was asked for and has not happened."""
         session = ports.session
-        adapters = {each.service: session.system(each.service).load_adapter() for each in ports.ports.values()}
+        adapters = {port.service: session.system(port.service).load_adapter() for port in ports.ports.values()}
         self._witnesses = {name: each.witness(name) for name, each in adapters.items() if each.witness}
         for name, witness in self._witnesses.items():
             self.world.add_observer(Watch(witness.observe, name, session.spec.gateways))
@@ -139,16 +139,16 @@ class Server:
     def time_left(self) -> int | None:
         """Microseconds until the first client has heard nothing for its session timeout; None if none has one."""
         now = time.monotonic()
-        timed = (each for each in self.ports.peers.values() if each.timeout)
+        timed = (peer for peer in self.ports.peers.values() if peer.timeout)
         return min((max(0, each.timeout - round((now - each.sent_at) * SECOND)) for each in timed), default=None)
 
     def _shortest_timeout(self) -> int:
-        return min(filter(None, (each.timeout for each in self.ports.peers.values())), default=0)
+        return min(filter(None, (peer.timeout for peer in self.ports.peers.values())), default=0)
 
     def run_checks(self, run: Run, interrupted: Callable[[], bool] = never) -> RunResult:
         """End the run that has been served: heal everything, let it settle, and ask its checkers."""
         in_vain = tuple(self._in_vain(run))
-        was_calm = all(is_socket_line(each.text) for each in run.session.interventions)
+        was_calm = all(is_socket_line(intervention.text) for intervention in run.session.interventions)
         run.finish()
         result = self._result(run, CHECKING, interrupted)
         if self._drawn is not None and was_calm:
@@ -159,22 +159,24 @@ class Server:
     def verdict_so_far(self, run: Run, mistakes: Sequence[str] = ()) -> RunResult:
         """The checks on what has happened until now. Nothing is healed, so liveness is left out."""
         result = self._result(run, GLANCE, never)
-        checks = tuple(each for each in result.checks if each.name != LIVENESS)
+        checks = tuple(check for check in result.checks if check.name != LIVENESS)
         return with_checks(replace(result, checks=checks), *script_check(mistakes))
 
     def _result(self, run: Run, patience: int, interrupted: Callable[[], bool]) -> RunResult:
-        systems = [run.session.system(each.service) for each in self.ports.ports.values()]
-        timed = [f"{each.name}.{check}" for each in systems for check in each.load_adapter().timed]
+        systems = [run.session.system(port.service) for port in self.ports.ports.values()]
+        timed = [f"{system.name}.{check}" for system in systems for check in system.load_adapter().timed]
         end = real_now() + patience
         result = run.result(lambda: real_now() > end or interrupted())
         lags = self.time.lags
-        checks = tuple(marked(each, timed, lags) for each in result.checks)
-        warnings = (f"{each}: timeouts and expired sessions then are the host's fault" for each in lags)
+        checks = tuple(marked(check, timed, lags) for check in result.checks)
+        warnings = (f"{lag}: timeouts and expired sessions then are the host's fault" for lag in lags)
         drawn = (*result.drawn, *(self._drawn or ()))
         clients = tuple(self._clients())
         # A history lacks what a real client has not got through to a server, so its waits are outages too.
-        waits = (each.longest_wait for _, gateway in self.ports.gateways for each in gateway.experiences.values())
-        outages = (each for each in waits if each >= patience_on(run.scenario.spec.network.slowest))
+        waits = (
+            experience.longest_wait for _, gateway in self.ports.gateways for experience in gateway.experiences.values()
+        )
+        outages = (wait for wait in waits if wait >= patience_on(run.scenario.spec.network.slowest))
         stats = replace(result.stats, longest_outage=max((result.stats.longest_outage, *outages)))
         result = replace(result, checks=checks, stats=stats, drawn=drawn, clients=clients)
         return replace(result, warnings=(*result.warnings, *warnings))
@@ -220,4 +222,6 @@ def script_check(mistakes: Sequence[str]) -> tuple[CheckResult, ...]:
 def with_checks(result: RunResult, *more: CheckResult) -> RunResult:
     """The result with further checks, and the verdict on them all."""
     checks = (*result.checks, *more)
-    return replace(result, checks=checks, verdict="pass" if all(each.verdict == "pass" for each in checks) else "fail")
+    return replace(
+        result, checks=checks, verdict="pass" if all(check.verdict == "pass" for check in checks) else "fail"
+    )

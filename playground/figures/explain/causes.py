@@ -35,7 +35,7 @@ def phases_of(interval: Interval, witness: Witness, clients: Collection[str]) ->
         if first is None and diagnosis.of_servers(*interval.part):
             first = diagnosis
         cause = _cause_in(diagnosis, interval, clients)
-        was_cut |= cause is not None and any(each.state == CUT_OFF for each in cause.missing)
+        was_cut |= cause is not None and any(absence.state == CUT_OFF for absence in cause.missing)
         if cause is None and was_cut and diagnosis.is_backing_off:
             cause = Cause(Reason.TCP_BACKOFF)
         if cause is not None:
@@ -85,7 +85,7 @@ def _silent_leader(interval: Interval, first: Diagnosis, now: Diagnosis) -> Caus
     if cause is None or interval.shard not in now.contacts:
         return None
     old = cause.missing[0].node if cause.reason is Reason.LEADER_LOST else first.contacts.get(interval.shard)
-    silent = tuple(each for each in now.missing if each.node == old and old not in now.refusing)
+    silent = tuple(absence for absence in now.missing if absence.node == old and old not in now.refusing)
     return Cause(Reason.CLIENT_TIMEOUT, silent) if silent else None
 
 
@@ -123,7 +123,9 @@ def phases_of_outage(outage: Outage, log: OutageLog, client: str = "") -> tuple[
     """The common causes of the shards in an outage of the service, or of one client."""
     shards = outage.shards or log.witness.diagnoses.shards_at(outage.since) or (WHOLE,)
     intervals = (Interval(shard, outage.only == kind_of(True), outage.since, outage.until) for shard in shards)
-    return common_phases([phases_of(each, log.witness, [client] if client else log.clients) for each in intervals])
+    return common_phases(
+        [phases_of(interval, log.witness, [client] if client else log.clients) for interval in intervals]
+    )
 
 
 def overloads_in(log: OutageLog) -> Iterator[CausePhase]:

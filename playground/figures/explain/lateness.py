@@ -23,20 +23,24 @@ def series_in(
     intervals: Sequence[Interval], log: OutageLog, window: range, clients: Collection[str]
 ) -> Iterator[list[Interval]]:
     """Each series of outages that reaches into the window, and has neither a cause nor a failed request."""
-    ended = [each for each in intervals if not each.is_open]
+    ended = [interval for interval in intervals if not interval.is_open]
     if len(joined(times_of(ended))) < SEVERAL:
         return
     for time in joined(times_of(intervals), pause=SILENCE):
         if time.stop <= window.start or time.start >= window.stop:
             continue
-        series = [each for each in ended if each.since in time]
+        series = [interval for interval in ended if interval.since in time]
         has_failure = any(since < time.stop and until > time.start for since, until in log.failures)
         if has_failure or len(joined(times_of(series))) < SEVERAL:
             continue
         # A last pause that is longer than all others may never end.
-        longest = max(each.length for each in series)
-        series += (each for each in intervals if each.is_open and each.since in time and each.length <= longest)
-        if not any(phases_of(each, log.witness, clients) for each in series):
+        longest = max(interval.length for interval in series)
+        series += (
+            interval
+            for interval in intervals
+            if interval.is_open and interval.since in time and interval.length <= longest
+        )
+        if not any(phases_of(interval, log.witness, clients) for interval in series):
             yield series
 
 
@@ -48,8 +52,12 @@ def with_slow_shards(period: Period, requests: Sequence[Request], log: OutageLog
     """A client's outage of some shards must not suggest that the others serve it well."""
     if not period.client or not period.shards or period.phases or period.is_earlier or period.pauses:
         return period
-    own = (each for each in requests if each.client == period.client and period.since <= each.began < period.until)
-    slow = {shard for each in own if each.took >= log.witness.patience for shard in each.shards}
+    own = (
+        request
+        for request in requests
+        if request.client == period.client and period.since <= request.began < period.until
+    )
+    slow = {shard for request in own if request.took >= log.witness.patience for shard in request.shards}
     outages = (*log.outages, *log.of_clients[period.client])
-    down = {each.shard for each in outages if each.meets(period.since, period.until)}
+    down = {outage.shard for outage in outages if outage.meets(period.since, period.until)}
     return replace(period, slow_shards=len(slow - down))

@@ -27,48 +27,50 @@ def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
     Requests are under way when a fault strikes, so an outage may begin just before the window to which it belongs.
     """
     found = list(_periods(log.outages, log, since, until, log.clients))
-    found += (replace(each, is_asked=False) for each in _periods(log.unasked, log, since, until, ()))
+    found += (replace(period, is_asked=False) for period in _periods(log.unasked, log, since, until, ()))
     found.sort(key=lambda period: (period.since // log.witness.patience, period.until))
     for client, own in log.of_clients.items():
-        found += (replace(each, client=client) for each in _periods(own, log, since, until, [client]))
+        found += (replace(period, client=client) for period in _periods(own, log, since, until, [client]))
     return found
 
 
 def lasting_shards(log: OutageLog) -> frozenset[str]:
     """The shards of the periods that last at the end of the log, without those that only one client misses."""
-    asked = (each for each in log.outages if _lasts(each, log, log.clients))
-    unasked = (each for each in log.unasked if _lasts(each, log, ()))
-    return frozenset(each.shard for each in (*asked, *unasked) if not each.is_presumed)
+    asked = (outage for outage in log.outages if _lasts(outage, log, log.clients))
+    unasked = (outage for outage in log.unasked if _lasts(outage, log, ()))
+    return frozenset(outage.shard for outage in (*asked, *unasked) if not outage.is_presumed)
 
 
 def _periods(
     intervals: Sequence[Interval], log: OutageLog, since: int, until: int, clients: Collection[str]
 ) -> Iterator[Period]:
-    intervals = [each for each in intervals if not each.is_presumed]  # A sentence names only what was seen.
+    intervals = [interval for interval in intervals if not interval.is_presumed]  # A sentence names only what was seen.
     late: set[Interval] = set()
     for series in series_in(intervals, log, range(since, until), clients):
         late.update(series)
         onset = _onset(series[0], log.witness, clients)
         if onset < until:
             yield with_pauses(replace(_period_of(series), is_earlier=onset < since), series)
-    near = (each for each in intervals if each.meets(since, until) and each not in late)
-    onsets = {each: _onset(each, log.witness, clients) for each in near}
-    inside = [each for each, onset in onsets.items() if onset < until]
-    phases = {each: _within(phases_of(each, log.witness, clients), since, log.until) for each in inside}
+    near = (interval for interval in intervals if interval.meets(since, until) and interval not in late)
+    onsets = {interval: _onset(interval, log.witness, clients) for interval in near}
+    inside = [interval for interval, onset in onsets.items() if onset < until]
+    phases = {interval: _within(phases_of(interval, log.witness, clients), since, log.until) for interval in inside}
     parts = by_part(inside)
     alike: dict[tuple[str, bool, bool, Reason | None], list[Interval]] = {}
-    for each in inside:
-        twin = _twin(each, parts, log.witness.patience)
-        only = kind_of(each.is_read) if log.kinds > 1 and twin is None else ""
-        model = twin if twin and each.is_read else each  # The reads of a shard are told with its writes.
+    for interval in inside:
+        twin = _twin(interval, parts, log.witness.patience)
+        only = kind_of(interval.is_read) if log.kinds > 1 and twin is None else ""
+        model = twin if twin and interval.is_read else interval  # The reads of a shard are told with its writes.
         is_earlier = onsets[model] < since
         main = None if is_earlier else main_cause(_within(phases[model], since, until), length=0)
-        lasts = _lasts(each, log, clients)
-        alike.setdefault((only, is_earlier, lasts, main.reason if main else None), []).append(each)
+        lasts = _lasts(interval, log, clients)
+        alike.setdefault((only, is_earlier, lasts, main.reason if main else None), []).append(interval)
     for (only, is_earlier, lasts, _), own in alike.items():
         groups = [own] if is_earlier else [part for group in _simultaneous(own) for part in _by_length(group)]
         for group in groups:
-            begun = _begun_before(_with_steady_overloads(common_phases([phases[each] for each in group])), until)
+            begun = _begun_before(
+                _with_steady_overloads(common_phases([phases[interval] for interval in group])), until
+            )
             yield replace(_period_of(group), only=only, lasts=lasts, is_earlier=is_earlier, phases=begun)
 
 
@@ -93,7 +95,9 @@ def _overloaded_in_both(earlier: CausePhase, later: CausePhase) -> tuple[Missing
         return ()
     if min(earlier.length, later.length) >= SILENCE:
         return ()
-    return tuple(each for each in earlier.cause.missing if each.state == OVERLOADED and each in later.cause.missing)
+    return tuple(
+        absence for absence in earlier.cause.missing if absence.state == OVERLOADED and absence in later.cause.missing
+    )
 
 
 def _begun_before(phases: Sequence[CausePhase], until: int) -> tuple[CausePhase, ...]:
@@ -106,17 +110,17 @@ def _begun_before(phases: Sequence[CausePhase], until: int) -> tuple[CausePhase,
 
 
 def _period_of(group: Sequence[Interval]) -> Period:
-    shard_count = max(each.shard_count for each in group)
-    shards = named(sorted({each.shard for each in group}), shard_count)
-    witnessed = max((each.witnessed for each in group), key=len)
+    shard_count = max(interval.shard_count for interval in group)
+    shards = named(sorted({interval.shard for interval in group}), shard_count)
+    witnessed = max((interval.witnessed for interval in group), key=len)
     return Period(
-        since=min(each.since for each in group),
-        until=max(each.until for each in group),
-        shortest=min(each.length for each in group),
-        longest=max(each.length for each in group),
+        since=min(interval.since for interval in group),
+        until=max(interval.until for interval in group),
+        shortest=min(interval.length for interval in group),
+        longest=max(interval.length for interval in group),
         shards=shards,
         shard_count=shard_count,
-        is_open=any(each.is_open for each in group),
+        is_open=any(interval.is_open for interval in group),
         has_all_asked=bool(witnessed) and {*witnessed} <= {*shards},
     )
 
@@ -159,26 +163,26 @@ def _simultaneous(intervals: Sequence[Interval]) -> Iterator[list[Interval]]:
     """The intervals, which are in order, in groups that begin within a second and are all down at some instant."""
     group: list[Interval] = []
     first_end = 0
-    for each in intervals:
-        if group and (each.since >= first_end or each.since - group[0].since > SILENCE):
+    for interval in intervals:
+        if group and (interval.since >= first_end or interval.since - group[0].since > SILENCE):
             yield group
             group = []
-        first_end = min(first_end, each.until) if group else each.until
-        group.append(each)
+        first_end = min(first_end, interval.until) if group else interval.until
+        group.append(interval)
     yield group
 
 
 def _by_length(intervals: Sequence[Interval]) -> list[list[Interval]]:
     """The intervals that end with the first, and those that last far longer, if there are any."""
-    shortest = min(each.length for each in intervals)
+    shortest = min(interval.length for interval in intervals)
     limit = max(2 * shortest, shortest + 2 * SILENCE)
-    long = [each for each in intervals if each.length > limit]
-    short = [each for each in intervals if each.length <= limit]
+    long = [interval for interval in intervals if interval.length > limit]
+    short = [interval for interval in intervals if interval.length <= limit]
     return [short, long] if long else [short]
 
 
 def gravest_periods(log: OutageLog) -> tuple[Period, ...]:
     """The periods of a whole run, in order: all that last to its end, and the longest of the others."""
     periods = periods_in(log, 0, log.until)
-    gravest = sorted(periods, key=lambda each: (each.lasts, each.longest), reverse=True)[:MOST_PERIODS]
-    return tuple(each for each in periods if each.lasts or each in gravest)
+    gravest = sorted(periods, key=lambda period: (period.lasts, period.longest), reverse=True)[:MOST_PERIODS]
+    return tuple(period for period in periods if period.lasts or period in gravest)

@@ -36,7 +36,7 @@ class DownShards:
             causes = diagnosis.down(is_read)
             for shard in (diagnosis.shards or (WHOLE,)) if WHOLE in causes else causes:
                 down[shard, is_read] = self.since.get((shard, is_read), now)
-        self._ended += (each for each in self._so_far(now, is_open=False) if each.part not in down)
+        self._ended += (interval for interval in self._so_far(now, is_open=False) if interval.part not in down)
         self.since = down
         self.noticed = {part: at for part, at in self.noticed.items() if part in down}
         self._shard_count = len(diagnosis.shards)
@@ -59,7 +59,7 @@ class DownShards:
 
     def intervals(self, now: int, since: int) -> list[Interval]:
         """The intervals that reach beyond the instant `since`."""
-        return [*(each for each in self._ended if each.until > since), *self._so_far(now, is_open=True)]
+        return [*(interval for interval in self._ended if interval.until > since), *self._so_far(now, is_open=True)]
 
     def _so_far(self, now: int, is_open: bool) -> Iterator[Interval]:
         for (shard, is_read), since in self.since.items():

@@ -71,7 +71,9 @@ class Gaps:
         is_certain = is_down or witness.were_cut_off(clients, time) or witness.were_disconnected(clients, time)
         # While some shards are down, all requests may happen to need those. That says nothing about the others.
         others = [part for part, since in waits.items() if not witness.was_down(part, time.stop, since)]
-        others = [part for part in others if not any(witness.was_out_of_reach(part, each, time) for each in clients)]
+        others = [
+            part for part in others if not any(witness.was_out_of_reach(part, client, time) for client in clients)
+        ]
         waited = [part for part in others if time.stop - waits[part] >= self._patience]
         witnessed: tuple[str, ...] = ()
         if is_certain or not witness.is_sharded:

@@ -48,8 +48,8 @@ class RequestHistory(Struct, frozen=True):
         But if only some return between two full outages, the others have stayed down.
         """
         found = list(extents(intervals, log.kinds))
-        whole = joined((range(each.since, each.until) for each in found if each.is_whole), pause=1)
-        partial = joined((range(each.since, each.until) for each in found if not each.is_whole), pause=1)
+        whole = joined((range(extent.since, extent.until) for extent in found if extent.is_whole), pause=1)
+        partial = joined((range(extent.since, extent.until) for extent in found if not extent.is_whole), pause=1)
         between = {range(earlier.stop, later.start) for earlier, later in pairwise(whole)}
         lasting = (time for time in partial if len(time) >= log.witness.patience or time in between)
         return replace(self, outages=self.outages + _spans(whole), partly_down=self.partly_down + _spans(lasting))

@@ -69,17 +69,19 @@ class Extent(NamedTuple):
 def within(intervals: Iterable[Interval], since: int, until: int) -> list[Interval]:
     """The intervals as far as they lie in this window. One that outlasts it is open."""
     found = []
-    for each in intervals:
-        if since <= each.since and each.until <= until:
-            found.append(each)
-        elif each.overlap(since, until):
-            is_open = each.is_open or each.until > until
-            found.append(replace(each, since=max(since, each.since), until=min(until, each.until), is_open=is_open))
+    for interval in intervals:
+        if since <= interval.since and interval.until <= until:
+            found.append(interval)
+        elif interval.overlap(since, until):
+            is_open = interval.is_open or interval.until > until
+            found.append(
+                replace(interval, since=max(since, interval.since), until=min(until, interval.until), is_open=is_open)
+            )
     return found
 
 
 def times_of(intervals: Iterable[Interval]) -> Iterator[range]:
-    return (range(each.since, each.until) for each in intervals)
+    return (range(interval.since, interval.until) for interval in intervals)
 
 
 def joined(times: Iterable[range], pause: int = 0) -> list[range]:
@@ -95,20 +97,22 @@ def joined(times: Iterable[range], pause: int = 0) -> list[range]:
 
 def covered(since: int, until: int, intervals: Iterable[Interval]) -> int:
     """How much of this time lies in any of the intervals."""
-    overlapping = (each for each in intervals if each.meets(since, until))
+    overlapping = (interval for interval in intervals if interval.meets(since, until))
     return sum(min(time.stop, until) - max(time.start, since) for time in joined(times_of(overlapping)))
 
 
 def by_part(intervals: Iterable[Interval]) -> dict[Part, list[Interval]]:
     found: dict[Part, list[Interval]] = {}
-    for each in intervals:
-        found.setdefault(each.part, []).append(each)
+    for interval in intervals:
+        found.setdefault(interval.part, []).append(interval)
     return found
 
 
 def extents(intervals: Sequence[Interval], kinds: int) -> Iterator[Extent]:
     """How much was down at each time. Clients send so many `kinds` of requests: reads, writes, or both."""
-    changes = [(each.since, 1, each) for each in intervals] + [(each.until, -1, each) for each in intervals]
+    changes = [(interval.since, 1, interval) for interval in intervals] + [
+        (interval.until, -1, interval) for interval in intervals
+    ]
     changes.sort(key=lambda change: change[0])
     kinds_down: Counter[str] = Counter()
     parts = 0

@@ -95,7 +95,7 @@ class MoveFinder:
 
 def expired_sessions(moves: Iterable[Move]) -> list[HandOver]:
     """A session passes to no other client, and one that its client closes is no move."""
-    return [each for move in moves if move.kind is Held.SESSIONS for each in move.hand_overs]
+    return [handover for move in moves if move.kind is Held.SESSIONS for handover in move.hand_overs]
 
 
 def by_holding(moves: Iterable[Move]) -> list[list[Move]]:
@@ -131,11 +131,11 @@ def added_up(moves: Sequence[Move]) -> Move:
 
 def net_hand_overs(move: Move) -> list[HandOver]:
     """For items with one holder: each that was touched, from its first holder to its last."""
-    first = {each.item: each.old for each in reversed(move.hand_overs)}
-    last = {each.item: each.new for each in move.hand_overs}
+    first = {handover.item: handover.old for handover in reversed(move.hand_overs)}
+    last = {handover.item: handover.new for handover in move.hand_overs}
     return [HandOver(item, first[item], last[item]) for item in sorted(last, key=lambda item: (len(item), item))]
 
 
 def stopped_items(move: Move) -> set[str]:
     """The items that were without a holder at some time."""
-    return {each.item for each in move.hand_overs if not each.new}
+    return {handover.item for handover in move.hand_overs if not handover.new}

@@ -121,7 +121,7 @@ class Outages:
         return self._gaps.gap(time, asked, sorted(self._asking), waits, served)
 
     def _forget_shorter(self, ended: list[Interval]) -> None:
-        ended.sort(key=lambda each: -each.length)
+        ended.sort(key=lambda interval: -interval.length)
         self.forgotten = joined((*self.forgotten, *times_of(ended[MOST_OUTAGES // 2 :])), self._patience)
         del ended[MOST_OUTAGES // 2 :]
 
@@ -140,16 +140,16 @@ class Outages:
         """`all` outages, and what was down although no request met it."""
         met = self._for_each_shard(self._met(now, since))
         down = self._down.intervals(now, since) if self._down is not None else ()
-        alongside, unasked = self._unmet([each for each in down if each.is_read in self.sent], met)
+        alongside, unasked = self._unmet([interval for interval in down if interval.is_read in self.sent], met)
         return Measured(sorted((*met, *alongside), key=_order), sorted(unasked, key=_order))
 
     def not_shared_with(self, service: Outages, client: str, now: int, since: int = 0) -> list[Interval]:
         """The outages of this one client that those of the `service` do not explain."""
-        long = [each for each in self._met(now, since) if each.length >= LONG * self._patience]
+        long = [outage for outage in self._met(now, since) if outage.length >= LONG * self._patience]
         if not long:
             return []
-        shared = service.all(now, min(each.since for each in long))
-        return self._for_each_shard([each for each in long if self._is_apart(each, shared, client)])
+        shared = service.all(now, min(outage.since for outage in long))
+        return self._for_each_shard([outage for outage in long if self._is_apart(outage, shared, client)])
 
     def _met(self, now: int, since: int) -> list[Interval]:
         """What requests have met. `WHOLE` stands for all shards here, and intervals of one part may overlap."""
@@ -158,11 +158,11 @@ class Outages:
             gaps += self._gaps.outages_in(self._gap(time, self.full.asked), is_open=True)
         found = [*self._shards.ended, *self._shards.unfinished(now), *gaps]
         if gaps:  # A shard's own wait may begin before the gap, and outlast it.
-            waits = (each for each in self._shards.unconfirmed(now) if each.until > since)
-            found += (each for each in waits if any(_confirms(gap, each) for gap in gaps))
+            waits = (wait for wait in self._shards.unconfirmed(now) if wait.until > since)
+            found += (wait for wait in waits if any(_confirms(gap, wait) for gap in gaps))
         found += _while_met(self._beyond.intervals(now, since), found)
-        found = [each for each in found if each.until > since and each.is_read in self._sent]
-        return [each for each in found if not self._is_overload(each, gaps)]
+        found = [outage for outage in found if outage.until > since and outage.is_read in self._sent]
+        return [outage for outage in found if not self._is_overload(outage, gaps)]
 
     def _is_overload(self, interval: Interval, gaps: Sequence[Interval]) -> bool:
         """Whether only full queues have failed these requests. A long time without any success is an outage."""
@@ -173,25 +173,25 @@ class Outages:
 
     def _for_each_shard(self, met: Iterable[Interval]) -> list[Interval]:
         spelled_out = []
-        for each in met:
-            shards = self._witness.diagnoses.shards_at(each.since) if self._witness.is_sharded else ()
-            for shard in shards if each.shard == WHOLE and shards else (each.shard,):
-                spelled_out.append(replace(each, shard=shard, shard_count=len(shards)))
-        return sorted((each for own in by_part(spelled_out).values() for each in self._merged(own)), key=_order)
+        for outage in met:
+            shards = self._witness.diagnoses.shards_at(outage.since) if self._witness.is_sharded else ()
+            for shard in shards if outage.shard == WHOLE and shards else (outage.shard,):
+                spelled_out.append(replace(outage, shard=shard, shard_count=len(shards)))
+        return sorted((outage for own in by_part(spelled_out).values() for outage in self._merged(own)), key=_order)
 
     def _merged(self, of_one_part: Sequence[Interval]) -> Iterator[Interval]:
         """Two that only touch stay apart, since a success lies between them."""
         current, *others = sorted(of_one_part, key=_order)
-        for each in others:
-            if each.since >= current.until:
+        for interval in others:
+            if interval.since >= current.until:
                 yield current
-                current = each
+                current = interval
                 continue
-            witnessed = max(current, each, key=_evidence).witnessed
-            if each.since - current.since < self._patience and each.length >= current.length:
-                current = each  # A shard's outage begins with its own first request, unless that comes much later.
-            elif each.until > current.until:
-                current = replace(current, until=each.until, is_open=each.is_open)
+            witnessed = max(current, interval, key=_evidence).witnessed
+            if interval.since - current.since < self._patience and interval.length >= current.length:
+                current = interval  # A shard's outage begins with its own first request, unless that comes much later.
+            elif interval.until > current.until:
+                current = replace(current, until=interval.until, is_open=interval.is_open)
             current = replace(current, witnessed=witnessed)
         yield current
 
@@ -204,30 +204,32 @@ class Outages:
         unasked = []
         met_by_part = by_part(met)
         by_time: dict[tuple[int, int], list[Interval]] = {}
-        for each in down:
-            ends = [own.until for own in met_by_part.get(each.part, ()) if own.overlap(each.since, each.until)]
+        for interval in down:
+            ends = [
+                own.until for own in met_by_part.get(interval.part, ()) if own.overlap(interval.since, interval.until)
+            ]
             if not ends:
-                by_time.setdefault((each.since, each.until), []).append(each)
-            elif each.until - max(ends) > SILENCE:  # The clients have stopped.
-                unasked.append(replace(each, since=max(ends)))
+                by_time.setdefault((interval.since, interval.until), []).append(interval)
+            elif interval.until - max(ends) > SILENCE:  # The clients have stopped.
+                unasked.append(replace(interval, since=max(ends)))
         for (since, until), alike in by_time.items():
-            overlapping = [each for each in met if each.meets(since, until)]
-            host = max(overlapping, key=lambda each: each.overlap(since, until), default=None)
-            outlasts = alike[0].is_open and not any(each.is_open for each in overlapping)
+            overlapping = [outage for outage in met if outage.meets(since, until)]
+            host = max(overlapping, key=lambda outage: outage.overlap(since, until), default=None)
+            outlasts = alike[0].is_open and not any(outage.is_open for outage in overlapping)
             if until - since - (0 if outlasts else covered(since, until, overlapping)) >= SILENCE:
                 unasked += alike
             elif host is not None and host.overlap(since, until) >= self._patience:
                 cut = {"since": max(since, host.since), "until": min(until, host.until)}
-                alongside += (replace(each, **cut, is_open=each.is_open and host.is_open) for each in alike)
+                alongside += (replace(interval, **cut, is_open=interval.is_open and host.is_open) for interval in alike)
         return alongside, unasked
 
     def _is_apart(self, own: Interval, service: Sequence[Interval], client: str) -> bool:
         """After an outage, each client needs its own time to find the way again. That is no outage of its own."""
         very_long = VERY_LONG * self._patience
-        overlapping = [each for each in service if each.overlap(own.since, own.until)]
+        overlapping = [outage for outage in service if outage.overlap(own.since, own.until)]
         is_cut_off = self._witness.were_cut_off([client], range(own.since, own.until), own.shard)
         if own.shard != WHOLE:
-            shared = covered(own.since, own.until, (each for each in overlapping if each.shard == own.shard))
+            shared = covered(own.since, own.until, (outage for outage in overlapping if outage.shard == own.shard))
         elif own.length >= very_long and is_cut_off:
             shared = _wholly_covered(own, overlapping)
         else:  # For a while, all requests of a client may happen to need the shards that are down.
@@ -246,22 +248,22 @@ def _confirms(gap: Interval, wait: Interval) -> bool:
 def _while_met(beyond: Sequence[Interval], met: Sequence[Interval]) -> list[Interval]:
     """The times in which shards were out of reach, from the first to the last outage that requests met in them."""
     by_time: dict[tuple[int, int], list[Interval]] = {}
-    for each in beyond:
-        by_time.setdefault((each.since, each.until), []).append(each)
+    for interval in beyond:
+        by_time.setdefault((interval.since, interval.until), []).append(interval)
     found: list[Interval] = []
     for (since, until), alike in by_time.items():
-        parts = {each.part for each in alike}
-        if own := within((each for each in met if each.part in parts), since, until):
-            first = min(each.since for each in own)
-            last = max(own, key=lambda each: each.until)
+        parts = {interval.part for interval in alike}
+        if own := within((outage for outage in met if outage.part in parts), since, until):
+            first = min(outage.since for outage in own)
+            last = max(own, key=lambda outage: outage.until)
             is_open = last.is_open and alike[0].is_open
-            found += (replace(each, since=first, until=last.until, is_open=is_open) for each in alike)
+            found += (replace(interval, since=first, until=last.until, is_open=is_open) for interval in alike)
     return found
 
 
 def _wholly_covered(own: Interval, service: Sequence[Interval]) -> int:
     """How much of a client's outage lies in times in which all shards were down."""
-    alike = within((each for each in service if each.is_read == own.is_read), own.since, own.until)
+    alike = within((outage for outage in service if outage.is_read == own.is_read), own.since, own.until)
     return sum(extent.until - extent.since for extent in extents(alike, kinds=1) if extent.is_whole)
 
 

@@ -40,7 +40,9 @@ class Stoppages:
         """The latest of those that are over, unless they were passing states."""
 
     def follow(self, seen: Sequence[Stoppage], now: int) -> None:
-        lacking: dict[Hashable, Stoppage] = {tuple(_parts(each)): each for each in seen if each.lack}
+        lacking: dict[Hashable, Stoppage] = {
+            tuple(_parts(unavailability)): unavailability for unavailability in seen if unavailability.lack
+        }
         for key, stoppage in self._lacking.items():
             lengths = self._lengths[key]
             lengths[stoppage] += now - (self._followed_at or 0)
@@ -48,14 +50,18 @@ class Stoppages:
             if key not in lacking and lengths.total() >= SHORTEST:
                 main = max(lengths, key=lengths.__getitem__)
                 self.ended.append(replace(self._dated(main, now), cause_until=self._last_seen[main]))
-        self._down_since = {part: self._since(part, now) for each in seen for part in _parts(each)}
-        for each in seen:
-            if each.shards and len(each.shards) >= each.shard_count:  # Once no server runs, shards have no names.
-                self._down_since[each.work, each.group, WHOLE] = max(self._down_since[part] for part in _parts(each))
+        self._down_since = {part: self._since(part, now) for unavailability in seen for part in _parts(unavailability)}
+        for unavailability in seen:
+            if (
+                unavailability.shards and len(unavailability.shards) >= unavailability.shard_count
+            ):  # Once no server runs, shards have no names.
+                self._down_since[unavailability.work, unavailability.group, WHOLE] = max(
+                    self._down_since[part] for part in _parts(unavailability)
+                )
         self._lacking = lacking
         self._lengths = {key: self._lengths.get(key, Counter()) for key in lacking}
-        earlier = [each for lengths in self._lengths.values() for each in lengths]
-        self._last_seen = {each: self._last_seen[each] for each in earlier}
+        earlier = [unavailability for lengths in self._lengths.values() for unavailability in lengths]
+        self._last_seen = {unavailability: self._last_seen[unavailability] for unavailability in earlier}
         self._first_seen = {cause: self._first_seen.get(cause, now) for cause in map(_cause, (*earlier, *seen))}
         self._followed_at = now
 
@@ -64,8 +70,11 @@ class Stoppages:
         if self._followed_at is None:  # A cluster that is only starting has not stopped.
             return (), 0
         seen = self._timeline.state().stoppages()
-        dated = sorted((self._dated(each, now) for each in seen), key=lambda each: each.since)
-        since = min((self._since(part, now) for each in seen for part in _parts(each)), default=now)
+        dated = sorted(
+            (self._dated(unavailability, now) for unavailability in seen),
+            key=lambda unavailability: unavailability.since,
+        )
+        since = min((self._since(part, now) for unavailability in seen for part in _parts(unavailability)), default=now)
         return tuple(dated), now - since
 
     def _since(self, part: _Part, now: int) -> int:

@@ -52,8 +52,8 @@ class OutageLog(NamedTuple):
 
     def wholly_down(self, since: int, until: int) -> list[range]:
         """When all shards were down, for every kind of request."""
-        whole = (each for each in extents(within(self.outages, since, until), self.kinds) if each.is_whole)
-        return joined((range(each.since, each.until) for each in whole), pause=1)
+        whole = (extent for extent in extents(within(self.outages, since, until), self.kinds) if extent.is_whole)
+        return joined((range(extent.since, extent.until) for extent in whole), pause=1)
 
 
 def summary(log: OutageLog, since: int, until: int, ends: Counter[End], slow: int) -> ServiceFigures:
@@ -93,7 +93,7 @@ def summary(log: OutageLog, since: int, until: int, ends: Counter[End], slow: in
 
 def longest_of(intervals: Sequence[Interval], log: OutageLog) -> Outage | None:
     """The longest interval, with the shards that were down all that time."""
-    worst = max(intervals, key=lambda each: each.length, default=None)
+    worst = max(intervals, key=lambda interval: interval.length, default=None)
     return down_throughout(worst, intervals, log) if worst else None
 
 
@@ -102,8 +102,10 @@ def down_throughout(worst: Interval, intervals: Sequence[Interval], log: OutageL
 
     Shards that fail together get their first requests at different times, so their beginnings differ a little.
     """
-    begun = (each for each in intervals if each.since - worst.since < log.witness.patience)
-    parts = {each.part for each in begun if each.until >= worst.until or (each.is_open and worst.is_open)}
+    begun = (interval for interval in intervals if interval.since - worst.since < log.witness.patience)
+    parts = {
+        interval.part for interval in begun if interval.until >= worst.until or (interval.is_open and worst.is_open)
+    }
     shards = sorted(shard for shard, is_read in parts if is_read == worst.is_read)
     is_one_kind = log.kinds > 1 and any((shard, not worst.is_read) not in parts for shard in shards)
     return Outage(
@@ -121,14 +123,14 @@ def peak_of(intervals: Sequence[Interval], log: OutageLog) -> Outage | None:
     if not (found := list(extents(intervals, log.kinds))):
         return None
     widest = max(found, key=lambda extent: extent.shards)
-    down = [each for each in intervals if each.since <= widest.since < each.until]
+    down = [interval for interval in intervals if interval.since <= widest.since < interval.until]
     narrower = sum(extent.until - extent.since for extent in found if extent.shards < widest.shards)
-    shard_count = max(each.shard_count for each in down)
+    shard_count = max(interval.shard_count for interval in down)
     return Outage(
         since=found[0].since,
         until=found[-1].until,
-        is_open=max(intervals, key=lambda each: (each.length, not each.is_open)).is_open,
-        shards=named(sorted({each.shard for each in down}), shard_count),
+        is_open=max(intervals, key=lambda interval: (interval.length, not interval.is_open)).is_open,
+        shards=named(sorted({interval.shard for interval in down}), shard_count),
         shard_count=shard_count,
         only=_main_kind(intervals) if log.kinds > 1 else "",
         varies=narrower > 2 * log.witness.patience,
@@ -138,23 +140,23 @@ def peak_of(intervals: Sequence[Interval], log: OutageLog) -> Outage | None:
 def _main_kind(intervals: Sequence[Interval]) -> str:
     """`reads` or `writes`, if the other kind was down for much less time."""
     lengths = Counter({False: 0, True: 0})
-    for each in intervals:
-        lengths[each.is_read] += each.length
+    for interval in intervals:
+        lengths[interval.is_read] += interval.length
     (is_read, longer), (_, shorter) = lengths.most_common()
     return kind_of(is_read) if shorter < (1 - NEARLY_ALL) * longer else ""
 
 
 def present_outage(intervals: Sequence[Interval], kinds_sent: int) -> Outage | None:
     """What is still down, and since when all of that has been."""
-    down = [each for each in intervals if each.is_open]
+    down = [interval for interval in intervals if interval.is_open]
     if not down:
         return None
-    first_by_shard = {each.shard: each.since for each in reversed(down)}
-    shard_count = max(each.shard_count for each in down)
-    kinds = {each.is_read for each in down}
+    first_by_shard = {interval.shard: interval.since for interval in reversed(down)}
+    shard_count = max(interval.shard_count for interval in down)
+    kinds = {interval.is_read for interval in down}
     return Outage(
         since=max(first_by_shard.values()),
-        until=max(each.until for each in down),
+        until=max(interval.until for interval in down),
         is_open=True,
         shards=named(sorted(first_by_shard), shard_count),
         shard_count=shard_count,

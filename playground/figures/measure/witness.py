@@ -71,10 +71,10 @@ class Witness(NamedTuple):
 
     def were_disconnected(self, clients: Collection[str], time: range) -> bool:
         """Whether at some time none of these clients had a connection to a server that could serve it."""
-        return any({*clients} <= {*each.isolated, *each.disconnected} for each in self._during(time))
+        return any({*clients} <= {*diagnosis.isolated, *diagnosis.disconnected} for diagnosis in self._during(time))
 
     def were_overloaded(self, time: range) -> bool:
-        return any(each.overloaded for each in self._during(time))
+        return any(diagnosis.overloaded for diagnosis in self._during(time))
 
     def congested(self, time: range) -> list[str]:
         return self.load.congested(time) if self.load else []
@@ -93,9 +93,9 @@ class Witness(NamedTuple):
     def fails_a_share(self, time: range, clients: Collection[str]) -> bool:
         """Whether the clients ask all servers in turn, and only some of those were of no use to them."""
         seen = self._during(time) if self.clients_take_turns else []
-        if any({*clients} <= {*each.isolated} for each in seen):
+        if any({*clients} <= {*diagnosis.isolated} for diagnosis in seen):
             return False
-        return any(each.missing or not each.unreached.keys().isdisjoint(clients) for each in seen)
+        return any(diagnosis.missing or not diagnosis.unreached.keys().isdisjoint(clients) for diagnosis in seen)
 
     def _during(self, time: range) -> list[Diagnosis]:
         return [diagnosis for _, diagnosis in self.diagnoses.between(time.start, time.stop)]

@@ -45,10 +45,10 @@ def move_sentences(
         if shortage.copies and shortage.shrunk_at in time:
             yield _too_few_copies(shortage, *shortage.copies)
 
-    of_nodes = (each for each in figures.shortages if each.nodes)
-    shortages = [each for each in of_nodes if (each.widened_at if each.is_open else each.since) in time]
-    told = [each for each in shortages if verbose or each.is_open or _has_ended_by_move(each, figures.moves)]
-    yield from (_shortage(each, figures) for each in told[-FEW:])
+    of_nodes = (period for period in figures.shortages if period.nodes)
+    shortages = [period for period in of_nodes if (period.widened_at if period.is_open else period.since) in time]
+    told = [period for period in shortages if verbose or period.is_open or _has_ended_by_move(period, figures.moves)]
+    yield from (_shortage(period, figures) for period in told[-FEW:])
 
 
 def has_reassignment(of_step: Sequence[Move]) -> bool:
@@ -119,7 +119,7 @@ def expired_sentence(services: Iterable[ServiceFigures]) -> str:
     expired = expired_sessions(move for figures in services for move in figures.moves)
     if not expired:
         return ""
-    locks = sum(len(each.belongings.locks) for each in expired if each.belongings)
+    locks = sum(len(handover.belongings.locks) for handover in expired if handover.belongings)
     released = f", which released {counted(locks, 'lock')}" if locks else ""
     return f"{counted(len(expired), 'session')} expired{released}."
 
@@ -131,7 +131,7 @@ def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iter
         data = by_holding(move for move in figures.moves if move.kind.is_data)
         found = (sentence for moves in data for sentence in _BY_KIND[moves[0].kind](moves, range(0)))
     elif field == "under_replicated_for" and figures.shortages:
-        found = [_shortage(max(figures.shortages, key=lambda each: each.length), figures)]
+        found = [_shortage(max(figures.shortages, key=lambda period: period.length), figures)]
     elif field == "busiest_share" and figures.busiest:
         found = [f"{figures.busiest} handled {value_of(figures, field)} of the requests."]
     elif field == "imbalance" and (shares := figures.spread) and shares.total:
@@ -221,40 +221,40 @@ def _members(move: Move, place: str = "") -> Iterator[str]:
 def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
     """That a partition has no leader is told as an outage."""
     move = added_up(moves)
-    changed = [each for each in net_hand_overs(move) if each.new not in ("", each.old)]
+    changed = [handover for handover in net_hand_overs(move) if handover.new not in ("", handover.old)]
     if len(changed) > FEW:
-        takers = [name for name in move.after.counts if any(each.new == name for each in changed)]
+        takers = [name for name in move.after.counts if any(handover.new == name for handover in changed)]
         who = they(takers, "takes", "take")
         yield f"{who} over leadership of {len(changed):,} partitions by {instant(move.until)}."
     elif changed:
-        items = {taker.new: [each.item for each in changed if each.new == taker.new] for taker in changed}
+        items = {taker.new: [handover.item for handover in changed if handover.new == taker.new] for taker in changed}
         clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]
         text = ", and ".join(clauses) if len(clauses) < FEW else wording.listed(clauses)
         yield f"By {instant(move.until)}, {text}."
     elif move.gained:
-        first_leaders = {each.item: each.old for each in net_hand_overs(move)}
-        away = [each for each in move.hand_overs if each.new not in ("", first_leaders[each.item])]
-        who = they(list(dict.fromkeys(each.new for each in away)), "takes", "take")
-        former = they(list(dict.fromkeys(first_leaders[each.item] for each in away)), "leads", "lead")
+        first_leaders = {handover.item: handover.old for handover in net_hand_overs(move)}
+        away = [handover for handover in move.hand_overs if handover.new not in ("", first_leaders[handover.item])]
+        who = they(list(dict.fromkeys(handover.new for handover in away)), "takes", "take")
+        former = they(list(dict.fromkeys(first_leaders[handover.item] for handover in away)), "leads", "lead")
         yield f"{who} over as leader; {former} again from {instant(move.until)}."
 
 
 def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
     move = added_up(moves)
     group = f'the group "{move.after.group}"'
-    moved = len({each.item for each in move.hand_overs if each.new not in ("", each.old)})
+    moved = len({handover.item for handover in move.hand_overs if handover.new not in ("", handover.old)})
     verb = "is" if moved == 1 else "are"
     total = counted(max(move.total, move.after.total + len(move.after.unheld)), "partition")
     text = f"{moved:,} of {total} {verb} reassigned" if moved else "no partitions move"
     stopped = len(stopped_items(move))
-    if not all(each.new for each in net_hand_overs(move)):  # The rebalance goes on, so more may move.
+    if not all(handover.new for handover in net_hand_overs(move)):  # The rebalance goes on, so more may move.
         stop = f"consumption pauses on {stopped:,}"
         text = f"{text}, and {stop}" if moved else f"{stop} of {total}"
     elif stopped:
         text += (
             f", {'and' if moved else 'but'} consumption pauses on {stopped:,} for up to {lasting(_longest_stop(moves))}"
         )
-    changes = [each for each in moves if each.joined or each.left]
+    changes = [change for change in moves if change.joined or change.left]
     if changes and (opening := next(_members(added_up(changes), group), "")):
         yield f"{opening}: {text}."
     elif moved:
@@ -265,11 +265,11 @@ def _longest_stop(moves: Sequence[Move]) -> int:
     since: dict[str, int] = {}
     longest = 0
     for move in moves:
-        for each in move.hand_overs:
-            if each.new:
-                longest = max(longest, move.until - since.pop(each.item, move.until))
+        for handover in move.hand_overs:
+            if handover.new:
+                longest = max(longest, move.until - since.pop(handover.item, move.until))
             else:
-                since[each.item] = move.until
+                since[handover.item] = move.until
     return longest
 
 
@@ -305,7 +305,7 @@ def idle_words(group: Shares) -> str:
 
 def _sessions(moves: Sequence[Move], time: range) -> Iterator[str]:
     """Sessions that took something with them are told one by one, if they are few."""
-    ends = [replace(move, hand_overs=(each,)) for move in moves for each in move.hand_overs]
+    ends = [replace(move, hand_overs=(handover,)) for move in moves for handover in move.hand_overs]
     costly = [end for end in ends if end.hand_overs[0].belongings]
     apart = costly if len(costly) <= FEW else []
     yield from (_expiry([end]) for end in apart)
@@ -316,10 +316,10 @@ def _sessions(moves: Sequence[Move], time: range) -> Iterator[str]:
 def _expiry(moves: Sequence[Move]) -> str:
     expired = expired_sessions(moves)
     at = instant(moves[0].until)
-    lost = _lost([each.belongings for each in expired if each.belongings])
+    lost = _lost([handover.belongings for handover in expired if handover.belongings])
     if len(expired) == 1:
         return f"The session of {expired[0].old} expires at {at}{lost and ', which removes '}{lost}."
-    clients = wording.listed(sorted({each.old for each in expired}))
+    clients = wording.listed(sorted({handover.old for handover in expired}))
     return f"{len(expired):,} sessions of {clients} expire, the first at {at}{lost and ', which removes '}{lost}."
 
 
@@ -338,18 +338,18 @@ def _lost(belongings: Sequence[Belongings]) -> str:
 
 
 def _locks(moves: Sequence[Move], time: range) -> Iterator[str]:
-    changes = [(each, instant(move.until)) for move in moves for each in move.hand_overs]
+    changes = [(handover, instant(move.until)) for move in moves for handover in move.hand_overs]
     if len(changes) > FEW:
         if count := added_up(moves).moved:
             yield f"A lock passes to another client {counted(count, 'time')}."
         return
-    for each, at in changes:
-        if not each.new:
-            yield f"{each.old} holds the lock {each.item} until {at}."
-        elif each.new == each.old:
-            yield f"{each.new} reacquires the lock {each.item} at {at}."
+    for handover, at in changes:
+        if not handover.new:
+            yield f"{handover.old} holds the lock {handover.item} until {at}."
+        elif handover.new == handover.old:
+            yield f"{handover.new} reacquires the lock {handover.item} at {at}."
         else:
-            yield f"The lock {each.item} passes from {each.old} to {each.new} at {at}."
+            yield f"The lock {handover.item} passes from {handover.old} to {handover.new} at {at}."
 
 
 # ---------------------------------------------------------------- members

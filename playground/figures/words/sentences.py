@@ -50,7 +50,7 @@ def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
 
 def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
     """Its longest outages, the longest first, and that of each client that fared worse. Then its other requests."""
-    periods = sorted(figures.periods, key=lambda each: (bool(each.client), not each.is_asked, -each.longest))
+    periods = sorted(figures.periods, key=lambda period: (bool(period.client), not period.is_asked, -period.longest))
     told: Counter[tuple[str, bool]] = Counter()
     for period in periods:
         is_minor = bool(period.client) or (not period.lasts and period.longest < NOTICEABLE)
@@ -128,7 +128,9 @@ def of_stayed_down(service: str, figures: ServiceFigures) -> Iterator[str]:
 
 def of_held_back(service: str, figures: ServiceFigures) -> Iterator[str]:
     """For each group: the longest time in which acknowledged records were not readable."""
-    return (f"{service}: {held_back_words(each.held_back)}" for each in figures.groups.values() if each.held_back)
+    return (
+        f"{service}: {held_back_words(metrics.held_back)}" for metrics in figures.groups.values() if metrics.held_back
+    )
 
 
 def held_back_words(wait: Unread) -> str:
@@ -156,12 +158,14 @@ def of_unread(service: str, unread: Unread, figures: ServiceFigures) -> str:
 
 def of_misread(service: str, figures: ServiceFigures, kind: str) -> Iterator[str]:
     """For each group: the records that it never gets, or that it gets twice, with the commonest causes."""
-    misread = [each for each in figures.misread if each.kind == kind]
-    for group in dict.fromkeys(each.group for each in misread):
-        own = [each for each in misread if each.group == group]
-        records = counted(sum(each.count for each in own), "record")
+    misread = [anomaly for anomaly in figures.misread if anomaly.kind == kind]
+    for group in dict.fromkeys(anomaly.group for anomaly in misread):
+        own = [anomaly for anomaly in misread if anomaly.group == group]
+        records = counted(sum(anomaly.count for anomaly in own), "record")
         what = f"never received {records}" if kind == NEVER_READ else f"received {records} twice"
-        causes = [f"{each.cause} ({counted(each.count, 'record')})" for each in own[:MOST_CAUSES] if each.cause]
+        causes = [
+            f"{anomaly.cause} ({counted(anomaly.count, 'record')})" for anomaly in own[:MOST_CAUSES] if anomaly.cause
+        ]
         why = own[0].cause if len(own) == 1 else "; ".join(causes)
         yield f'{service}: the group "{visible(group)}" {what}{f". Cause: {visible(why)}" if why else ""}.'
 

@@ -85,7 +85,7 @@ class Stuck(Ended):
     def __init__(self, output: str) -> None:
         super().__init__(output)
         threads = output.split("\n\n")
-        running = next((each for each in threads if "Current thread 0x" in each), threads[-1])
+        running = next((thread for thread in threads if "Current thread 0x" in thread), threads[-1])
         self.stack = _frames(running)
         self.stacks = [_frames(thread) for thread in threads]
 
@@ -95,8 +95,8 @@ class TooLarge(Stuck):
 
 
 def _frames(dump: str) -> list[tuple[str, int, str]]:
-    frames = (each.strip().removeprefix('File "') for each in dump.splitlines() if each.startswith('  File "'))
-    places = (each.rpartition('", line ') for each in frames)
+    frames = (line.strip().removeprefix('File "') for line in dump.splitlines() if line.startswith('  File "'))
+    places = (frame.rpartition('", line ') for frame in frames)
     return [(file, _number(rest), rest.partition(" in ")[2]) for file, _, rest in places][::-1]
 
 
@@ -237,7 +237,7 @@ def _python(
     function: str, arguments: list[object], stdin: int, stdout: int, stderr: IO[bytes], passed: Sequence[int] = ()
 ) -> subprocess.Popen[bytes]:
     """In a session of its own, so that Ctrl-C reaches only the process that handles it."""
-    path = [os.path.abspath(each) for each in sys.path if isinstance(each, str)]
+    path = [os.path.abspath(entry) for entry in sys.path if isinstance(entry, str)]
     return subprocess.Popen(
         [sys.executable, "-S", "-P", "-c", BOOT, str(PACKAGES), json.dumps([function, arguments, path])],
         stdin=stdin,
@@ -308,9 +308,9 @@ def _spawn(prepare: str, folders: Sequence[str]) -> Child:
 def _drop_garbage() -> None:
     """A world is full of cycles, so the children of one that was dropped live until the collector runs."""
     global _many
-    if sum(each._close.alive for each in _children) > _many:
+    if sum(child._close.alive for child in _children) > _many:
         gc.collect()
-        _many = FEW_CHILDREN + 2 * sum(each._close.alive for each in _children)
+        _many = FEW_CHILDREN + 2 * sum(child._close.alive for child in _children)
 
 
 @atexit.register

@@ -114,8 +114,8 @@ def serve(control: int, prepare: str, preload: list[str], folders: list[str]) ->
             _dup2(errors, 2)
             _close(errors)
             _live(ChildLine(reading, writing))
-        for each in (reading, writing, errors):
-            _close(each)
+        for descriptor in (reading, writing, errors):
+            _close(descriptor)
         _collect_children()
     _collect_children()
     if not message[0]:
@@ -159,9 +159,9 @@ def _live(line: ChildLine) -> NoReturn:
     try:
         _enable(2)
         if sys.platform != "win32" and _register is not None:
-            for each in (signal.SIGPROF, signal.SIGALRM):
-                _set_handler(each, signal.SIG_DFL)
-                _register(each, 2, chain=True)
+            for signum in (signal.SIGPROF, signal.SIGALRM):
+                _set_handler(signum, signal.SIG_DFL)
+                _register(signum, 2, chain=True)
         order, argument = line.receive()
         _chdir(order.folder)
         for name, value in order.variables.items():

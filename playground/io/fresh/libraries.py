@@ -29,18 +29,18 @@ CLIENT_FREE = HARMLESS - {"arq", "celery", "dramatiq", "huey", "rq"} | {"cluster
 
 def libraries_of(script: str) -> tuple[str, ...]:
     """The harmless modules that the script imports, directly or through the modules beside it."""
-    return tuple(sorted(each for each in _foreign_imports(script) if each.partition(".")[0] in HARMLESS))
+    return tuple(sorted(module for module in _foreign_imports(script) if module.partition(".")[0] in HARMLESS))
 
 
 def with_later_imports(libraries: set[str]) -> tuple[str, ...]:
-    return tuple(sorted(libraries.union(*(LATER.get(each.partition(".")[0], ()) for each in libraries))))
+    return tuple(sorted(libraries.union(*(LATER.get(library.partition(".")[0], ()) for library in libraries))))
 
 
 def has_unknown_imports(script: str) -> bool:
     """Whether the script is not there to be read, or imports a package that may import anything."""
-    tops = {each.partition(".")[0] for each in _foreign_imports(script)}
+    tops = {module.partition(".")[0] for module in _foreign_imports(script)}
     return not Path(script).is_file() or bool(tops - CLIENT_FREE - sys.stdlib_module_names)
 
 
 def _foreign_imports(script: str) -> set[str]:
-    return {name for each in own_sources([Path(script)]) for name in each.libraries}
+    return {name for source in own_sources([Path(script)]) for name in source.libraries}

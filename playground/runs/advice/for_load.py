@@ -12,7 +12,7 @@ from playground.session.variation import varied
 
 def load_lines(spec: Spec, service: str) -> tuple[str, ...]:
     """Lines that this cluster accepts; none if the service can have no workload."""
-    kind = next(each.kind for each in spec.services if each.name == service)
+    kind = next(candidate.kind for candidate in spec.services if candidate.name == service)
     settings = [f"workload.{service}.rate=10"]
     if len(spec.clients) > SENDERS:
         settings.append(f"workload.{service}.clients={write_list(spec.clients[:SENDERS])}")

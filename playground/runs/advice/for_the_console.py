@@ -153,7 +153,7 @@ def _meant_the_screens(situation: Situation, line: str) -> Advice:
 def _with_known_verb(situation: Situation, line: str) -> str:
     """Empty if the verb is known already, or is neither another word nor a slip for a known one."""
     verb = _verb(line)
-    verbs = dict.fromkeys(each.verb for each in (*language().commands, *situation.forms))
+    verbs = dict.fromkeys(form.verb for form in (*language().commands, *situation.forms))
     meant = "" if verb in verbs else synonym_of(verb) or typo_of(verb, verbs)
     return meant and re.sub(rf"(?i)(?<!\S){re.escape(verb)}", meant, line, count=1)
 
@@ -174,7 +174,7 @@ def as_hinted(line: str, problem: Problem) -> str:
 
 def _one_at_a_time(situation: Situation, line: str) -> Advice | None:
     """For the parts of a scenario's step: several commands, a duration, or a time at which to begin."""
-    verbs = "|".join(re.escape(each.verb) for each in language().commands)
+    verbs = "|".join(re.escape(form.verb) for form in language().commands)
     parts = re.split(rf"\s*(?:,?\s(?:and )?then\s|;|&&|(?:,|\sand)\s+(?=(?:{verbs})\b))\s*", line, flags=re.I)
     time = r"(\d+(?:\.\d+)?) ?(ms|s|min)(?:ec(?:ond)?s?)?"
     if len(parts) > 1 and not line.startswith("multi"):
@@ -190,11 +190,11 @@ def _one_at_a_time(situation: Situation, line: str) -> Advice | None:
         parts = [f"go {'' if word == 'at' else '+'}{number}{unit}", found[4]]
     else:
         return None
-    first, *later = (_without_commas(tidied(situation, each)) for each in parts if each)
+    first, *later = (_without_commas(tidied(situation, part)) for part in parts if part)
     if not situation.accepts(first):
         return Advice(why)
     # What comes later may need the first command, so it cannot be tried now.
-    return Advice(f"{why}\nType `{first}` first{''.join(f', then {each}' for each in later)}.", (first,))
+    return Advice(f"{why}\nType `{first}` first{''.join(f', then {command}' for command in later)}.", (first,))
 
 
 def _with_its_end(situation: Situation, line: str) -> tuple[str, str] | None:
@@ -271,7 +271,7 @@ def _in_another_service(situation: Situation, line: str, problem: Problem) -> Ad
 
 
 def _no_command(verb: str) -> str:
-    if any(each.verb == verb for each in STEPS):
+    if any(form.verb == verb for form in STEPS):
         return f'"{verb}" is for the steps of a scenario, not for the console.'
     return f'Unknown command "{brief(verb)}".'
 
@@ -298,16 +298,16 @@ def _by_intent(situation: Situation, line: str, problem: Problem) -> Advice | No
         return None
     choices = parts_of(situation, line)
     obstacles: list[str] = []
-    offers = dict.fromkeys(each for offer in intent.offers for each in _offer(situation, offer, choices, obstacles))
+    offers = dict.fromkeys(advice for offer in intent.offers for advice in _offer(situation, offer, choices, obstacles))
     if not offers and not obstacles and intent.offers:
         return None
     why = sentence(intent.why.format_map(choices[0])) if intent.why else _why(situation, choices[0]["verb"], problem)
     if not intent.why and isinstance(read(situation.session, line), Ask):  # Its words are right.
         why = sentence(str(problem))
-        obstacles = [each for each in obstacles if each not in why]
-    shown = [*offers][:MOST_OFFERS] or [Advice(sentence(each)) for each in obstacles[:1]]
-    lines = tuple(offered for each in shown for offered in each.lines)
-    return Advice("\n".join((why, *(each.text for each in shown))), lines)
+        obstacles = [obstacle for obstacle in obstacles if obstacle not in why]
+    shown = [*offers][:MOST_OFFERS] or [Advice(sentence(obstacle)) for obstacle in obstacles[:1]]
+    lines = tuple(offered for advice in shown for offered in advice.lines)
+    return Advice("\n".join((why, *(advice.text for advice in shown))), lines)
 
 
 def _offer(
@@ -316,7 +316,7 @@ def _offer(
     """The offer for the first of the `choices` with which it works, if any. Why it is pointless goes to `obstacles`."""
     for parts in choices:
         try:
-            purpose, line = (each.format_map(parts) for each in offer)
+            purpose, line = (template.format_map(parts) for template in offer)
         except KeyError:
             continue
         if line.startswith(KEY):
@@ -336,7 +336,7 @@ def _why(situation: Situation, verb: str, problem: Problem) -> str:
     if not (forms := situation.forms_of(verb)):
         return _no_command(verb) if problem.is_unknown("command") or problem.kind == "unreadable" else NOT_SO
     if owners := situation.owners(forms):
-        return f'"{verb}" is a command of {listed([situation.title(each) for each in owners])} with different syntax.'
+        return f'"{verb}" is a command of {listed([situation.title(owner) for owner in owners])} with different syntax.'
     return NOT_SO
 
 
@@ -398,8 +398,12 @@ def _with_machines(situation: Situation, words: str) -> str:
         words = re.sub(r"(?i)\b(?:node|server|machine|broker|n)[ -]?(\d+)\b", machine, words)
         if re.fullmatch(r"\d{1,2}(?:(?:[\s,|]+|\s*(?:--|->|and)\s*)\d{1,2})*", words):
             words = re.sub(r"(\d+)", machine, words)
-    commands = (parse(each.text) for each in situation.session.interventions[-1:] if not is_socket_line(each.text))
-    if last := " ".join(write_who(who) for each in commands for who in concerned(each)):
+    commands = (
+        parse(intervention.text)
+        for intervention in situation.session.interventions[-1:]
+        if not is_socket_line(intervention.text)
+    )
+    if last := " ".join(write_who(who) for command in commands for who in concerned(command)):
         words = re.sub(r"^(it|them)\b", last, words)
     return words
 
@@ -415,7 +419,7 @@ def parts_of(situation: Situation, line: str) -> list[dict[str, str]]:
     session = situation.session
     words = re.findall(r"[\w/]+", line)
     spelt = {name.lower(): name for name in session.world.names}
-    nodes = list(dict.fromkeys(spelt[each.lower()] for each in words if each.lower() in spelt))
+    nodes = list(dict.fromkeys(spelt[word.lower()] for word in words if word.lower() in spelt))
     time = re.search(r"(?<![\w.])(\d+(?:\.\d+)?) ?(ms|s|min|h)?[a-z]*(?![\w%])", line)
     share = re.search(r"\d+(\.\d+)?%", line)
     running = [name for name in situation.servers if session.world.node(name).up]
@@ -460,7 +464,7 @@ def _of_service(situation: Situation, service: str, line: str) -> dict[str, str]
     inspection = session.system(service).inspection
     spec = next(s for s in session.spec.services if s.name == service)
     parts = {"service": service, "title": title, "Title": capital(title)}
-    if consumers := [each.name for each in inspection.consumers(session.world, spec) if each.up]:
+    if consumers := [consumer.name for consumer in inspection.consumers(session.world, spec) if consumer.up]:
         parts["consumer"] = consumers[-1]
     if topics := list(inspection.completions(session.world, service, "TOPIC")):
         given, dashes, flags = line.partition(" --")

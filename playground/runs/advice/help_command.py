@@ -26,14 +26,16 @@ MOST_FORMS = 2
 def explain(situation: Situation, word: str) -> str:
     """The answer to `help WORD`. Raises BadInput."""
     forms = (*language().commands, *situation.forms)
-    verbs = list(dict.fromkeys(each.verb for each in forms))
+    verbs = list(dict.fromkeys(form.verb for form in forms))
     if word in ("", "me"):
         return "\n".join((*_first_lines(situation), "`help all` lists every command, and `help kill` explains one."))
     if word == "all":
         return f"help COMMAND explains one of these: {' '.join(sorted(verbs))}"
     if word not in verbs and (service := situation.service_called(word)):
-        asks = (example_of(each) for each in forms if each not in wire.FORMS and service in situation.owners([each]))
-        own = dict.fromkeys(verb_of(each.request).removesuffix(" PATH") for each in asks if isinstance(each, Ask))
+        asks = (example_of(form) for form in forms if form not in wire.FORMS and service in situation.owners([form]))
+        own = dict.fromkeys(
+            verb_of(example.request).removesuffix(" PATH") for example in asks if isinstance(example, Ask)
+        )
         return sentence(f"{situation.title(service)} accepts these requests: {', '.join(own) or 'none'}")
     first = word.split()[0].lower()
     if not (verb := first if first in verbs else synonym_of(first).partition(" ")[0]):
@@ -41,14 +43,14 @@ def explain(situation: Situation, word: str) -> str:
         advice = f"Did you mean `help {meant}`?" if meant else "`help all` lists the commands."
         raise BadInput(f'Unknown command "{brief(word)}". {advice}')
     lines = [f'"{first}" is an alias for "{verb}".'] if verb != first else []
-    for each in situation.forms_of(verb):
-        lines.append(f"{each.form}: {each.help}{_as_in(situation, each, _working_example(situation, each))}")
+    for form in situation.forms_of(verb):
+        lines.append(f"{form.form}: {form.help}{_as_in(situation, form, _working_example(situation, form))}")
     return "\n".join(lines)
 
 
 def synonym_of(word: str) -> str:
     """The command for which the language also takes this word; empty if there is none."""
-    verbs = {each.verb for each in language().commands}
+    verbs = {form.verb for form in language().commands}
     return next((verb for verb, words in VERBS.items() if word in words.split("|") and verb.split()[0] in verbs), "")
 
 
@@ -56,8 +58,10 @@ def _first_lines(situation: Situation) -> Iterator[str]:
     up = {name: situation.session.world.node(name).up for name in situation.servers}
     running = sorted(up, key=lambda name: not up[name])
     for heading, examples in FIRST:
-        lines = (each.format(node=running[0], other=running[1 % len(running)], down=running[-1]) for each in examples)
-        if accepted := [f"`{each}`" for each in lines if situation.accepts(each)]:
+        lines = (
+            example.format(node=running[0], other=running[1 % len(running)], down=running[-1]) for example in examples
+        )
+        if accepted := [f"`{line}`" for line in lines if situation.accepts(line)]:
             yield f"{heading:<9} {'  '.join(accepted)}"
 
 
@@ -67,18 +71,18 @@ def usage(situation: Situation, verb: str, line: str = "") -> Advice:
     usable = usable_forms(situation, verb)
     if not usable:
         return Advice(nowhere(verb))
-    fitting = [each for each in usable if words & set(each.form.replace("|", " ").split())] or usable
+    fitting = [form for form in usable if words & set(form.form.replace("|", " ").split())] or usable
     if len(fitting) > MOST_FORMS + 1:
         return Advice(f"`help {verb}` shows the syntax.", (f"help {verb}",))
-    examples = {each: _working_example(situation, each) for each in fitting[:MOST_FORMS]}
-    told = [_short(each) + _as_in(situation, each, example) for each, example in examples.items()]
+    examples = {form: _working_example(situation, form) for form in fitting[:MOST_FORMS]}
+    told = [_short(form) + _as_in(situation, form, example) for form, example in examples.items()]
     return Advice(f"Write {'; or '.join(told)}.", tuple(filter(None, examples.values())))
 
 
 def usable_forms(situation: Situation, verb: str) -> list[Form]:
     """The verb's forms, without the requests that no service takes."""
     forms = situation.forms_of(verb)
-    return [each for each in forms if not isinstance(example_of(each), Ask) or situation.owners([each])]
+    return [form for form in forms if not isinstance(example_of(form), Ask) or situation.owners([form])]
 
 
 def nowhere(verb: str) -> str:
@@ -108,7 +112,7 @@ def _working_example(situation: Situation, form: Form) -> str:
     servers = situation.servers
     plain = re.sub(r" on c\d+$| --[a-z].*", "", form.example)
     local = re.sub(r"\bn(\d)\b", lambda found: servers[(int(found[1]) - 1) % len(servers)], plain)
-    lines = [re.sub(r"\braft\b", each, local) for each in situation.services]
+    lines = [re.sub(r"\braft\b", service, local) for service in situation.services]
     lines += [re.sub(r"\bn\d\b|\bleader\(raft\)", name, plain, count=1) for name in servers]
     lines.append(form.example)
     return next(filter(situation.accepts, dict.fromkeys(lines)), "")

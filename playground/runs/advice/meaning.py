@@ -48,10 +48,14 @@ def keeps_meaning(typed: str, advice: str, nodes: Collection[str]) -> bool:
     verb, _, rest = typed.partition(" ")
     rest = re.sub(r" --?[a-z]+\b", "", rest)  # The flag of `nodetool repair -full` names no fault.
     rest = rest.replace("duplicates(", "(")  # This is a metric's label, not the fault `duplicate`.
-    breaks = any(each.undo and each.name == verb != "stop" for each in DESCRIPTIONS)
+    breaks = any(description.undo and description.name == verb != "stop" for description in DESCRIPTIONS)
     is_repair = advice.startswith(_REPAIRS) and not breaks
-    selectors = (each.verb for each in language().selectors if "-" in each.verb)
-    telling = _words(" ".join((*selectors, *(each.name for each in DESCRIPTIONS)))) - _GENERAL - {"leader", "down"}
+    selectors = (form.verb for form in language().selectors if "-" in form.verb)
+    telling = (
+        _words(" ".join((*selectors, *(description.name for description in DESCRIPTIONS))))
+        - _GENERAL
+        - {"leader", "down"}
+    )
     return (
         all(number in numbers for number in _AMOUNT.findall(typed))
         and all(name in given for name in words_in(rest) if name in nodes)
@@ -78,7 +82,7 @@ def setting_in(typed: str, spec: Spec) -> str:
 def _score(form: Form, words: set[str]) -> int:
     """A step that shows a command in its example lends it the words of its help."""
     own = " ".join((*re.findall(r"\b[a-z-]+\b", re.sub(r"\[.*?\]", "", form.form)), VERBS.get(form.verb, "")))
-    lent = (each.help for each in STEPS if f" {form.verb} " in each.example and "FAULT" in each.form)
+    lent = (step.help for step in STEPS if f" {form.verb} " in step.example and "FAULT" in step.form)
     words = words - _GENERAL
     return OF_THE_VERB * len(words & _words(own)) + len(words & _words(" ".join((form.help, *lent))))
 
@@ -91,13 +95,15 @@ def topic(typed: str) -> list[str]:
     scores = {form: _score(form, words) + len(amounts) for form in forms}
     verb = typed.partition(" ")[0]
     closest = sorted(filter(scores.__getitem__, scores), key=lambda form: (form.verb != verb, -scores[form]))
-    selectors = (each for each in language().selectors if "-" in each.verb and _words(each.verb) <= words)
-    return [*(f"{verb} {each.example}" for each in selectors), *(form.example for form in closest)]
+    selectors = (
+        selector for selector in language().selectors if "-" in selector.verb and _words(selector.verb) <= words
+    )
+    return [*(f"{verb} {selector.example}" for selector in selectors), *(form.example for form in closest)]
 
 
 def from_the_table(typed: str, nodes: Collection[str]) -> Iterator[str]:
     """Lines that may say what `typed` does. Each must still be tried."""
-    for selector in (each for each in language().selectors if "-" in each.verb):
+    for selector in (form for form in language().selectors if "-" in form.verb):
         spaced = selector.verb.replace("-", "[ _-]")
         if (line := re.sub(rf"\b{spaced}\b(?!\()", selector.example, typed)) != typed:
             yield line
@@ -117,7 +123,11 @@ def from_the_table(typed: str, nodes: Collection[str]) -> Iterator[str]:
 def _closest_fault(typed: str, nodes: Collection[str], least_score: int) -> str:
     """The fault that takes just the amounts of the line and fits its words best; empty if several fit as well."""
     words = _words(typed)
-    filled = ((_filled(each.usage, typed, nodes), _score(each.form, words)) for each in DESCRIPTIONS if each.grammar)
+    filled = (
+        (_filled(description.usage, typed, nodes), _score(description.form, words))
+        for description in DESCRIPTIONS
+        if description.grammar
+    )
     scores = {line: score for line, score in filled if line and score and keeps_meaning(typed, line, nodes)}
     best = [line for line, score in scores.items() if score == max(least_score, *scores.values())]
     return best[0] if len(best) == 1 else ""
@@ -125,9 +135,9 @@ def _closest_fault(typed: str, nodes: Collection[str], least_score: int) -> str:
 
 def _filled(usage: str, typed: str, nodes: Collection[str]) -> str:
     """A command's first form with the parts of the typed line; empty if that lacks one."""
-    selectors = {each.verb for each in language().selectors} - _FILLERS
+    selectors = {form.verb for form in language().selectors} - _FILLERS
     found = re.finditer(r"([\w-]+)(\([^()]*\))?", typed)
-    named = [each[0] for each in found if each[1] in nodes or each[1] in selectors]
+    named = [match[0] for match in found if match[1] in nodes or match[1] in selectors]
     is_one_way = re.search(r"->|\bfrom\b.*\bto\b", typed)
     source, target = (*named, "*", "*")[:2]
     parts = {

@@ -41,7 +41,7 @@ class Situation:
     @property
     def services(self) -> list[str]:
         """The selected one first."""
-        return sorted((each.name for each in self.session.spec.services), key=lambda name: name != self.service)
+        return sorted((service.name for service in self.session.spec.services), key=lambda name: name != self.service)
 
     @property
     def servers(self) -> list[str]:
@@ -56,23 +56,23 @@ class Situation:
 
     def service_called(self, word: str) -> str:
         """The service that a person means by its name, its kind or a product such as Kafka; empty if there is none."""
-        kinds = {each.name: each.kind for each in self.session.spec.services}
+        kinds = {service.name: service.kind for service in self.session.spec.services}
         named = [name for name in self.services if name.casefold() == word.casefold()]
         return next(iter(named or (name for name in self.services if kinds[name] == system_called(word))), "")
 
     def forms_of(self, verb: str) -> list[Form]:
         """The ways to write a command of the cluster or of the screen."""
-        return [each for each in (*language().commands, *self.forms) if each.verb == verb]
+        return [form for form in (*language().commands, *self.forms) if form.verb == verb]
 
     def owners(self, forms: Sequence[Form]) -> list[str]:
         """The services that take a request of one of these forms."""
-        asks = [Ask(ask.request) for each in forms if isinstance(ask := example_of(each), Ask)]
+        asks = [Ask(ask.request) for form in forms if isinstance(ask := example_of(form), Ask)]
         system = self.session.system
-        return [name for name in self.services if any(not system(name).refuses(each, name) for each in asks)]
+        return [name for name in self.services if any(not system(name).refuses(ask, name) for ask in asks)]
 
     def is_the_screens(self, line: str) -> bool:
         """Whether the line begins with a verb of the screen. `load` is the cluster's as well."""
-        return any(each.verb == line.partition(" ")[0] != "load" for each in self.forms)
+        return any(form.verb == line.partition(" ")[0] != "load" for form in self.forms)
 
     def resolved(self, line: str) -> Command:
         """What the line would do now. It draws from a random stream of its own. Raises BadInput."""
@@ -86,7 +86,7 @@ class Situation:
         if line.startswith("follow "):
             return self.is_the_screens(line) and self.accepts(line.removeprefix("follow "))
         if self.is_the_screens(line):
-            return line != "go before" or any(each.at for each in self.session.interventions)
+            return line != "go before" or any(intervention.at for intervention in self.session.interventions)
         try:
             return not self.why_pointless(self.resolved(line))
         except BadInput:
@@ -108,7 +108,9 @@ class Situation:
         # Any other command that changes nothing is harmless, and help would lose its examples.
         struck = faults_of(command) if isinstance(command, OnNodes) else ()
         whys = [
-            why_void(each, self.session) for each in struck if isinstance(each, faults.LifeFault | faults.ServiceFault)
+            why_void(fault, self.session)
+            for fault in struck
+            if isinstance(fault, faults.LifeFault | faults.ServiceFault)
         ]
         return whys[0] if whys and all(whys) else ""
 

@@ -31,8 +31,8 @@ class ClientActivity:
     """Attach `observe` to the turns of the client nodes."""
 
     def __init__(self, spec: Spec) -> None:
-        self._readings = {each.name: system_of(each.kind).requests.reading for each in spec.services}
-        self._open: dict[str, dict[tuple[str, int], Record]] = {each: {} for each in spec.clients}
+        self._readings = {service.name: system_of(service.kind).requests.reading for service in spec.services}
+        self._open: dict[str, dict[tuple[str, int], Record]] = {client: {} for client in spec.clients}
         self.writes: list[Write] = []
         """The latest ones to different keys, oldest first."""
         self.acknowledged = 0
@@ -83,7 +83,11 @@ class ClientActivity:
         self.succeeded += call is not None
         if call is not None and call[0] not in READS:
             write = Write(turn.service, *call[:2])
-            others = (each for each in self.writes if (each.service, each.key) != (write.service, write.key))
+            others = (
+                earlier_write
+                for earlier_write in self.writes
+                if (earlier_write.service, earlier_write.key) != (write.service, write.key)
+            )
             self.writes = [*others, write][-REMEMBERED:]
             self.acknowledged = self.acknowledged + 1
             self.writer = turn.node

@@ -42,10 +42,10 @@ from playground.session.workload import WorkloadSpec
 T = TypeVar("T")
 
 FAMILIES = (
-    ([name for name, each in KINDS.items() if each.takes_out], 1.0),
+    ([name for name, kind in KINDS.items() if kind.takes_out], 1.0),
     (["kill", "bounce", "power-loss"], 0.5),
-    ([name for name, each in KINDS.items() if each.is_late], 0.75),
-    ([name for name, each in KINDS.items() if each.hits == "client"], 0.4),
+    ([name for name, kind in KINDS.items() if kind.is_late], 0.75),
+    ([name for name, kind in KINDS.items() if kind.hits == "client"], 0.4),
 )
 """The probability that a seed has one kind of each family. Most kinds only slow things down, and one that unseats a
 leader gives the others something to disturb."""
@@ -70,9 +70,9 @@ Variations = Iterator[tuple[str, Row]]
 """Each row with the name under which a scenario can keep it from being drawn."""
 
 OF_MACHINES: tuple[tuple[str, Row], ...] = (
-    ("network", ("", *(f"network.latency={each}" for each in ("100us..500us", "1ms..10ms", "1ms..20ms")))),
+    ("network", ("", *(f"network.latency={latency}" for latency in ("100us..500us", "1ms..10ms", "1ms..20ms")))),
     ("network", ("", "shuffle_ties=true")),
-    ("disk", ("", *(f"disk.sync={each}" for each in ("100us", "5ms", "10ms")))),
+    ("disk", ("", *(f"disk.sync={latency}" for latency in ("100us", "5ms", "10ms")))),
 )
 
 
@@ -85,9 +85,9 @@ def cluster_variations(
     """
     cluster = cluster_table(spec)
     named = words_in(f"{steps} {workload_table(spec)} {cluster | {'nodes': 0, 'clients': 0}}")
-    if not any(each in named for each in spec.nodes):
-        yield "nodes", tuple(f"nodes={_grown(spec.nodes, each) if keeps_names else each}" for each in sizes)
-    if spec.clients and not any(each in named for each in spec.clients):
+    if not any(node in named for node in spec.nodes):
+        yield "nodes", tuple(f"nodes={_grown(spec.nodes, size) if keeps_names else size}" for size in sizes)
+    if spec.clients and not any(client in named for client in spec.clients):
         yield "clients", ("clients=2", "clients=3", *(["clients=5"] if not is_light else []))
     yield from OF_MACHINES
     for service in spec.services:
@@ -121,10 +121,16 @@ def further_variations(spec: Spec, is_light: bool, is_free: bool, unlimited: tup
         yield from _open_settings(cluster, name, ((*row, *[""] * (3 * len(row) - 1)) for row in model.rare_variations))
         yield from (("settings", _prefixed(name, row)) for row in model.small_variations if is_light)
         is_open = is_free and not spec.gateways
-        barred = [f"{name}.{each}" for each in model.needs_its_workload if not is_open or _is_set(cluster[name], each)]
-        barred += [f"workload.{name}.{each}" for each, kinds in model.workload_faults if not {*kinds} <= {*unlimited}]
+        barred = [
+            f"{name}.{setting}"
+            for setting in model.needs_its_workload
+            if not is_open or _is_set(cluster[name], setting)
+        ]
+        barred += [
+            f"workload.{name}.{setting}" for setting, kinds in model.workload_faults if not {*kinds} <= {*unlimited}
+        ]
         for variation in model.workload_variations(name, work, spec.clients) if work is not None else ():
-            if not any(each.partition("=")[0] in barred for each in variation.split()):
+            if not any(setting.partition("=")[0] in barred for setting in variation.split()):
                 yield "workload", ("", "", variation)
 
 
@@ -136,7 +142,7 @@ def _grown(nodes: tuple[str, ...], size: int) -> str:
 def _loads(work: WorkloadSpec) -> Iterator[Row]:
     yield "", f"rate={work.rate // 3 + 1}", f"rate={work.rate * 2}"
     yield "", "keys=3", "keys=8", "skew=1"
-    yield "", *(f"{each}={4 * share}" for each, share in _shares(work).items())
+    yield "", *(f"{operation}={4 * share}" for operation, share in _shares(work).items())
 
 
 def _light_loads(work: WorkloadSpec) -> Iterator[Row]:
@@ -147,22 +153,26 @@ def _light_loads(work: WorkloadSpec) -> Iterator[Row]:
     loops = (1, 60), (1, 60), (1, 150), (1, 150), (1, 300), (3, 400)
     yield tuple(f"kind=closed concurrency={many} think={think}ms" for many, think in loops)
     yield "keys=1", "keys=1", "keys=2", "keys=4"
-    more = {each: f"{each}={4 * share}" for each, share in _shares(work).items()}
+    more = {operation: f"{operation}={4 * share}" for operation, share in _shares(work).items()}
     yield "", *more.values(), *([f"append={3 * sum(_shares(work).values())}"] * 5 if "append" in more else [])
 
 
 def _shares(work: WorkloadSpec) -> dict[str, int]:
-    return {each: getattr(work, each) for each in VARIED_SHARES if each in work.MIX and getattr(work, each)}
+    return {
+        operation: getattr(work, operation)
+        for operation in VARIED_SHARES
+        if operation in work.MIX and getattr(work, operation)
+    }
 
 
 def _prefixed(table: str, row: Iterable[str]) -> Row:
-    return tuple(" ".join(f"{table}.{one}" for one in each.split()) for each in row)
+    return tuple(" ".join(f"{table}.{one}" for one in variation.split()) for variation in row)
 
 
 def _open_settings(cluster: dict[str, Any], name: str, rows: Iterable[Row]) -> Variations:
     """The rows of a service's variations of which the scenario sets nothing. The default is added to each."""
     for row in rows:
-        if not any(_is_set(cluster[name], each) for each in " ".join(row).split()):
+        if not any(_is_set(cluster[name], setting) for setting in " ".join(row).split()):
             yield "settings", _prefixed(name, ("", *row))
 
 
@@ -253,9 +263,9 @@ def as_stated(chaos: Chaos) -> SwarmDraw:
 
 def kept_for_fairness(chaos: Chaos, spec: Spec) -> tuple[str, ...]:
     """The items of `CHOICES` on which a guarantee may depend, as a lease does on the latency that the file states."""
-    stated = (each for each in ("nodes", "network", "disk") if each in chaos.stated)
+    stated = (choice for choice in ("nodes", "network", "disk") if choice in chaos.stated)
     own = (choice for _, model in models_of(spec) for choice in model.fixed if choice not in chaos.varied)
-    return tuple(each for each in dict.fromkeys((*stated, *own)) if each not in chaos.fixed)
+    return tuple(choice for choice in dict.fromkeys((*stated, *own)) if choice not in chaos.fixed)
 
 
 def all_fixed(chaos: Chaos, spec: Spec) -> tuple[str, ...]:
@@ -283,7 +293,7 @@ def longest_fault(chaos: Chaos) -> int:
 def _rng(chaos: Chaos, seed: int | str, *choice: str) -> RandomStream:
     """Each choice has a random stream of its own, so fixing or varying one changes no other."""
     lineage: tuple[int | str, ...] = (*chaos.like, seed)
-    varied = (each for each in lineage[:0:-1] if RandomStream(each, "varied", *choice).random() < VARIED)
+    varied = (ancestor for ancestor in lineage[:0:-1] if RandomStream(ancestor, "varied", *choice).random() < VARIED)
     return RandomStream(next(varied, lineage[0]), "swarm", *choice)
 
 
@@ -303,7 +313,7 @@ def _varied(
     """The cluster with one alternative of each row, and those settings."""
     unfair = [] if chaos.unfair else _unfair_settings(spec, kinds, chaos.profile)
     chosen = (row[_rng(chaos, seed, *row).below(len(row))].split() for row in rows)
-    return _applied(spec, [[each for each in group if each not in unfair] for group in chosen])
+    return _applied(spec, [[setting for setting in group if setting not in unfair] for group in chosen])
 
 
 def _unfair_settings(spec: Spec, kinds: tuple[str, ...], profile: str) -> list[str]:
@@ -313,7 +323,7 @@ def _unfair_settings(spec: Spec, kinds: tuple[str, ...], profile: str) -> list[s
 
 def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]:
     """The cluster with those groups of settings that contradict no earlier one, and these settings."""
-    settings = tuple(each for group in drawn for each in group)
+    settings = tuple(setting for group in drawn for setting in group)
     with suppress(BadInput):
         return changed(spec, settings), settings
     settings = ()
@@ -326,43 +336,43 @@ def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]
 
 def _kinds(chaos: Chaos, rng: RandomStream, spec: Spec) -> tuple[str, ...]:
     profile = profile_of(chaos)
-    own = [each for each in chaos.kinds if each not in LISTED]
-    allowed = [KINDS[each].of_leader or each for each in chaos.kinds if each in LISTED]
+    own = [kind for kind in chaos.kinds if kind not in LISTED]
+    allowed = [KINDS[kind].of_leader or kind for kind in chaos.kinds if kind in LISTED]
     if "kinds" in chaos.fixed:
         return tuple(dict.fromkeys((*allowed, *own)))
     wants_requests = own or (profile.is_thorough and {*chaos.kinds} >= {*survived_kinds(spec)})
     if wants_requests and not chaos.is_served and ExtraRequests(spec, profile.is_thorough).texts:
         own.append(EXTRA_REQUEST)
-    allowed += [name for name, each in KINDS.items() if each.comes_with in allowed]
+    allowed += [name for name, kind in KINDS.items() if kind.comes_with in allowed]
     if profile.is_thorough and "reorder" not in allowed:  # Late copies overtake other packets.
-        allowed = [each for each in allowed if each != "echo"]
-    wanted = [each for each in dict.fromkeys(allowed) if each in (profile.kinds or allowed)]
-    families = [each for each, probability in FAMILIES if rng.random() < probability]
-    pools = [[each for each in wanted if each in family] for family in families] + [wanted] * (1 + rng.below(3))
-    chosen = [each[rng.below(len(each))] for each in pools if each]
+        allowed = [kind for kind in allowed if kind != "echo"]
+    wanted = [kind for kind in dict.fromkeys(allowed) if kind in (profile.kinds or allowed)]
+    families = [family for family, probability in FAMILIES if rng.random() < probability]
+    pools = [[kind for kind in wanted if kind in family] for family in families] + [wanted] * (1 + rng.below(3))
+    chosen = [pool[rng.below(len(pool))] for pool in pools if pool]
     share = profile.own_kinds if rng.random() < profile.own_runs else 0.0
-    chosen += [each for each in profile.sure_kinds if each in wanted]
-    chosen += [each for each in own if rng.random() < share]
+    chosen += [kind for kind in profile.sure_kinds if kind in wanted]
+    chosen += [kind for kind in own if rng.random() < share]
     if rng.random() < profile.calm_runs:
-        chosen = [each for each in wanted if each in ("echo", "slow-kind")] or chosen
+        chosen = [kind for kind in wanted if kind in ("echo", "slow-kind")] or chosen
     return tuple(dict.fromkeys(chosen))
 
 
 def _core_time(chaos: Chaos, spec: Spec, kinds: tuple[str, ...]) -> int:
     """0 unless any majority of the nodes is one of every service, and clients keep asking until the end."""
     timeouts = [model.election_timeout(service.settings) or 0 for service, model in models_of(spec)]
-    works = [spec.work(each.name) for each in spec.services]
+    works = [spec.work(service.name) for service in spec.services]
     end = chaos.start + chaos.duration
     time = CORE_TIMEOUTS * max(timeouts)
-    is_busy = all(each and each.start <= chaos.start and (each.until or end) >= end for each in works)
-    may_change = any(each.members for each in spec.services) or not {*kinds} <= {*KINDS}
+    is_busy = all(workload and workload.start <= chaos.start and (workload.until or end) >= end for workload in works)
+    may_change = any(service.members for service in spec.services) or not {*kinds} <= {*KINDS}
     is_wanted = "kill" in chaos.kinds and profile_of(chaos).core != "never" and not chaos.unfair
     return time if is_wanted and is_busy and all(timeouts) and not may_change and 2 * time <= chaos.duration else 0
 
 
 def _ending_earlier(spec: Spec, by: int, end: int) -> Spec:
     """Workloads that last until the `end` of the faults are shortened with them."""
-    works = {each.name: spec.work(each.name) for each in spec.services}
+    works = {service.name: spec.work(service.name) for service in spec.services}
     ends = {
         name: work.until - by for name, work in works.items() if work and work.until >= max(end, work.start + by + 1)
     }

@@ -153,15 +153,15 @@ _TABLE = (
     ),
 )  # fmt: skip
 
-KINDS = {each.name: each for each in _TABLE}
-BY_VERB = {each.begin: each for each in reversed(_TABLE) if not each.of_leader}
+KINDS = {kind.name: kind for kind in _TABLE}
+BY_VERB = {kind.begin: kind for kind in reversed(_TABLE) if not kind.of_leader}
 """The plain kind that each verb begins."""
 
-LISTED = tuple(each.name for each in _TABLE if not each.comes_with)
+LISTED = tuple(kind.name for kind in _TABLE if not kind.comes_with)
 """The kinds that a scenario can list."""
-OF_LEADERS = tuple(each for each in LISTED if KINDS[each].of_leader)
+OF_LEADERS = tuple(kind for kind in LISTED if KINDS[kind].of_leader)
 """These kinds require a service with a leader."""
-OF_ALL = tuple(each for each in LISTED if each not in OF_LEADERS)
+OF_ALL = tuple(kind for kind in LISTED if kind not in OF_LEADERS)
 """These kinds are possible in every cluster."""
 
 SHUT_DOWN = "shut down"

@@ -22,7 +22,7 @@ OVERRULING = {
     "workload": "workload", "zones": "nodes", "zone_aware": "nodes", "client_zones": "clients",
 }  # fmt: skip
 """By the first word of a setting: the choice of a profile that would overrule it. For other words it is "settings"."""
-ALL_BUT_FAULTS = tuple(each for each in CHOICES if each not in ("kinds", "victims"))
+ALL_BUT_FAULTS = tuple(choice for choice in CHOICES if choice not in ("kinds", "victims"))
 """With these fixed, a seed chooses the faults, but neither the cluster nor their pace."""
 TIMES = ("duration", "gap", "longest")
 

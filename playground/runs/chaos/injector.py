@@ -91,7 +91,7 @@ class Injector(Watchful):
         self.longest = longest_fault(chaos)
         self.spares_majority = "victims" in all_fixed(chaos, spec)
         """Whether each fault may hit only one server."""
-        self._permitted = {*chaos.kinds, *(IMPLIED[each] for each in chaos.kinds if each in IMPLIED)}
+        self._permitted = {*chaos.kinds, *(IMPLIED[kind] for kind in chaos.kinds if kind in IMPLIED)}
         self._lasting: Timetable[Lasting] = Timetable()
         self._watches: list[Watch] = []
         if self.profile.is_thorough:
@@ -114,8 +114,8 @@ class Injector(Watchful):
     def session(self, session: Session) -> None:
         """Going back in time makes a new session, whose world has to be observed as well."""
         self.picker.session = session
-        for each in self._watches:
-            session.world.add_observer(each)
+        for watch in self._watches:
+            session.world.add_observer(watch)
 
     def watch(self, watch: Watch) -> None:
         """Observe the world from now on."""
@@ -140,7 +140,7 @@ class Injector(Watchful):
     def do(self, *commands: Command) -> Lines:
         """Carry out commands that need no end, unless the time for faults is over."""
         if self.now < self.until:
-            yield from (line_of(self.now, each) for each in commands)
+            yield from (line_of(self.now, command) for command in commands)
 
     def read(self, *requests: Ask) -> Lines:
         """Let simulated clients look at the data. Real clients must not meet any that they do not know of."""
@@ -189,15 +189,15 @@ class Injector(Watchful):
     def partition(self, *groups: Names) -> Lines:
         """Replace the partition, if there is one. Its end heals every link."""
         if self.permits("partition") and all(groups) and self.now < self.until:
-            self._lasting.take(lambda each: each.node == NETWORK)
-            yield from self.start(NETWORK, Partition(tuple(named(sorted(each)) for each in groups)))
+            self._lasting.take(lambda fault: fault.node == NETWORK)
+            yield from self.start(NETWORK, Partition(tuple(named(sorted(group)) for group in groups)))
 
     def echo(self, nodes: Names, late: int) -> Lines:
         """Deliver every packet between these nodes twice, some copies up to `late` later, unless that is so already."""
         network = self.session.world.network
         is_on = all(network.link(one, other).duplicate for one, other in permutations(nodes, 2))
         if not is_on and self.permits("duplicate") and self.permits("hold"):
-            self._lasting.take(lambda each: each.node == ECHO)
+            self._lasting.take(lambda fault: fault.node == ECHO)
             links = named(nodes), named(nodes), False
             yield from self.start(ECHO, OnLinks("duplicate", *links, (1.0,)))
             yield from self.do(OnLinks("reorder", *links, (0.2, late)))
@@ -212,20 +212,22 @@ class Injector(Watchful):
         assert isinstance(line.step, At), "It has its time."
         if line.step.actions:
             yield line
-        return sum(each.delay for each in line.step.actions)
+        return sum(action.delay for action in line.step.actions)
 
     def end(self, nodes: Iterable[str] | None = None) -> Lines:
         """End the faults of these nodes, or all. What was held back comes last, so that its answers get through."""
         wanted = None if nodes is None else tuple(nodes)
-        ended = self._lasting.take(lambda each: wanted is None or each.node in wanted)
-        for each in sorted(ended, key=lambda each: getattr(each.end, "fault", "") in ("release", "resume")):
-            yield line_of(self.now, each.end)
+        ended = self._lasting.take(lambda fault: wanted is None or fault.node in wanted)
+        for fault in sorted(
+            ended, key=lambda active_fault: getattr(active_fault.end, "fault", "") in ("release", "resume")
+        ):
+            yield line_of(self.now, fault.end)
 
     def end_all_but(self, nodes: Collection[str]) -> Lines:
-        return self.end([each for each in self.nodes_with_faults() if each not in nodes])
+        return self.end([node for node in self.nodes_with_faults() if node not in nodes])
 
     def nodes_with_faults(self) -> list[str]:
-        return [each.what.node for each in self._lasting]
+        return [entry.what.node for entry in self._lasting]
 
     # ------------------------------------------------------------ time
 
@@ -276,7 +278,7 @@ class Injector(Watchful):
 
     def has_recovered(self) -> bool:
         session = self.session
-        names = (each.name for each in session.spec.services)
+        names = (service.name for service in session.spec.services)
         return all(session.system(name).fault_model.has_recovered(session.world, name) for name in names)
 
     def wait_with_a_core(self, outside: Names, verbs: Names, limit: int) -> Outcome:

@@ -87,13 +87,15 @@ class Moments:
         world = session.world
         clients = self._clients
         sent = self._sent
-        for each in sorted([each for each in world.agenda.packets() if each.number > sent], key=attrgetter("number")):
-            name = session.system(each.service).message_name(each.message)
+        for packet in sorted(
+            [arrival for arrival in world.agenda.packets() if arrival.number > sent], key=attrgetter("number")
+        ):
+            name = session.system(packet.service).message_name(packet.message)
             self.messages[name] = None
-            if each.source not in clients and each.target not in clients:
+            if packet.source not in clients and packet.target not in clients:
                 self.latest = name
                 self._between_servers[name] += 1
-                yield name, each.source, name, each.target
+                yield name, packet.source, name, packet.target
         for node in world.nodes.values():
             for service, file in node.disk.files.items():
                 if file.unsynced and (new := file.written - self._written.get((node.name, service), 0)) > 0:

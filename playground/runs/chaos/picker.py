@@ -54,11 +54,11 @@ class Picker(Choices):
         """Returns the servers that a swarm has put out."""
         is_live = chaos.is_served or profile.is_for_programs
         own = (*service_faults(spec, requests, profile.is_thorough, is_live), ExtraRequests(spec, profile.is_thorough))
-        self._services = [each for each in spec.services if profile.is_for_programs and each.kind not in HOSTS]
+        self._services = [service for service in spec.services if profile.is_for_programs and service.kind not in HOSTS]
         """The services whose leaders matter to programs, which have none themselves."""
-        self._own = {kind: each for each in own for kind in each.kinds}
-        for each in own:
-            each.begin(self)
+        self._own = {kind: faults for faults in own for kind in faults.kinds}
+        for faults in own:
+            faults.begin(self)
 
     def in_time(self, now: int, due: int) -> int:
         """When the first fault of a run strikes, which was drawn for `due` (us).
@@ -73,28 +73,28 @@ class Picker(Choices):
 
     def target(self, among: Sequence[str]) -> str:
         """Often one that is out: operators remove dead nodes, and leaders hand over to those that have just died."""
-        out = [each for each in among if each in self.out()]
+        out = [node for node in among if node in self.out()]
         return self.any(out if out and self.sometimes(0.5) else among)
 
     def present(self) -> Names:
         """The servers that exist now."""
-        return tuple(each for each in self.servers if each in self.session.world.nodes)
+        return tuple(server for server in self.servers if server in self.session.world.nodes)
 
     def leading(self) -> str:
         """The leader of a random service; empty if it has none."""
         service = self.any(self._services or self.session.spec.services).name
         inspection = self.session.system(service).inspection
-        roles = (each for each in inspection.roles if each in LEADING)
-        return next((name for each in roles for name in inspection.in_role(self.session.world, service, each)), "")
+        roles = (role for role in inspection.roles if role in LEADING)
+        return next((name for role in roles for name in inspection.in_role(self.session.world, service, role)), "")
 
     def leader_first(self) -> Names:
         """The servers that exist now, in a random order after the leader."""
         leader = self.leading()
-        return tuple(sorted(self.shuffled(self.present()), key=lambda each: each != leader))
+        return tuple(sorted(self.shuffled(self.present()), key=lambda server: server != leader))
 
     def own_kinds(self) -> list[str]:
         """The kinds of the systems' own faults that the seed has drawn."""
-        return [each for each in self.drawn.kinds if each in self._own]
+        return [kind for kind in self.drawn.kinds if kind in self._own]
 
     def own_fault(self, kind: str, at: int, lasts: int, draws: FaultDraws | None = None) -> Line:
         """A fault of one of those kinds, which ends by itself. The line is empty if there is nothing to aim at."""
@@ -107,4 +107,4 @@ def _ordinary_clients(chaos: Chaos, spec: Spec) -> Names:
         return spec.gateways
     if not profile_of(chaos).is_thorough:
         return spec.clients
-    return tuple(each for each in spec.clients if each not in (*spec.gateways, *spared_clients(spec)))
+    return tuple(client for client in spec.clients if client not in (*spec.gateways, *spared_clients(spec)))

@@ -361,16 +361,16 @@ def with_profile(chaos: Chaos, text: str) -> Chaos:
         raise BadInput(no_such("profile", name, list(PROFILES), list(PROFILES)))
     if PROFILES[name].is_for_programs and options:
         raise BadInput(f'the profile "{name}" has no options')
-    known = ["unfair", "like=SEED", *(f"fixed={each}" for each in CHOICES)]
-    for each in options:
-        if re.fullmatch(r"like=-?[0-9]{1,19}", each):
-            chaos = replace(chaos, like=(*chaos.like, int(each.removeprefix("like="))))
-        elif each in known[2:]:
-            chaos = replace(chaos, fixed=(*chaos.fixed, each.removeprefix("fixed=")))
-        elif each == "unfair":
+    known = ["unfair", "like=SEED", *(f"fixed={choice}" for choice in CHOICES)]
+    for option in options:
+        if re.fullmatch(r"like=-?[0-9]{1,19}", option):
+            chaos = replace(chaos, like=(*chaos.like, int(option.removeprefix("like="))))
+        elif option in known[2:]:
+            chaos = replace(chaos, fixed=(*chaos.fixed, option.removeprefix("fixed=")))
+        elif option == "unfair":
             chaos = replace(chaos, unfair=True)
         else:
-            raise BadInput(no_such("profile option", each, known, known))
+            raise BadInput(no_such("profile option", option, known, known))
     if not PROFILES[name].draws_a_cluster and {*options} - {"unfair"}:
         raise BadInput(f'the profile "{name}" makes no random choices that could be fixed or varied; use "{SWARM}"')
     return replace(chaos, profile=name)

@@ -49,11 +49,11 @@ class AimedDraws:
         return self._picker.any(among)
 
     def target(self, among: Sequence[str]) -> str:
-        return self.any([each for each in among if each in self._aim] or among)
+        return self.any([node for node in among if node in self._aim] or among)
 
     def shuffled(self, names: tuple[str, ...]) -> tuple[str, ...]:
-        rest = (each for each in self._picker.shuffled(names) if each not in self._aim)
-        return (*(each for each in self._aim if each in names), *rest)
+        rest = (name for name in self._picker.shuffled(names) if name not in self._aim)
+        return (*(name for name in self._aim if name in names), *rest)
 
     def sometimes(self, probability: float) -> bool:
         return self._picker.sometimes(probability)
@@ -61,7 +61,7 @@ class AimedDraws:
 
 def own_races(stage: Stage, spec: Spec) -> list[Race]:
     """The races that the systems of these services have written for their own protocols."""
-    modules = ((system_of(each.kind).fault_model.races, each) for each in spec.services)
+    modules = ((system_of(service.kind).fault_model.races, service) for service in spec.services)
     return [race for module, service in modules if module for race in import_module(module).races(stage, service)]
 
 
@@ -84,7 +84,7 @@ def general_races(stage: Stage) -> list[Race]:
             races.append(_leave_a_gap)
         if "client-crash" in stage.picker.drawn.kinds and stage.picker.cut_clients:
             races += [_answer_an_earlier_life]
-    return [partial(each, stage) for each in races]
+    return [partial(race, stage) for race in races]
 
 
 def _wake_the_old_leader(stage: Stage) -> Lines:
@@ -115,7 +115,7 @@ def _keep_one_copy(stage: Stage) -> Lines:
     if loses_power:
         yield from injector.begin("disk slow", (survivor,), picker.scaled(60 * MS, 240 * MS))
     yield from stage.wait_for_writes(1 if loses_power else 3)
-    yield from injector.crash(each for each in (*one, *middle) if each != survivor)
+    yield from injector.crash(server for server in (*one, *middle) if server != survivor)
     if loses_power:
         yield from injector.end((survivor,))
         yield from injector.restart((survivor,))
@@ -169,17 +169,17 @@ def _let_two_compete(stage: Stage) -> Lines:
     yield from injector.wait(GLANCE)
     yield from injector.crash(middle)
     yield from stage.let_speak_first(rivals)
-    yield from injector.end(each for each in picker.present() if each != rivals[1])
+    yield from injector.end(server for server in picker.present() if server != rivals[1])
     yield from injector.wait(MOMENT)
     yield from injector.end(rivals)
     step = yield from stage.steps.wait_for(injector, lambda it: it.node in middle and stage.promises(it), PATIENCE)
     if step is not None and type(step.event) is Received:
-        for each in rivals:
-            yield from injector.hold(each, (each,), middle)
+        for rival in rivals:
+            yield from injector.hold(rival, (rival,), middle)
         yield from injector.wait(ROUND_TRIP // 3)
         if picker.sometimes(0.6):
             yield from injector.restart(middle)
-        yield from injector.end(each for each in rivals if each != step.event.source)
+        yield from injector.end(rival for rival in rivals if rival != step.event.source)
         yield from injector.wait(ROUND_TRIP // 2)
         yield from injector.end(rivals)
     yield from stage.let_clients_see(times=3)
@@ -193,14 +193,16 @@ def _delay_the_answers(stage: Stage) -> Lines:
     leader = stage.picker.leading()
     asking = None
     if leader and picker.sometimes(0.7):
-        asking = yield from stage.favour(picker.any([each for each in picker.present() if each != leader]), leader)
+        asking = yield from stage.favour(
+            picker.any([server for server in picker.present() if server != leader]), leader
+        )
     if asking is None or not stage.asks_all(asking):
         asking = yield from steps.wait_for(injector, stage.asks_all, PATIENCE)
     late = asking.node if asking else ""
     answer = yield from steps.wait_for(injector, lambda it: stage.answers(it, late), ROUND_TRIP)
     if asking is None or answer is None:
         return
-    others = tuple(each for each in picker.present() if each != late)
+    others = tuple(server for server in picker.present() if server != late)
     shape = steps.shape(asking)
     yield from injector.end()
     if type(asking.event) is TimerFired or picker.sometimes(0.3):  # It also misses what the others decide meanwhile.
@@ -260,7 +262,7 @@ def _interrupt_catching_up(stage: Stage) -> Lines:
     picker = stage.picker
     steps = stage.steps
     behind = picker.any((picker.leading(), "")) or picker.any(picker.present())
-    others = tuple(each for each in picker.present() if each != behind)
+    others = tuple(server for server in picker.present() if server != behind)
     yield from stage.split((behind,), others)
     yield from stage.wait_for_writes(picker.any((2, 5, 8)))
     yield from injector.end()

@@ -33,12 +33,12 @@ def read_back(injector: Injector, servers: Names) -> Lines:
     for first in range(0, len(servers), len(clients)) if clients else ():
         confined = []
         for client, server in zip(clients, servers[first:], strict=False):
-            aimed = [ask for each in writes for ask in _aimed_reads(session, each, server)]
-            plain = [] if aimed else [ask for each in writes for ask in _plain_reads(session, each)]
+            aimed = [ask for write in writes for ask in _aimed_reads(session, write, server)]
+            plain = [] if aimed else [ask for write in writes for ask in _plain_reads(session, write)]
             if plain and confines:
-                yield from injector.cut(client, (client,), tuple(each for each in picker.present() if each != server))
+                yield from injector.cut(client, (client,), tuple(peer for peer in picker.present() if peer != server))
                 confined.append(client)
-            yield from injector.read(*(replace(each, client=client) for each in aimed or plain))
+            yield from injector.read(*(replace(read, client=client) for read in aimed or plain))
         yield from injector.wait(CONFINED if confined else CONFINED // 5)
         yield from injector.end(confined)
 
@@ -47,19 +47,19 @@ def read_own_write(injector: Injector) -> Lines:
     """Let the client of the latest write read that key. The server that has just answered it will answer again."""
     activity = injector.activity
     reads = _plain_reads(injector.picker.session, activity.writes[-1])
-    return injector.read(*(replace(each, client=activity.writer) for each in reads))
+    return injector.read(*(replace(read, client=activity.writer) for read in reads))
 
 
 def read_with_two_clients(injector: Injector) -> Lines:
     """Let two clients read the key of the latest write. In a partition, the first two are often on different sides."""
     picker = injector.picker
-    reads = [ask for each in injector.activity.writes[-1:] for ask in _plain_reads(picker.session, each)]
-    return injector.read(*(replace(each, client=client) for client in picker.ordinary_clients[:2] for each in reads))
+    reads = [ask for write in injector.activity.writes[-1:] for ask in _plain_reads(picker.session, write)]
+    return injector.read(*(replace(read, client=client) for client in picker.ordinary_clients[:2] for read in reads))
 
 
 def _aimed_reads(session: Session, write: Write, server: str) -> list[Ask]:
     requests = session.system(write.service).fault_model.read_through(server, write.f, write.key)
-    return [Ask(each, service=write.service) for each in requests]
+    return [Ask(request, service=write.service) for request in requests]
 
 
 def _plain_reads(session: Session, write: Write) -> list[Ask]:

@@ -123,7 +123,7 @@ class Rounds:
         world = self._picker.session.world
         servers = self._picker.present()
         is_cut = any(world.network.blocked(*pair) for pair in permutations(servers, 2))
-        return is_cut or any(world.nodes[each].paused or not world.nodes[each].up for each in servers)
+        return is_cut or any(world.nodes[server].paused or not world.nodes[server].up for server in servers)
 
     def _let_a_change_run(self) -> Lines:
         """A system's own fault can have many steps, and most rounds would interrupt it at the first."""
@@ -152,7 +152,7 @@ class Rounds:
         outside = self._minority(self._picker.leading())
         verbs = (*injector.permits("kill", "isolate"), *["deafen"] * len(injector.permits("cut")))
         if not (yield from injector.wait_with_a_core(outside, verbs, limit)):
-            injector.core = tuple(each for each in self._picker.present() if each not in outside)
+            injector.core = tuple(server for server in self._picker.present() if server not in outside)
             injector.core_time = range(began, began + limit)
 
     def _minority(self, *suspects: str) -> Names:
@@ -162,7 +162,7 @@ class Rounds:
         first = picker.any((*filter(None, suspects), picker.any(servers)))
         most = 1 if self._injector.spares_majority else minority_of(servers)
         return tuple(
-            sorted(picker.shuffled(servers), key=lambda each: each != first)[: picker.any((1, most, most, most))]
+            sorted(picker.shuffled(servers), key=lambda server: server != first)[: picker.any((1, most, most, most))]
         )
 
     # ------------------------------------------------------------ what a round does
@@ -198,11 +198,11 @@ class Rounds:
             yield from self._injector.echo((*self._picker.present(), *self._picker.cut_clients), self._echoes)
 
     def _partition(self, apart: Names) -> Lines:
-        yield from self._split(apart, tuple(each for each in self._picker.present() if each not in apart))
+        yield from self._split(apart, tuple(server for server in self._picker.present() if server not in apart))
 
     def _bridge(self, apart: Names) -> Lines:
         """One server hears both sides, so each side has a majority."""
-        others = self._picker.shuffled(tuple(each for each in self._picker.present() if each not in apart))
+        others = self._picker.shuffled(tuple(server for server in self._picker.present() if server not in apart))
         yield from self._split((*apart, *others[:1]), others)
 
     def _split(self, one: Names, other: Names) -> Lines:
@@ -223,12 +223,12 @@ class Rounds:
         injector = self._injector
         picker = self._picker
         servers = self._picker.present()
-        slow = [each for each in servers if each not in apart or picker.sometimes(0.5)]
+        slow = [server for server in servers if server not in apart or picker.sometimes(0.5)]
         yield from injector.begin("disk slow", slow, picker.scaled(20 * MS, 200 * MS))
         yield from injector.wait_for_a_write(SECOND)
         for verb in (injector.permits("power-loss") or injector.permits("kill"))[:1]:
             yield from injector.begin(verb, servers)
-        yield from injector.end(each for each in servers if each not in apart)
+        yield from injector.end(server for server in servers if server not in apart)
 
     def _freeze(self, apart: Names) -> Lines:
         """These servers are paused, or what they send is held back, until the cluster has moved on."""

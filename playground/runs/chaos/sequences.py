@@ -106,7 +106,7 @@ def _outlast_a_timeout(injector: Injector, bursts: SwarmSchedule, announced: Cli
     picker = injector.picker
     servers = injector.picker.leader_first()
     most = min(injector.longest, injector.until - injector.now) * 4 // 5
-    timeouts = [each for each in announced.seen if each <= most] or stated_timeouts(injector.spec, most)
+    timeouts = [timeout for timeout in announced.seen if timeout <= most] or stated_timeouts(injector.spec, most)
     timeouts += running_timeouts(injector.session.world, most)[-1:]
     timeout = picker.any((max(timeouts), picker.any(timeouts))) if timeouts else most // 2
     victims = [servers[:1], servers[-1:]]
@@ -142,10 +142,10 @@ def _restart_all(injector: Injector) -> Lines:
 def _restart_in_turn(injector: Injector) -> Lines:
     """A rolling restart. Whether it waits for each server to catch up is left to chance."""
     servers = injector.picker.leader_first()[:: injector.picker.any((1, -1))]
-    for each in servers:
-        yield from _crash(injector, (each,))
+    for server in servers:
+        yield from _crash(injector, (server,))
         yield from injector.pause(5 * MS, 300 * MS)
-        yield from injector.end((each,))
+        yield from injector.end((server,))
         yield from injector.pause(5 * MS, 300 * MS)
     yield from read_back(injector, servers)
 
@@ -164,7 +164,7 @@ def _let_the_stalest_lead(injector: Injector) -> Lines:
     yield from _crash(injector, current)
     yield from injector.end(stale)
     yield from injector.pause(50 * MS, 500 * MS)
-    yield from _return_in_order(injector, (*stale, *sorted(current, key=lambda each: each == leader)))
+    yield from _return_in_order(injector, (*stale, *sorted(current, key=lambda server: server == leader)))
 
 
 def _depose_the_leader(injector: Injector) -> Lines:
@@ -286,4 +286,4 @@ def _disturb_the_last_writes(injector: Injector, leader: str) -> Lines:
 def _before_its_next_timer(injector: Injector, server: str) -> int:
     """Most of the time that is left until the server acts of its own accord (us)."""
     timers = injector.picker.session.world.nodes[server].timers.values()
-    return max(0, min((each.due - injector.now for each in timers), default=SECOND) * 3 // 4)
+    return max(0, min((timer.due - injector.now for timer in timers), default=SECOND) * 3 // 4)

@@ -32,11 +32,11 @@ def shape_of(turn: Turn, name_of: Callable[[Record], str]) -> Shape:
     else:
         cause = type(event).__name__
     effects = []
-    for each in turn.effects:
-        if type(each) is Note:
-            effects.append(each.rule)
-        elif type(each) is Send:
-            effects.append(name_of(each.message))
+    for effect in turn.effects:
+        if type(effect) is Note:
+            effects.append(effect.rule)
+        elif type(effect) is Send:
+            effects.append(name_of(effect.message))
         else:
-            effects.append(type(each.result if type(each) is Answer else each).__name__)
+            effects.append(type(effect.result if type(effect) is Answer else effect).__name__)
     return Shape(turn.service, cause, frozenset(effects))

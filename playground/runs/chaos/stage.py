@@ -63,9 +63,9 @@ class Stage:
         injector = self.injector
         servers = self.picker.present()
         silent = {*chosen}
-        for each in servers:
-            others = tuple(other for other in servers if other != each)
-            yield from (injector.hold if each in chosen else injector.cut)(each, (each,), others)
+        for server in servers:
+            others = tuple(other for other in servers if other != server)
+            yield from (injector.hold if server in chosen else injector.cut)(server, (server,), others)
 
         def is_the_last(turn: Turn) -> bool:
             if turn.node in silent and self.speaks_up(turn):
@@ -77,7 +77,7 @@ class Stage:
     def favour(self, server: str, leader: str) -> Awaited:
         """Give this server a head start in an election. The leader stays silent."""
         turn = yield from self.let_speak_first((server,))
-        yield from self.injector.end(each for each in self.picker.present() if each != leader or each == server)
+        yield from self.injector.end(node for node in self.picker.present() if node != leader or node == server)
         return turn
 
     def wait_for_writes(self, count: int) -> Lines:
@@ -100,7 +100,9 @@ class Stage:
         return type(turn.event) is TimerFired and bool(self.steps.sent(turn))
 
     def promises(self, turn: Turn) -> bool:
-        return any(type(each) is Save or type(each) is Append for each in turn.effects) and bool(self.steps.sent(turn))
+        return any(type(effect) is Save or type(effect) is Append for effect in turn.effects) and bool(
+            self.steps.sent(turn)
+        )
 
     def asks_all(self, turn: Turn) -> bool:
         return self.promises(turn) and len(self.steps.sent(turn)) > 1

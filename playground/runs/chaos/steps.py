@@ -29,7 +29,7 @@ class Steps:
     """
 
     def __init__(self, spec: Spec) -> None:
-        self._names = {each.name: system_of(each.kind).message_name for each in spec.services}
+        self._names = {service.name: system_of(service.kind).message_name for service in spec.services}
         self._clients = frozenset(spec.clients)
         self._rounds = 1
         self._rounds_with = Counter[Shape]()
@@ -55,7 +55,7 @@ class Steps:
             is_rare = rarity > RARE and self._rounds > 10
             self.weight = self.weight + rarity * rarity * (4 if is_rare else 1)
             self.latest = seen
-        elif rarity > UNUSUAL and any(type(each) is Send for each in seen.effects):
+        elif rarity > UNUSUAL and any(type(effect) is Send for effect in seen.effects):
             self.asking = seen.node
 
     def begin_round(self) -> None:
@@ -76,9 +76,9 @@ class Steps:
         """The kinds of the messages that a turn has sent to other servers, or to this one."""
         if turn is None:
             return []
-        sends = (each for each in turn.effects if type(each) is Send and target in ("", each.target))
-        others = (each for each in sends if each.target != turn.node and each.target not in self._clients)
-        return [self._names[turn.service](each.message) for each in others]
+        sends = (effect for effect in turn.effects if type(effect) is Send and target in ("", effect.target))
+        others = (send for send in sends if send.target != turn.node and send.target not in self._clients)
+        return [self._names[turn.service](send.message) for send in others]
 
     def wait_for(self, injector: Injector, is_awaited: Callable[[Turn], bool], within: int) -> Awaited:
         """Wait until the instant of such a turn, and return it. Its messages have not arrived yet."""

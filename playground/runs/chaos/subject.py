@@ -25,20 +25,20 @@ also does for a system without such kinds, unless the scenario excludes any kind
 
 
 def models_of(spec: Spec) -> list[tuple[ServiceSpec, FaultModel]]:
-    return [(each, system_of(each.kind).fault_model) for each in spec.services]
+    return [(service, system_of(service.kind).fault_model) for service in spec.services]
 
 
 def kinds_for(spec: Spec) -> tuple[str, ...]:
     """The names of all faults that are possible in this cluster, in the order in which random numbers refer to them."""
     general = LISTED if service_with_leader(spec) else OF_ALL
-    return (*general, *(kind for each in service_faults(spec, ()) for kind in each.kinds))
+    return (*general, *(kind for faults in service_faults(spec, ()) for kind in faults.kinds))
 
 
 def survived_kinds(spec: Spec) -> tuple[str, ...]:
     """The kinds of `kinds_for` that the servers of every service are built to survive."""
     limits = [model.survives for _, model in models_of(spec) if model.survives]
     # A system has faults of its own only if it survives them.
-    return tuple(kind for kind in kinds_for(spec) if kind not in LISTED or all(kind in each for each in limits))
+    return tuple(kind for kind in kinds_for(spec) if kind not in LISTED or all(kind in limit for limit in limits))
 
 
 def survives_full_restart(spec: Spec) -> bool:
@@ -52,7 +52,7 @@ def survives_full_power_loss(spec: Spec) -> bool:
 def budget_of(spec: Spec) -> int:
     """How many servers every service can do without, but at least one."""
     own = (model.budget(service.settings) for service, model in models_of(spec))
-    return max(1, min([(len(spec.nodes) - 1) // 2, *(each for each in own if each is not None)]))
+    return max(1, min([(len(spec.nodes) - 1) // 2, *(budget for budget in own if budget is not None)]))
 
 
 def failover_time(spec: Spec) -> int:
@@ -67,17 +67,17 @@ def spared_clients(spec: Spec) -> tuple[str, ...]:
 
 def program_services(spec: Spec) -> list[str]:
     """The services that run users' programs."""
-    return [each.name for each in spec.services if any(system_of(each.kind).user_code.programs(each))]
+    return [service.name for service in spec.services if any(system_of(service.kind).user_code.programs(service))]
 
 
 def service_with_leader(spec: Spec) -> str:
     """The first service with a leader, which is the target of the kinds of leaders; empty if there is none."""
-    return next((each.name for each in spec.services if "leader" in system_of(each.kind).inspection.roles), "")
+    return next((service.name for service in spec.services if "leader" in system_of(service.kind).inspection.roles), "")
 
 
 def has_leaders(spec: Spec) -> bool:
     """Whether a service has one of the `LEADING` roles."""
-    return any(role in LEADING for each in spec.services for role in system_of(each.kind).inspection.roles)
+    return any(role in LEADING for service in spec.services for role in system_of(service.kind).inspection.roles)
 
 
 def service_faults(

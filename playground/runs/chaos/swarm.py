@@ -112,7 +112,7 @@ class SwarmSchedule:
         """Plan a strike for some of what is new: at once, or a few round trips later."""
         picker = self._picker
         for moment in self.moments.new(picker.session):
-            for held in [each for each in self._strikes if each.message and each.message == moment.message]:
+            for held in [strike for strike in self._strikes if strike.message and strike.message == moment.message]:
                 if self._drawn.aim:  # The answers of the last round arrive in the next one.
                     self._cut_short(now, held)
             if picker.sometimes(self._drawn.aim / 100 * moment.rarity):
@@ -133,8 +133,8 @@ class SwarmSchedule:
         if kind == "bounce" and self._has_leaders and not moment.node and not self._picker.leading():
             return False  # Every restart sets a timer back, and a slow election would never end.
         if kind not in KINDS or kind == "bounce":
-            return sum(each.kind == kind for each in self._strikes) <= bool(moment.node)
-        alike = [each for each in self._strikes if each.faults and bool(each.out) == takes_out(kind)]
+            return sum(strike.kind == kind for strike in self._strikes) <= bool(moment.node)
+        alike = [strike for strike in self._strikes if strike.faults and bool(strike.out) == takes_out(kind)]
         if len(self._out()) < self._drawn.budget if takes_out(kind) else len(alike) < MILD_AT_ONCE:
             return True
         if moment.node and moment.node not in self._out():
@@ -154,11 +154,11 @@ class SwarmSchedule:
         first = moment.node or (picker.leading() if who == "leader" or picker.sometimes(0.3) else "")
         minority = minority_of(servers)
         size = {"minority": minority, "majority": len(servers) // 2 + 1, "all": len(servers)}.get(who, 1)
-        ordered = sorted(servers, key=lambda each: each != first)
+        ordered = sorted(servers, key=lambda server: server != first)
         return tuple(ordered[: minority if kind in ("halves", "bridge") else size])
 
     def _out(self) -> set[str]:
-        return {name for each in self._strikes for name in each.out}
+        return {name for strike in self._strikes for name in strike.out}
 
     # ------------------------------------------------------------ what
 
@@ -167,7 +167,7 @@ class SwarmSchedule:
         drawn = self._drawn
         if now >= self._end or not drawn.kinds:
             return
-        self._strikes = [each for each in self._strikes if each.until > now]
+        self._strikes = [strike for strike in self._strikes if strike.until > now]
         is_in_a_write = moment.node and not moment.message and "power-loss" in drawn.kinds
         kind = "power-loss" if is_in_a_write and picker.sometimes(0.7) else picker.any(drawn.kinds)
         if not self._make_room(now, kind, moment):
@@ -192,10 +192,10 @@ class SwarmSchedule:
             self._strikes.append(Strike(kind, now + lasts, out, tuple(faults), held))
         if 0 < drawn.budget <= len(self._out()) and not self._injector.profile.is_thorough:
             self._injector.used_its_budget = True
-        for each in faults:
-            yield line_of(now, each.begin)
-            if each.end is not None:
-                self._schedule(now + (picker.between(0, lasts) if kind in ("swizzle", "strobe") else lasts), each)
+        for fault in faults:
+            yield line_of(now, fault.begin)
+            if fault.end is not None:
+                self._schedule(now + (picker.between(0, lasts) if kind in ("swizzle", "strobe") else lasts), fault)
 
     def _under_way(self) -> Iterator[Fault]:
         return (what for _, _, what in self._plan if isinstance(what, Fault))
@@ -207,31 +207,37 @@ class SwarmSchedule:
         if now < self._end:
             restored = _parts(fault.end)
             lasting = (what for at, _, what in self._plan if at > now)
-            for each in lasting:
-                if isinstance(each, Fault) and _parts(each.end) & restored:
-                    yield line_of(now, each.begin)
+            for other_fault in lasting:
+                if isinstance(other_fault, Fault) and _parts(other_fault.end) & restored:
+                    yield line_of(now, other_fault.begin)
 
     def _of_each(self, kind: Kind, victims: Names) -> list[Fault]:
         """The faults of single nodes."""
         if kind.name == "strobe":
-            jumps = [_on(kind.begin, each, (sign * 300 * MS,)) for each in victims for sign in (1, -1) * 3]
-            return [Fault(each, each) for each in jumps]
+            jumps = [_on(kind.begin, victim, (sign * 300 * MS,)) for victim in victims for sign in (1, -1) * 3]
+            return [Fault(jump, jump) for jump in jumps]
         if kind.name in ("power-loss", "lying-disk"):
-            victims = tuple(each for each in victims if (each in self._picker.liars) == (kind.name == "lying-disk"))
+            victims = tuple(
+                victim for victim in victims if (victim in self._picker.liars) == (kind.name == "lying-disk")
+            )
         amount = kind.swarm_amount or kind.amount
         arguments = amount(self._picker) if amount else ()
-        stopped = [each.end for each in self._under_way()]
-        free = [each for each in victims if _on("restart", each) not in stopped and _on("resume", each) not in stopped]
-        return [Fault(_on(kind.begin, each, arguments), ending(_on(kind.begin, each))) for each in free]
+        stopped = [fault.end for fault in self._under_way()]
+        free = [
+            victim
+            for victim in victims
+            if _on("restart", victim) not in stopped and _on("resume", victim) not in stopped
+        ]
+        return [Fault(_on(kind.begin, victim, arguments), ending(_on(kind.begin, victim))) for victim in free]
 
     def _between(self, kind: Kind, victims: Names, moment: Moment) -> list[Fault]:
         """The faults of the links between the victims and some of the others."""
         picker = self._picker
         if kind.name == "echo" and picker.sometimes(0.5):
             return self._echo_everywhere()
-        others = picker.shuffled(tuple(each for each in picker.present() if each not in victims))
+        others = picker.shuffled(tuple(server for server in picker.present() if server not in victims))
         if kind.name in ("isolate", "swizzle") or not others:
-            return [fault for each in victims for fault in self._links(kind, (each,), picker.present(), moment)]
+            return [fault for victim in victims for fault in self._links(kind, (victim,), picker.present(), moment)]
         if kind.name == "halves" and picker.sometimes(0.5):
             clients = picker.shuffled(picker.cut_clients)
             victims = victims + clients[::2]
@@ -254,12 +260,12 @@ class SwarmSchedule:
             OnLinks("duplicate", nodes, nodes, False, (1.0,)),
             OnLinks("reorder", nodes, nodes, False, (0.15, late)),
         )
-        return [Fault(each, ending(each)) for each in begins]
+        return [Fault(command, ending(command)) for command in begins]
 
     def _links(self, kind: Kind, ones: Names, others: Names, moment: Moment) -> list[Fault]:
         picker = self._picker
         longest = self._drawn.longest
-        others = tuple(each for each in others if each not in ones)
+        others = tuple(node for node in others if node not in ones)
         arguments = kind.amount(picker) if kind.amount else ()
         message = self._message(moment) if kind.picks_a_message else ""
         late = picker.scaled(longest // 16, longest // 2 + MS)
@@ -275,7 +281,7 @@ class SwarmSchedule:
             begins = {kind.begin: (1.0,), "reorder": (0.5, late)}
         links = named(sorted(ones)), named(sorted(others)), not is_one_way
         commands = (OnLinks(verb, *links, given, message) for verb, given in begins.items())
-        return [Fault(each, ending(each)) for each in commands]
+        return [Fault(command, ending(command)) for command in commands]
 
     def _message(self, moment: Moment) -> str:
         if moment.message:
@@ -292,13 +298,13 @@ class SwarmSchedule:
         # Those that were out until now know least, so a core with them has most to do.
         late = self._out()
         leader = picker.leading()
-        ordered = sorted(picker.shuffled(picker.present()), key=lambda each: (each != leader, each in late))
+        ordered = sorted(picker.shuffled(picker.present()), key=lambda server: (server != leader, server in late))
         outside = ordered[: (len(ordered) - 1) // 2]
-        injector.core = tuple(each for each in picker.present() if each not in outside)
+        injector.core = tuple(server for server in picker.present() if server not in outside)
         injector.core_time = range(end, end + self._drawn.core)
         yield line_of(end, Calm())
-        for each in outside:
-            yield line_of(end, _on(picker.any(("kill", "pause", "isolate", "mute", "deafen", "deafen")), each))
+        for server in outside:
+            yield line_of(end, _on(picker.any(("kill", "pause", "isolate", "mute", "deafen", "deafen")), server))
         yield Line(0, At(end + self._drawn.core, ()))
 
 
@@ -310,5 +316,5 @@ def _parts(end: Command | None) -> set[object]:
     """The links, or the parts of nodes, that a command restores."""
     if isinstance(end, OnLinks):
         pairs = [(source, target) for source in end.sources for target in end.targets]
-        return {*pairs, *(each[::-1] for each in pairs if end.both)}
+        return {*pairs, *(pair[::-1] for pair in pairs if end.both)}
     return {(end.fault.split()[0], end.nodes)} if isinstance(end, OnNodes) and end.fault != "skew" else set()

@@ -26,9 +26,9 @@ CRASHES = ("kill", "power-loss", "bounce")
 
 def countable(spec: Spec, is_live: bool = False) -> tuple[str, ...]:
     """The names under which this cluster's faults are counted. `is_live` is as in `service_faults`."""
-    general = (ALIKE.get(each, each) for each in kinds_for(spec) if each in LISTED and not KINDS[each].of_leader)
-    of_clients = (_of_a_client(each, spec) for each in ("kill", "pause"))
-    own = (kind for each in service_faults(spec, (), is_live=is_live) for kind in each.kinds)
+    general = (ALIKE.get(kind, kind) for kind in kinds_for(spec) if kind in LISTED and not KINDS[kind].of_leader)
+    of_clients = (_of_a_client(kind, spec) for kind in ("kill", "pause"))
+    own = (kind for faults in service_faults(spec, (), is_live=is_live) for kind in faults.kinds)
     return tuple(dict.fromkeys((*general, ALL_DOWN, *of_clients, *own)))
 
 
@@ -61,7 +61,7 @@ def injected(commands: Iterable[Intervention], spec: Spec) -> Counter[str]:
 def _kind_begun(verb: str, rest: list[str]) -> str:
     """Empty for a command that begins no fault of the table."""
     if verb == "disk":
-        verb = next((f"disk {each}" for each in rest if f"disk {each}" in BY_VERB), "")
+        verb = next((f"disk {word}" for word in rest if f"disk {word}" in BY_VERB), "")
     if rest[-1:] in (["off"], ["+0ppm"]):
         return ""
     return BY_VERB[verb].name if verb in BY_VERB else verb if verb in ALIKE else ""

@@ -19,17 +19,17 @@ def stated_timeouts(spec: Spec, most: int) -> list[int]:
     """The times in the settings of servers and clients, up to `most`, in ascending order (us)."""
     records = (
         record
-        for each in spec.services
-        for record in (each.settings, each.client, *(client.settings for client in each.special))
+        for service in spec.services
+        for record in (service.settings, service.client, *(client.settings for client in service.special))
     )
     times = (getattr(record, name) for record in records for name in _times_of(type(record)))
-    return sorted({each for each in times if SHORTEST <= each <= most})
+    return sorted({timeout for timeout in times if SHORTEST <= timeout <= most})
 
 
 def running_timeouts(world: World, most: int) -> list[int]:
     """What is left of the timers that run now, likewise. This shows the timeouts of code that has no settings."""
     left = (at - world.now for at, _, item in world.agenda.timers if type(item) is TimerDue)
-    return sorted({each for each in left if SHORTEST <= each <= most})
+    return sorted({timeout for timeout in left if SHORTEST <= timeout <= most})
 
 
 @cache

@@ -47,10 +47,10 @@ class Timetable(Generic[T]):
 
     def take(self, is_wanted: Callable[[T], bool]) -> list[T]:
         """Remove these entries, whenever they are due."""
-        taken = [each.what for each in self._entries if is_wanted(each.what)]
-        self._entries = [each for each in self._entries if not is_wanted(each.what)]
+        taken = [entry.what for entry in self._entries if is_wanted(entry.what)]
+        self._entries = [entry for entry in self._entries if not is_wanted(entry.what)]
         return taken
 
     def move(self, to: int, is_wanted: Callable[[T], bool]) -> None:
         """Give these entries another time."""
-        self._entries = sorted(each._replace(at=to) if is_wanted(each.what) else each for each in self._entries)
+        self._entries = sorted(entry._replace(at=to) if is_wanted(entry.what) else entry for entry in self._entries)

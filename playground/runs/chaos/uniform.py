@@ -46,7 +46,7 @@ def _random_faults(injector: Injector) -> Lines:
     if chaos.nemesis is None:
         return _independent(injector, chaos.kinds)
     partitions = chaos.nemesis.lines(injector.seed, injector.spec.nodes, chaos.start, injector.until)
-    kinds = tuple(each for each in chaos.kinds if each not in PARTITIONS)
+    kinds = tuple(kind for kind in chaos.kinds if kind not in PARTITIONS)
     return merge(partitions, _independent(injector, kinds), key=time_of)
 
 

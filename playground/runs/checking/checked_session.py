@@ -83,7 +83,9 @@ class CheckedSession:
         self.recovery = {name: RecoveryWork(session, name, meter) for name, meter in meters.items()}
         followers = {name: session.system(name).inspection.deliveries(session, name) for name in session.timelines}
         self._deliveries = {name: deliveries for name, deliveries in followers.items() if deliveries is not None}
-        self.measurements = {each.name: Measurement(meters[each.name], each.checkers) for each in self._services}
+        self.measurements = {
+            service.name: Measurement(meters[service.name], service.checkers) for service in self._services
+        }
         for name, meter in meters.items():
             session.world.add_observer(meter.watch(self._measurer(name)))
         removed = partial(removed_nodes, session)
@@ -109,7 +111,9 @@ class CheckedSession:
         spec = self.session.spec
         for service, checked in zip(spec.services, self._services, strict=True):
             checkers = checked.kind.checking.all_checkers(world, service, spec.clients, checked.history)
-            checked.checkers = tuple(each for each in checkers if not self._left_out or each.names != self._left_out)
+            checked.checkers = tuple(
+                checker for checker in checkers if not self._left_out or checker.names != self._left_out
+            )
             for checker in checked.checkers:
                 if checker.observe is not None:
                     self.session.watch(service.name, checker.observe, getattr(checker, "sees_only_servers", False))

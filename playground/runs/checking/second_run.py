@@ -46,7 +46,7 @@ class SecondRun:
         """Repeat what has happened in `session` since the last time."""
         new = session.interventions[len(self.run.session.interventions) :]
         self.run.replay(new, session.world.now)
-        self.faults += sum(breaks_something(each.text) for each in new)
+        self.faults += sum(breaks_something(intervention.text) for intervention in new)
 
     def _observe(self, seen: Observation) -> None:
         if type(seen) is Turn and type(seen.event) is Received and seen.event.source in self._clients:
@@ -64,4 +64,4 @@ def second_run(session: Session) -> CheckedSession:
 
 def breaks_something(command: str) -> bool:
     """Whether a resolved command counts in `faults()`: requests and repairs do not."""
-    return any(fault_line(each)[0] in (Sort.DOWN, Sort.TROUBLE) for each in faults_of(parse(command)))
+    return any(fault_line(fault)[0] in (Sort.DOWN, Sort.TROUBLE) for fault in faults_of(parse(command)))

@@ -84,8 +84,8 @@ class Statistics:
         leaders: tuple[LeaderTerm, ...] = (),
         wait: int = 0,
     ) -> Stats:
-        under_way = sum(each.ended is None for each in operations)
-        ends = [each.outcome for each in operations]
+        under_way = sum(operation.ended is None for operation in operations)
+        ends = [operation.outcome for operation in operations]
         return Stats(
             len(leaders),
             leaders[-1].term if leaders else 0,
@@ -109,22 +109,28 @@ def longest_gap(operations: tuple[Operation, ...]) -> int:
     """The longest time without a successful request, from the first invocation to the last, microseconds."""
     if not operations:
         return 0
-    answered = sorted(each.ended_at for each in operations if each.outcome in ("ok", "refused") and each.ended_at)
-    invoked = [each.invoked_at or 0 for each in operations]
+    answered = sorted(
+        operation.ended_at for operation in operations if operation.outcome in ("ok", "refused") and operation.ended_at
+    )
+    invoked = [operation.invoked_at or 0 for operation in operations]
     return max(later - earlier for earlier, later in pairwise((min(invoked), *answered, max(invoked))))
 
 
 def unserved(figures: Iterable[ServiceFigures], operations: Iterable[Operation], until: int) -> int:
     """How many requests were made in vain up to the instant `until`; 0 if anything succeeded, even a poll."""
     services = list(figures)
-    has_polled = any(each.outcome == "ok" and (each.ended_at or 0) <= until for each in operations)
-    return 0 if has_polled or any(service.served for service in services) else sum(each.requests for each in services)
+    has_polled = any(operation.outcome == "ok" and (operation.ended_at or 0) <= until for operation in operations)
+    return (
+        0
+        if has_polled or any(service.served for service in services)
+        else sum(service.requests for service in services)
+    )
 
 
 def latencies(operations: tuple[Operation, ...], since: int = -1) -> list[int]:
     """How long the operations took that succeeded after the instant `since`, in ascending order, microseconds."""
     return sorted(
-        each.ended_at - (each.invoked_at or 0)
-        for each in operations
-        if each.outcome in ("ok", "refused") and each.ended_at is not None and each.ended_at > since
+        operation.ended_at - (operation.invoked_at or 0)
+        for operation in operations
+        if operation.outcome in ("ok", "refused") and operation.ended_at is not None and operation.ended_at > since
     )

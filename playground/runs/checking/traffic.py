@@ -20,7 +20,7 @@ class Traffic:
     """
 
     def __init__(self, services: Iterable[ServiceSpec]) -> None:
-        self._systems = {each.name: system_of(each.kind) for each in services}
+        self._systems = {service.name: system_of(service.kind) for service in services}
         self.sent: dict[str, dict[str, list[int]]] = {name: {} for name in self._systems}
         """By service and type: the number of messages and their bytes."""
         self.lost = dict.fromkeys(get_args(LossCause), 0)

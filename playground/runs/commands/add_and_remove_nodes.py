@@ -75,7 +75,7 @@ def _is_inside(session: Session, command: Ask, name: str) -> bool:
 
 
 def _further_commands(session: Session, name: str) -> list[str]:
-    shares = (line for each in welcomes(session, name)[1:] for line in each.commands)
+    shares = (line for welcome in welcomes(session, name)[1:] for line in welcome.commands)
     return [*behind_the_wall(session, name), *shares]
 
 
@@ -113,8 +113,8 @@ def changes_nodes(command: Command | None) -> bool:
 def after_removal(session: Session, done: Done, leaving: Collection[str] = ()) -> list[str]:
     """The commands that take the node from the other services, after one of them has been asked to remove it."""
     first = session.spec.services[0].name
-    found = (each for node in names_in(done.nodes) for each in farewells(session, node, leaving))
-    lines = (line for each in found for line in each.commands)
+    found = (farewell for node in names_in(done.nodes) for farewell in farewells(session, node, leaving))
+    lines = (line for farewell in found for line in farewell.commands)
     return [in_view(session, line, first) for line in lines if not _repeats(line, done)]
 
 
@@ -138,8 +138,8 @@ def removed_nodes(session: Session) -> list[str]:
 def farewells(session: Session, node: str, leaving: Collection[str] = ()) -> list[Farewell]:
     """How the services do without a node that has been removed, and without those that are `leaving` next."""
     removed = [*removed_nodes(session), *leaving]
-    services = (each.name for each in session.spec.services)
-    found = (session.system(each).inspection.farewell(session.world, each, node, removed) for each in services)
+    services = (service.name for service in session.spec.services)
+    found = (session.system(service).inspection.farewell(session.world, service, node, removed) for service in services)
     return list(filter(None, found))
 
 
@@ -148,15 +148,15 @@ def free_name(session: Session) -> str:
     world = session.world
     spec = session.spec
     servers = [name for name in world.names if name not in spec.clients]
-    return next_name(servers[-1], (*world.names, *(each.name for each in spec.services)))
+    return next_name(servers[-1], (*world.names, *(service.name for service in spec.services)))
 
 
 def welcomes(session: Session, name: str) -> list[Welcome]:
     """How the services take in a new node. One that can create the node comes first."""
-    services = [each.name for each in session.spec.services]
+    services = [service.name for service in session.spec.services]
     services.sort(key=lambda service: service in changing_members(session.spec))  # The others are asked first.
-    found = (session.system(each).inspection.welcome(session.world, each, name) for each in services)
-    ordered = sorted(filter(None, found), key=lambda each: not each.creates_node)
+    found = (session.system(service).inspection.welcome(session.world, service, name) for service in services)
+    ordered = sorted(filter(None, found), key=lambda welcome: not welcome.creates_node)
     if resizing_service(session.spec):
         return [Welcome(f"{name} starts.", (f"{ADD_NODE} {name}",), creates_node=True), *ordered]
     return ordered

@@ -62,7 +62,10 @@ SHARED = (
 
 def assumptions(played: Played, figures: Mapping[str, ServiceFigures]) -> tuple[Shortfall, ...]:
     """A remark for each assumption that can decide this run's answer, and then those on untested ground."""
-    runs = [(part, played.circumstances(each, part, figures.get(each.name))) for each, part in parts_of(played.spec)]
+    runs = [
+        (part, played.circumstances(service, part, figures.get(service.name)))
+        for service, part in parts_of(played.spec)
+    ]
     if not runs:
         return ()
     remarks = list(_instant_start(played))
@@ -84,12 +87,12 @@ def first_of_each_topic(remarks: Iterable[Shortfall]) -> list[Shortfall]:
 
 
 def _remarks(kind: str, candidates: Iterable[Assumption], run: Circumstances) -> Iterator[Shortfall]:
-    for each in candidates:
-        if run.stated.keys().isdisjoint(each.unless_stated) and each.matters(run):
-            values = each.values(run) if each.values else {}
-            options = as_options([setting.format_map(values) for setting in each.settings])
-            remedy = options.strip() or each.command.format_map(values)
-            yield _remark(kind, each.topic, each.text.format_map(values), each.purpose, remedy)
+    for assumption in candidates:
+        if run.stated.keys().isdisjoint(assumption.unless_stated) and assumption.matters(run):
+            values = assumption.values(run) if assumption.values else {}
+            options = as_options([setting.format_map(values) for setting in assumption.settings])
+            remedy = options.strip() or assumption.command.format_map(values)
+            yield _remark(kind, assumption.topic, assumption.text.format_map(values), assumption.purpose, remedy)
 
 
 def _differences(part: Production, run: Circumstances) -> Iterator[Shortfall]:
@@ -124,6 +127,6 @@ def untested(played: Played) -> Iterator[Shortfall]:
         text = "production_edition=1 does not model TCP, so packet loss has more impact than in the real systems"
         yield _remark(UNTESTED, "no-tcp", text)
     compared = [(*COMPARED, *part.also_compared) for _, part in parts_of(played.spec)]
-    if unknown := [f'"{kind}"' for kind in kinds if any(kind not in each for each in compared)]:
+    if unknown := [f'"{kind}"' for kind in kinds if any(kind not in kind_list for kind_list in compared)]:
         text = f"The simulation of {listed(unknown, MOST_NAMED)} has not been validated against the real systems"
         yield _remark(UNTESTED, "never-compared", text)

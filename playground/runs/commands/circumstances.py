@@ -34,19 +34,19 @@ class Played:
         self.spec = spec
         self.asked = asked_by(settings)
         self._end = end
-        commands = [each for each in commands if not is_wire_line(each.text)]
+        commands = [command for command in commands if not is_wire_line(command.text)]
         given = given_commands(commands, (*spec.nodes, *spec.clients))
-        faults = [each for each in given if each.is_fault and not each.recorded.is_request]
-        self.hits = [self._hit_of(each) for each in faults]
+        faults = [command for command in given if command.is_fault and not command.recorded.is_request]
+        self.hits = [self._hit_of(fault) for fault in faults]
         self._asks: list[Ask] = []
-        for each in commands:
-            match parse(each.text):
+        for command in commands:
+            match parse(command.text):
                 case Ask(request) as ask:
                     self._asks.append(ask)
                     if nodes_of(request):
                         self.hits.append(Hit(verb_of(request)))
                 case OnNodes(kind, nodes) if kind in STARTS:  # It may be a repair, or the end of a `for`.
-                    self.hits.append(Hit(kind, *self._by_role(names_in(nodes)), since=each.at, until=each.at))
+                    self.hits.append(Hit(kind, *self._by_role(names_in(nodes)), since=command.at, until=command.at))
 
     def circumstances(self, service: ServiceSpec, part: Production, figures: ServiceFigures | None) -> Circumstances:
         """What of it concerns this service."""

@@ -100,7 +100,11 @@ class _Reader:
         for standing in due:
             expected = self._in_force.ending(standing)
             following = self._commands[place : place + len(expected)]
-            done = [parse(each.text) for each in following if each.at == now and not each.is_request]
+            done = [
+                parse(intervention.text)
+                for intervention in following
+                if intervention.at == now and not intervention.is_request
+            ]
             if not expected:
                 del self._timed[standing]
             elif done == expected:
@@ -113,7 +117,7 @@ class _Reader:
     def _replaced_at(self, earlier: Standing) -> int | None:
         if not isinstance(earlier.command, Partition):
             return None
-        later = (each.at for each in self._in_force if isinstance(each.command, Partition) and each.at > earlier.at)
+        later = (fault.at for fault in self._in_force if isinstance(fault.command, Partition) and fault.at > earlier.at)
         return min(later, default=None)
 
     def _is_repair(self, command: Command, at: int) -> bool:
@@ -121,7 +125,7 @@ class _Reader:
             case SetLoad(factor):
                 return factor == 1
             case OnNodes("restart", nodes):
-                killed = {place[0] for each in self._in_force for kind, place in each.parts if kind in DOWN}
+                killed = {place[0] for fault in self._in_force for kind, place in fault.parts if kind in DOWN}
                 crashed = {halt.node for halt in self._halts if halt.is_down_at(at)}
                 return set(names_in(nodes)) <= killed | crashed
         return all(map(is_repair, faults_of(command)))
@@ -141,7 +145,7 @@ class _Reader:
     def _extends_partition(self, command: Intervention, new_node: str) -> bool:
         if command.typed or command.lasts:
             return False
-        kinds = {kind for each in self._in_force for kind, _ in each.parts}
+        kinds = {kind for fault in self._in_force for kind, _ in fault.parts}
         match parse(command.text):
             case Partition(groups):
                 return faults.Partition in kinds and any(new_node in names_in(group) for group in groups)

@@ -23,9 +23,9 @@ def in_view(session: Session, line: str, service: str) -> str:
     in a file. Any other line comes back unchanged, also one with a mistake.
     """
     roles = (
-        each
-        for each in session.system(service).inspection.roles
-        if each in language().roles and each not in session.world.names
+        role
+        for role in session.system(service).inspection.roles
+        if role in language().roles and role not in session.world.names
     )
     meanings: dict[str, Group] = {role: (InRole(role, service),) for role in roles}
     if (command := read(session, line)) is None:
@@ -86,8 +86,8 @@ def _from_a_live_client(session: Session, ask: Ask) -> Ask:
         return ask
     if not isinstance(usual, Ask) or usual.client != spec.clients[0]:
         return ask
-    service = next(each for each in spec.services if each.name == usual.service)
-    unlike = (*spec.gateways, *(each.client for each in service.special))
+    service = next(candidate for candidate in spec.services if candidate.name == usual.service)
+    unlike = (*spec.gateways, *(override.client for override in service.special))
     clients = (usual.client, *(name for name in spec.clients if name not in unlike))
     live = (name for name in clients if world.machine(name, service.name) is not None and not world.node(name).paused)
     client = next(live, usual.client)

@@ -20,12 +20,12 @@ def is_void(fault: Fault, world: World) -> bool:
         return not world.held and world.network.link(fault.source, fault.target).has(fault)
     match fault:
         case faults.Mute(name) | faults.Deafen(name):
-            ways = ((name, each) if type(fault) is faults.Mute else (each, name) for each in world.names)
+            ways = ((name, peer) if type(fault) is faults.Mute else (peer, name) for peer in world.names)
             return all(is_void(faults.Cut(one, other), world) for one, other in ways if one != other)
         case faults.Partition():
             return bool(parted := _parted(world)) and parted == _parted_by(fault)
         case faults.Heal():
-            return not (world.held or any(each.blocked or each.is_disturbed for each in world.network.links()))
+            return not (world.held or any(link.blocked or link.is_disturbed for link in world.network.links()))
         case faults.Calm():
             return not world.awaits() and is_void(faults.Heal(), world) and all(map(_is_calm, world.nodes.values()))
     return hasattr(fault, "node") and _node_has(world.node(fault.node), fault)
@@ -62,7 +62,7 @@ def _is_calm(node: Node) -> bool:
         return False
     name = node.name
     repairs = faults.Resume(name), faults.MendDisk(name), faults.SlowNode(name, None), faults.Drift(name, 0)
-    return node.up and len(node.machines) == len(node.factories) and all(_node_has(node, each) for each in repairs)
+    return node.up and len(node.machines) == len(node.factories) and all(_node_has(node, repair) for repair in repairs)
 
 
 def why_void(fault: Fault, session: Session) -> str:
@@ -88,7 +88,7 @@ def why_void(fault: Fault, session: Session) -> str:
 def why_clock_is_unread(node: Node) -> str:
     """Why the wall clock of a node that runs all its services makes no difference; empty if it may."""
     machines = node.machines.values()
-    if len(machines) < len(node.factories) or any(isinstance(each, WallClock) for each in machines):
+    if len(machines) < len(node.factories) or any(isinstance(machine, WallClock) for machine in machines):
         return ""
     return f"nothing on {node.name} reads the wall clock"
 
@@ -102,7 +102,7 @@ def condition_of(node: Node) -> str:
 
 def worth_telling(void: Mapping[Fault, object]) -> list[Fault]:
     """Takes `is_void` for each fault of a command. Its links go together, or a cut might seem to be one way only."""
-    return [] if all(void.values()) else [each for each in void if isinstance(each, LinkFault) or not void[each]]
+    return [] if all(void.values()) else [fault for fault in void if isinstance(fault, LinkFault) or not void[fault]]
 
 
 def ends_partition(fault: Fault, world: World) -> bool:

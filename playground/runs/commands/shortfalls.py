@@ -186,7 +186,7 @@ class Shortfalls:
             self._look_for_bridges(command, line)
         if skews := [fault for fault in strikes.void if isinstance(fault, Skew) and fault.offset]:
             self._look_at_clocks(command, skews, line)
-        self._unmet += [each for each in [*self.standing][-1:] if each.command == command and _awaits_packets(each)]
+        self._unmet += [fault for fault in [*self.standing][-1:] if fault.command == command and _awaits_packets(fault)]
 
     def _look_at_clocks(self, command: Command, skews: Sequence[Skew], line: int) -> None:
         """People expect a server's clock to order the writes, but some systems take the time from their clients."""
@@ -217,22 +217,30 @@ class Shortfalls:
 
     def look(self) -> None:
         """See which faults of links have met a packet. Call it before faults end, which removes the evidence."""
-        met = [each for each in self._unmet if each.parts and _has_met(each, self.session.world)]
-        self._has_met |= {each.line for each in met}
-        self._unmet = [each for each in self._unmet if each not in met]
+        met = [fault for fault in self._unmet if fault.parts and _has_met(fault, self.session.world)]
+        self._has_met |= {fault.line for fault in met}
+        self._unmet = [fault for fault in self._unmet if fault not in met]
 
     def so_far(self, with_standing: bool = False) -> list[Shortfall]:
         """In the order of their lines. A fault that is in force may yet meet a packet, unless this is the end."""
         self.look()
-        idle = (each for each in self._unmet if with_standing or not each.parts)
-        untouched = {each.line: _untouched(each) for each in idle if not (each.line and each.line in self._has_met)}
-        found = [each for each in self._found.values() if each.kind != "no effect" or each.line not in untouched]
-        return sorted((*found, *untouched.values(), *self._left_by_heal()), key=lambda each: each.line)
+        idle = (fault for fault in self._unmet if with_standing or not fault.parts)
+        untouched = {
+            fault.line: _untouched(fault) for fault in idle if not (fault.line and fault.line in self._has_met)
+        }
+        found = [
+            warning for warning in self._found.values() if warning.kind != "no effect" or warning.line not in untouched
+        ]
+        return sorted((*found, *untouched.values(), *self._left_by_heal()), key=lambda warning: warning.line)
 
     def _left_by_heal(self) -> Iterator[Shortfall]:
         """A trouble that a later command has ended was left on purpose."""
         line, at, troubles = self._healed
-        left = {name: each for name, each in troubles.items() if trouble_of(self.session.world.node(name)) is each}
+        left = {
+            name: degradation
+            for name, degradation in troubles.items()
+            if trouble_of(self.session.world.node(name)) is degradation
+        }
         down = [name for name, trouble in left.items() if trouble is Trouble.DOWN]
         others = [f"{name} {trouble}" for name, trouble in left.items() if trouble is not Trouble.DOWN]
         clauses = [f"{they(down, 'is', 'are', MOST_NAMED)} still down", *others] if down else others

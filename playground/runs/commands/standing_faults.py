@@ -146,9 +146,9 @@ class StandingFaults:
     def of(cls, session: Session) -> StandingFaults:
         """The faults that the commands of a session have left in force so far."""
         found = cls()
-        for each in session.interventions:
-            if not each.is_request:
-                found.add(parse(each.text), session.world.names, each.at)
+        for intervention in session.interventions:
+            if not intervention.is_request:
+                found.add(parse(intervention.text), session.world.names, intervention.at)
         return found
 
     def __iter__(self) -> Iterator[Standing]:
@@ -172,21 +172,21 @@ class StandingFaults:
                 older.parts.pop(_LOAD, None)
             if not older.parts:
                 older.ended_at = at
-        self._all = [each for each in (*self._all, new) if each.parts]
+        self._all = [fault for fault in (*self._all, new) if fault.parts]
         return new
 
     def take_back(self, standing: Standing) -> list[Command]:
         """Forget this fault. Returns its `ending`, which the caller carries out."""
         commands = self.ending(standing)
         if commands:
-            self._all = [each for each in self._all if each is not standing]
+            self._all = [fault for fault in self._all if fault is not standing]
         return commands
 
     def ending(self, standing: Standing) -> list[Command]:
         """The commands that end this fault, followed by those that restore the others that they end too."""
-        others = [each for each in self._all if each is not standing]
+        others = [fault for fault in self._all if fault is not standing]
         if _LOAD in standing.parts:
-            return [next((each.command for each in reversed(others) if _LOAD in each.parts), SetLoad(1.0))]
+            return [next((fault.command for fault in reversed(others) if _LOAD in fault.parts), SetLoad(1.0))]
         undo = undoing(standing.command)
         if undo is None or (standing.size and not standing.parts):
             return []

@@ -61,7 +61,7 @@ class Topology(NamedTuple):
 def voting(session: Session, services: Iterable[str]) -> ServiceState:
     """The state of the first of these services that needs a quorum, or else of the first."""
     states = [session.state(name) for name in services]
-    return next((each for each in states if each.voters), states[0])
+    return next((state for state in states if state.voters), states[0])
 
 
 class SideLabel(NamedTuple):
@@ -95,7 +95,12 @@ def side_label(state: ServiceState, servers: Names, is_planned: bool = False) ->
 
 def topology_of(world: World, servers: Names, clients: Names, first_servers: Names = ()) -> Topology:
     """Servers that were added to the `first_servers` make no side larger, so that they move none."""
-    links = (link for each in world.network.links_from.values() for link in each.values() if not link.plain)
+    links = (
+        link
+        for outgoing_links in world.network.links_from.values()
+        for link in outgoing_links.values()
+        if not link.plain
+    )
     blocked = frozenset((link.source, link.target) for link in links if link.blocked)
     return arrange(servers, clients, blocked, first_servers)
 
@@ -108,12 +113,12 @@ def arrange(servers: Names, clients: Names, blocked: frozenset[tuple[str, str]],
         return (one, other) not in blocked or (other, one) not in blocked
 
     groups = sorted(_connected(servers, touch), key=lambda group: -len({*group} & {*(first_servers or servers)}))
-    reached = {each: [group for group in groups if any(touch(each, name) for name in group)] for each in clients}
-    sides = tuple(Side(group, tuple(each for each in clients if reached[each] == [group])) for group in groups)
-    in_touch = (Side(group, tuple(each for each in clients if group in reached[each])) for group in groups)
+    reached = {client: [group for group in groups if any(touch(client, name) for name in group)] for client in clients}
+    sides = tuple(Side(group, tuple(client for client in clients if reached[client] == [group])) for group in groups)
+    in_touch = (Side(group, tuple(client for client in clients if group in reached[client])) for group in groups)
     cuts = (cut for side in in_touch for cut in _cuts(side, blocked))
-    shared = tuple(each for each in clients if len(reached[each]) > 1)
-    return Topology(sides, shared, tuple(each for each in clients if not reached[each]), tuple(cuts), servers)
+    shared = tuple(client for client in clients if len(reached[client]) > 1)
+    return Topology(sides, shared, tuple(client for client in clients if not reached[client]), tuple(cuts), servers)
 
 
 def _connected(servers: Names, touch: Callable[[str, str], bool]) -> list[Names]:
@@ -123,9 +128,9 @@ def _connected(servers: Names, touch: Callable[[str, str], bool]) -> list[Names]
     while left:
         found = [left.pop(0)]
         for name in found:  # The list grows while it is walked.
-            found += [each for each in left if touch(name, each)]
-            left = [each for each in left if each not in found]
-        groups.append(tuple(each for each in servers if each in found))
+            found += [peer for peer in left if touch(name, peer)]
+            left = [server for server in left if server not in found]
+        groups.append(tuple(server for server in servers if server in found))
     return groups
 
 
@@ -134,9 +139,9 @@ def _cuts(side: Side, blocked: frozenset[tuple[str, str]]) -> list[Cut]:
     names = (*side.servers, *side.clients)
     found: dict[tuple[Names, bool], list[str]] = {}
     for place, source in enumerate(names):
-        lost = [each for each in names if (source, each) in blocked and not {source, each} <= {*side.clients}]
-        one_way = tuple(each for each in lost if (each, source) not in blocked)
-        both_ways = tuple(each for each in lost if each not in one_way and each in names[place:])
+        lost = [target for target in names if (source, target) in blocked and not {source, target} <= {*side.clients}]
+        one_way = tuple(target for target in lost if (target, source) not in blocked)
+        both_ways = tuple(target for target in lost if target not in one_way and target in names[place:])
         for targets, is_one_way in ((both_ways, False), (one_way, True)):
             if targets:
                 found.setdefault((targets, is_one_way), []).append(source)

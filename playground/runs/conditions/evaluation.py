@@ -80,7 +80,7 @@ def _value(term: Term, inquiry: Inquiry, bound: Bound) -> Value:
     if isinstance(term, Word):
         return _word(term.text, bound)
     if isinstance(term, Call):
-        return inquiry.answer(term.function, [_value(each, inquiry, bound) for each in term.arguments])
+        return inquiry.answer(term.function, [_value(argument, inquiry, bound) for argument in term.arguments])
     if isinstance(term, Constant):
         return term.value
     return _sum(_value(term.left, inquiry, bound), term.sign, _value(term.right, inquiry, bound))
@@ -113,7 +113,7 @@ def _explained(call: Call, value: Value) -> str:
 
 def _why_unhealthy(call: Call, session: Session) -> str:
     """What the state of each service that is not ok says. One word alone would not tell what to wait for."""
-    asked = [each.text for each in call.arguments if isinstance(each, Word)] or list(session.timelines)
+    asked = [argument.text for argument in call.arguments if isinstance(argument, Word)] or list(session.timelines)
     states = {name: session.state(name).status for name in asked}
     unwell = ((name, status.sentence) for name, status in states.items() if status.health is not Health.OK)
     return "".join(f"; {name}: {visible(sentence).removesuffix('.')}" for name, sentence in unwell)

@@ -41,7 +41,7 @@ def _second(inquiry: Subjects) -> SecondRun:
 def _sent(column: int, inquiry: Subjects, service: str, message: str = "") -> int:
     """`column` is 0 for the number of messages and 1 for their bytes."""
     sent = _second(inquiry).traffic.sent[inquiry.service(service)]
-    known = sorted(each.__name__ for each in inquiry.system(service).messaging.types)
+    known = sorted(message_type.__name__ for message_type in inquiry.system(service).messaging.types)
     if message and known and message not in known:
         raise BadInput(no_such(f"{service} message", message, known, known))
     return sum(counts[column] for name, counts in sent.items() if message in ("", name))
@@ -51,9 +51,9 @@ def _requests(inquiry: Subjects, node: str, service: str = "") -> int:
     second = _second(inquiry)
     services = inquiry.services(service)
     if inquiry.node(node) not in inquiry.session.spec.clients:
-        return sum(second.requests[node, each] for each in services)
-    operations = (operation for each in services for operation in second.run.histories[each])
-    return sum(each.client == node for each in operations)
+        return sum(second.requests[node, name] for name in services)
+    operations = (operation for name in services for operation in second.run.histories[name])
+    return sum(operation.client == node for operation in operations)
 
 
 def _run(inquiry: Subjects) -> CheckedSession:
@@ -164,8 +164,8 @@ def _misread(kind: str, inquiry: Subjects, name: str = "") -> int | None:
     name = _service_or_group(inquiry, name)
     is_service = name in inquiry.services()
     services = _run(inquiry).misread(*inquiry.services(name if is_service else ""))
-    found = (each for misread in services.values() for each in misread if each.kind == kind)
-    return sum(each.count for each in found if is_service or name in ("", each.group))
+    found = (anomaly for misread in services.values() for anomaly in misread if anomaly.kind == kind)
+    return sum(anomaly.count for anomaly in found if is_service or name in ("", anomaly.group))
 
 
 def _lost_writes(inquiry: Subjects, service: str = "") -> int | None:

@@ -161,7 +161,9 @@ class _Kinds:
     def _gives(self, term: Term) -> Gives:
         match term:
             case Call(function, arguments):
-                question = question_for(function, [each.text for each in arguments if isinstance(each, Word)])
+                question = question_for(
+                    function, [argument.text for argument in arguments if isinstance(argument, Word)]
+                )
                 if question is None:
                     return NODE if function in language().roles else ANYTHING
                 return question.gives
@@ -178,7 +180,7 @@ class _Kinds:
             return f'; did you mean "{word}({self._service_with(word)})"?'
         if word in self._nodes:
             return f'; did you mean "up({word})"?'
-        return next((f"; usage: {each.form}" for each in language().questions if each.name == word), "")
+        return next((f"; usage: {question.form}" for question in language().questions if question.name == word), "")
 
     def _service_with(self, role: str) -> str:
         return "SERVICE"
@@ -228,10 +230,10 @@ class _Examination(_Kinds):
         if gives.kind != "role":
             return gives.words, gives.kind == "word"
         assert isinstance(asked, Call), "Only a question gives a role."
-        named = [each.text for each in asked.arguments[1:] if isinstance(each, Word)]
+        named = [argument.text for argument in asked.arguments[1:] if isinstance(argument, Word)]
         inquiry = Inquiry(self._session)
         world = self._session.world
-        systems = {each: inquiry.system(each) for each in inquiry.services() if not named or each in named}
+        systems = {service: inquiry.system(service) for service in inquiry.services() if not named or service in named}
         reported = (
             system.inspection.current_role(world, service, node)
             for service, system in systems.items()
@@ -240,21 +242,21 @@ class _Examination(_Kinds):
         )
         declared = (role for system in systems.values() for role in _roles_of(system))
         # People's own code may report any role.
-        is_complete = all(each.name in BUILT_IN and each.name != OWN_CODE for each in systems.values())
+        is_complete = all(system.name in BUILT_IN and system.name != OWN_CODE for system in systems.values())
         return tuple(dict.fromkeys(filter(None, (*declared, *reported)))), is_complete
 
     def _was_written(self, text: str) -> bool:
-        return any(f'"{text}"' in each.text for each in self._session.interventions)
+        return any(f'"{text}"' in intervention.text for intervention in self._session.interventions)
 
     def _service_with(self, role: str) -> str:
         services = self._session.spec.services
-        having = (each for each in services if role in self._session.system(each.name).inspection.roles)
+        having = (service for service in services if role in self._session.system(service.name).inspection.roles)
         return next(having, services[0]).name
 
 
 def _roles_of(system: System) -> tuple[str, ...]:
     """The roles that `role` can give, without the other names that selectors accept for them."""
-    return tuple(each for each in system.inspection.roles if each not in system.inspection.role_aliases)
+    return tuple(role for role in system.inspection.roles if role not in system.inspection.role_aliases)
 
 
 def _text(value: Word | Constant) -> str:
@@ -278,6 +280,6 @@ def _suggestion(text: str, known: tuple[str, ...]) -> str:
 
 def _misspelt(text: str, known: tuple[str, ...]) -> str:
     """The known word that differs only in case or in about one letter; empty if there is none."""
-    similar = {each.lower(): each for each in known if abs(len(each) - len(text)) <= 1}
+    similar = {word.lower(): word for word in known if abs(len(word) - len(text)) <= 1}
     close = get_close_matches(text.lower()[:LONGEST], list(similar), n=1, cutoff=0.8)
     return similar[close[0]] if close else ""

@@ -58,13 +58,13 @@ class Inquiry(Subjects):
 
     def answer(self, function: str, arguments: list[Value]) -> Value:
         """The current answer, or None if there is none. Raises BadInput."""
-        words = [tell(each) for each in arguments]
+        words = [tell(argument) for argument in arguments]
         function = question_meant(function, words, self._kinds)  # The parser may not have known the cluster.
         if function == "count":
             counted = arguments[0]
             return len(counted.names) if isinstance(counted, Nodes) else None
         if function in EXTREMES:
-            numbers = [each for each in arguments if isinstance(each, int | float)]
+            numbers = [argument for argument in arguments if isinstance(argument, int | float)]
             return EXTREMES[function](numbers) if len(numbers) == len(arguments) else None
         question = question_for(function, words)
         if question is None:
@@ -95,8 +95,8 @@ def _is_of_a_system(question: Question) -> bool:
 def _role(inquiry: Inquiry, node: str, service: str = "") -> str | None:
     """The node's role in `service`, or in the first service whose servers have roles."""
     inquiry.node(node)
-    services = [each for each in inquiry.services(service) if inquiry.system(each).inspection.roles]
-    found = (inquiry.system(each).inspection.current_role(inquiry.world, each, node) for each in services)
+    services = [name for name in inquiry.services(service) if inquiry.system(name).inspection.roles]
+    found = (inquiry.system(name).inspection.current_role(inquiry.world, name, node) for name in services)
     return next((role for role in found if role is not None), None)
 
 
@@ -104,7 +104,7 @@ def _term(inquiry: Inquiry, subject: str, service: str = "") -> int | None:
     """The term of a node in `service`, or in its first service with terms; for a service, the newest term."""
     if inquiry.subject(subject) in inquiry.world.names:
         found = [
-            inquiry.system(each).inspection.term(inquiry.world, each, subject) for each in inquiry.services(service)
+            inquiry.system(name).inspection.term(inquiry.world, name, subject) for name in inquiry.services(service)
         ]
         return next((term for term in found if term is not None), None)
     found = [inquiry.system(subject).inspection.term(inquiry.world, subject, name) for name in inquiry.world.names]
@@ -112,7 +112,7 @@ def _term(inquiry: Inquiry, subject: str, service: str = "") -> int | None:
 
 
 def _health(inquiry: Inquiry, service: str = "") -> str:
-    found = (inquiry.session.state(each).status.health for each in inquiry.services(service))
+    found = (inquiry.session.state(name).status.health for name in inquiry.services(service))
     return max(found, key=list(Health).index).value
 
 

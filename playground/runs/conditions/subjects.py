@@ -22,7 +22,7 @@ class Subjects:
         self._meant = meant
         self.session = session
         self.world = session.world
-        self._kinds = {each.name: each.kind for each in session.spec.services}
+        self._kinds = {service.name: service.kind for service in session.spec.services}
 
     def node(self, name: str) -> str:
         """`name`, if there is a node of this name. Raises BadInput."""
@@ -37,7 +37,7 @@ class Subjects:
 
     def first_of(self, services: Iterable[str]) -> str:
         """The one of these that was named, or the first if none was; empty if there is no such service."""
-        return next((each for each in services if self._meant in ("", each)), "")
+        return next((service for service in services if self._meant in ("", service)), "")
 
     def service(self, name: str) -> str:
         """The service of this name, or of this product. Raises BadInput."""

@@ -36,7 +36,9 @@ def unknown_names(step: Step, spec: Spec, given: Collection[str]) -> Iterator[st
     if spec.gateways:  # Real clients and programs choose names of their own.
         return
     for call in _needed(step.condition):
-        question = question_for(call.function, [each.text for each in call.arguments if isinstance(each, Word)])
+        question = question_for(
+            call.function, [argument.text for argument in call.arguments if isinstance(argument, Word)]
+        )
         first = call.arguments[0] if call.arguments else None
         if question is None or not isinstance(first, Word):
             continue
@@ -66,6 +68,8 @@ def _needed(condition: Condition) -> Iterator[Call]:
 
 def declared_names(spec: Spec, what: str) -> tuple[str, ...] | None:
     """The names of this kind that the settings give; None if no service can tell."""
-    answers = (system_of(each.kind).inspection.declared(each, spec.work(each.name), what) for each in spec.services)
+    answers = (
+        system_of(service.kind).inspection.declared(service, spec.work(service.name), what) for service in spec.services
+    )
     found = [names for names in answers if names is not None]
     return tuple(dict.fromkeys(name for names in found for name in names)) if found else None

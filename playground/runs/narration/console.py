@@ -116,7 +116,7 @@ def _single(situation: Situation, line: str, do: Do, leaving: Sequence[str] = ()
     if isinstance(done, Ask):
         return Answer("\n".join((_request(situation, done), *_about_request(situation, typed, done, before))))
     text = " ".join((_fault(situation, typed, done, before, strikes.void), *_side_effects(strikes)))
-    remarks = (_remark(situation, each) for each in shortfalls.so_far() if each.kind not in ANSWERED)
+    remarks = (_remark(situation, warning) for warning in shortfalls.so_far() if warning.kind not in ANSWERED)
     return Answer("\n".join((text, *_about_fault(situation, typed, done), *remarks)), _is_void(done, strikes.void))
 
 
@@ -149,15 +149,15 @@ def offer(situation: Situation, purpose: str, line: str) -> str:
 
 
 def _is_void(done: Command, void: dict[Fault, str]) -> bool:
-    return bool(faults_of(done)) and not worth_telling({each: void.get(each) for each in faults_of(done)})
+    return bool(faults_of(done)) and not worth_telling({fault: void.get(fault) for fault in faults_of(done)})
 
 
 def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str], void: dict[Fault, str]) -> str:
-    faults = worth_telling({each: void.get(each) for each in faults_of(done)})
+    faults = worth_telling({fault: void.get(fault) for fault in faults_of(done)})
     if _is_void(done, void):
         names = names_in(done.nodes) if isinstance(done, OnNodes) else ()
         way = offer(situation, f"start {'them' if names[1:] else 'it'} again", f"restart {' '.join(names)}")
-        return f"{UNCHANGED}: {listed(list(dict.fromkeys(void[each] for each in faults_of(done))), ALL)}.{way}"
+        return f"{UNCHANGED}: {listed(list(dict.fromkeys(void[fault] for fault in faults_of(done))), ALL)}.{way}"
     if isinstance(done, OnLinks):
         names = names_in(done.sources)
         is_whole = {*names, *names_in(done.targets)} == set(situation.session.world.names)
@@ -167,7 +167,7 @@ def _fault(situation: Situation, typed: Command, done: Command, before: dict[str
             return f"Done: {command_clause(typed, Naming(situation.services))}."
     if isinstance(done, OnPoint | SetLoad):
         return f"Done: {command_clause(done, Naming(situation.services))}."
-    text = " ".join(each.text for each in action_lines(0, faults, situation.servers))
+    text = " ".join(line.text for line in action_lines(0, faults, situation.servers))
     is_restart = isinstance(done, OnNodes) and done.fault == "restart"
     if is_restart and (up := [name for name in names_in(concerned(done)) if before[name] != "down"]):
         text += f" That killed {listed(up, ALL)} first, which {'were' if up[1:] else 'was'} up."
@@ -178,10 +178,10 @@ def _role(situation: Situation, typed: Command, done: Command) -> str:
     """Which service's leader it was, if the line has asked for one."""
     if not (isinstance(typed, OnNodes) and isinstance(done, OnNodes) and len(done.nodes) == 1):
         return ""
-    who = next((each for each in typed.nodes if isinstance(each, InRole)), None)
+    who = next((selector for selector in typed.nodes if isinstance(selector, InRole)), None)
     if who is None and Named("leader") in typed.nodes and "leader" not in situation.machines:
-        having = (each.name for each in situation.session.spec.services)
-        service = next((each for each in having if "leader" in situation.session.system(each).inspection.roles), "")
+        having = (service.name for service in situation.session.spec.services)
+        service = next((name for name in having if "leader" in situation.session.system(name).inspection.roles), "")
         who = InRole("leader", service) if service else None
     return f" It was {Naming([who.service]).who(who)} of {situation.title(who.service)}." if who else ""
 
@@ -250,7 +250,7 @@ def _addition(situation: Situation, ask: Ask, do: Do) -> Iterator[str]:
     else:
         yield f"Started {node}."
     yield from _sent(situation, asked, f"to give {node} its share")
-    yield from (_remark(situation, each) for each in _outside(situation, node))
+    yield from (_remark(situation, warning) for warning in _outside(situation, node))
 
 
 def _outside(situation: Situation, node: str) -> Iterator[Shortfall]:
@@ -265,7 +265,7 @@ def _outside(situation: Situation, node: str) -> Iterator[Shortfall]:
 
 def _sent(situation: Situation, commands: Sequence[Command], purpose: str) -> Iterator[str]:
     """How many of the commands are requests to each service."""
-    asks = [each for each in commands if isinstance(each, Ask)]
+    asks = [command for command in commands if isinstance(command, Ask)]
     of_voters = [ask for ask in asks if service_to_change(situation.session.spec, ask)]
     yield from (_request(situation, ask) for ask in of_voters)
     counts = Counter(ask.service or "" for ask in asks if ask not in of_voters)
@@ -279,7 +279,7 @@ def _removal(situation: Situation, removed: Done, do: Do, leaving: Sequence[str]
     (node,) = names_in(removed.nodes)
     asked = [parse(do(line).text) for line in after_removal(session, removed, leaving)]
     yield from _sent(situation, asked, f"to move data away from {node}")
-    yield from (_remark(situation, each) for each in kept_by(session, node))
+    yield from (_remark(situation, warning) for warning in kept_by(session, node))
 
 
 def _about_request(situation: Situation, typed: Command, done: Ask, before: dict[str, str]) -> Iterator[str]:
@@ -287,7 +287,7 @@ def _about_request(situation: Situation, typed: Command, done: Ask, before: dict
     verb = verb_of(done.request)
     title = situation.title(service)
     nodes = names_in(nodes_of(done.request))
-    others = [situation.title(each) for each in situation.services if each != service]
+    others = [situation.title(name) for name in situation.services if name != service]
     where = "" if service in situation.tiles else ", whose tile is not on the screen"
     is_diverted = service != situation.service and not (isinstance(typed, Ask) and typed.service)
     is_refused = situation.session.system(situation.service).refuses(done, situation.service)

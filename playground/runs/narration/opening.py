@@ -77,20 +77,20 @@ class _Rehearsal:
             acts = session.interventions[seen:]
             if serving_since is None and self._is_serving():
                 serving_since = now
-            if long := next((each for each in acts if _verb(each) in LONG and serving_since is None), None):
+            if long := next((command for command in acts if _verb(command) in LONG and serving_since is None), None):
                 return self._during(long)
             if now and acts and (serving_since is not None or any(map(_is_plot, acts))):
                 is_about_the_start = serving_since is None and any(map(_is_plot, self._at_zero))
                 return min(now - 1, self._first_message or now) if is_about_the_start else now - 1
             if was_playing and script.next_at() is None and now:  # It must not open on its end.
-                return max(0, max((each.at for each in session.interventions), default=0) - 1) or now // 2
+                return max(0, max((command.at for command in session.interventions), default=0) - 1) or now // 2
             if serving_since is not None and session.world.turns > MOST_TURNS:
                 break
         return session.world.now if serving_since is not None else WARM
 
     @property
     def _at_zero(self) -> list[Intervention]:
-        return [each for each in self.session.interventions if not each.at]
+        return [command for command in self.session.interventions if not command.at]
 
     def _go_on(self) -> None:
         world = self.session.world

@@ -117,15 +117,15 @@ def _commands(script: Script, commands: Sequence[Given], end: int, is_random: bo
     session = script.session
     session.answers.look(session.world)
     ids = session.answers.ids_by_place()
-    typed = {each.request_id for each in script.asked}
-    asks = {each: parse(each.recorded.text) for each in commands if each.recorded.is_request}
+    typed = {request.request_id for request in script.asked}
+    asks = {command: parse(command.recorded.text) for command in commands if command.recorded.is_request}
     has_one_client = len({ask.client for ask in asks.values() if isinstance(ask, Ask)}) == 1
     for given in commands:
         at = given.recorded.at
         # `add node` is a request to each service, and any of them may refuse it.
         places = range(given.place, given.place + 1 + len(given.further))
         replies = [_reply(session, ids[place], at, end) for place in places if place in ids]
-        reply = min(replies, key=lambda each: each.is_success, default=None)
+        reply = min(replies, key=lambda response: response.is_success, default=None)
         if has_span(given):
             span = span_of(given, end)
             is_own = not is_random or ids.get(given.place) in typed

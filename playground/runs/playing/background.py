@@ -23,13 +23,13 @@ def in_background(
         return ()
     spec = scenario.spec
     usual = named_cluster(scenario.cluster, scenario.where)
-    lines = (*(write_step(line.step) for line in scenario.lines), *(each.text for each in commands))
+    lines = (*(write_step(line.step) for line in scenario.lines), *(command.text for command in commands))
     named = {word for line in lines for word in words_in(line)}
     troubled = {check.service for check in checks if not check.holds}
     unchanged = (
-        each.name
-        for each in usual.services[TILES:]
-        if each in spec.services[TILES:] and spec.work(each.name) == usual.work(each.name)
+        service.name
+        for service in usual.services[TILES:]
+        if service in spec.services[TILES:] and spec.work(service.name) == usual.work(service.name)
     )
     return tuple(name for name in unchanged if name not in named | troubled)
 
@@ -44,6 +44,6 @@ def without_background(result: RunResult) -> RunResult:
         result,
         figures=figures,
         overview=replace(result.overview, figures=figures, experiences=experiences),
-        shortfalls=tuple(each for each in result.shortfalls if each.service not in result.background),
+        shortfalls=tuple(warning for warning in result.shortfalls if warning.service not in result.background),
         sections=tuple(section for section in result.sections if section.service in figures),
     )

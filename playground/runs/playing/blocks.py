@@ -42,7 +42,7 @@ class _Call(NamedTuple):
         if frame.f_code is not self.code:
             return False
         since = self.code.co_code[self.offset + 2 : frame.f_lasti + 2 : 2]
-        return [each for each in since if each != opmap["CACHE"]] == [opmap["POP_TOP"]]
+        return [opcode for opcode in since if opcode != opmap["CACHE"]] == [opmap["POP_TOP"]]
 
 
 class BlockUse:
@@ -81,7 +81,7 @@ class WatchedBlock(AbstractAsyncContextManager[T]):
         ]
         self._use = use or BlockUse()
         if self._use.first is None:
-            self._use.first = self._warning, next(each for each in self._calls if not each.is_ours)
+            self._use.first = self._warning, next(caller for caller in self._calls if not caller.is_ours)
 
     async def __aenter__(self) -> T:
         self._is_used = True
@@ -115,7 +115,7 @@ def block(function: Callable[P, AsyncIterator[T]]) -> Callable[P, WatchedBlock[T
 
     @wraps(function)
     def make_block(*arguments: P.args, **keywords: P.kwargs) -> WatchedBlock[T]:
-        texts = ", ".join(repr(each) for each in arguments if isinstance(each, str))
+        texts = ", ".join(repr(argument) for argument in arguments if isinstance(argument, str))
         use = getattr(arguments[0], "_block_use", None) if arguments else None
         return WatchedBlock(make_manager(*arguments, **keywords), f"{function.__name__}({texts})", use)
 

@@ -44,7 +44,11 @@ class ProgramWatcher:
     def _look(self) -> None:
         machines = (machine for node in self._world.nodes.values() for machine in node.machines.values())
         known = self._gateways
-        known += [each for each in machines if hasattr(each, "experiences") and not any(each is one for one in known)]
+        known += [
+            machine
+            for machine in machines
+            if hasattr(machine, "experiences") and not any(machine is one for one in known)
+        ]
 
     def gateways(self) -> list[Any]:
         self._look()
@@ -52,12 +56,12 @@ class ProgramWatcher:
 
     def gap(self, result: RunResult) -> Remark | None:
         """A request that is not simulated, and may be why the programs have failed."""
-        is_blamed = any(each.verdict != "pass" and each.service in ("", *self._services) for each in result.checks)
+        is_blamed = any(check.verdict != "pass" and check.service in ("", *self._services) for check in result.checks)
         return _first_gap(self.gateways()) if is_blamed and self._services else None
 
     def clients(self) -> list[Any]:
         """What each client has gone through."""
-        return [client for each in self.gateways() for client in each.experiences.values()]
+        return [client for gateway in self.gateways() for client in gateway.experiences.values()]
 
 
 def refuse_gaps(gateways: Iterable[Any], failure: str) -> None:
@@ -99,19 +103,21 @@ def evidence_of(
     end = run.session.world.now
     healed_at = run.recording_before_settling.until
     if real:
-        operations = [each for each in operations if each.client in real]
+        operations = [operation for operation in operations if operation.client in real]
         which = " of real clients"
-    elif any((each.invoked_at or 0) + FAIR_TIME <= healed_at for each in operations):
-        operations = [each for each in operations if (each.invoked_at or 0) <= healed_at]
+    elif any((operation.invoked_at or 0) + FAIR_TIME <= healed_at for operation in operations):
+        operations = [operation for operation in operations if (operation.invoked_at or 0) <= healed_at]
         which = " before the recovery phase"
         end = healed_at
     requests = len(operations)
-    succeeded = sum(each.outcome in ("ok", "refused") and (each.ended_at or 0) <= end for each in operations)
+    succeeded = sum(
+        operation.outcome in ("ok", "refused") and (operation.ended_at or 0) <= end for operation in operations
+    )
     if not requests:  # A history has only the requests that its checks can use.
         clients = list(result.clients) or programs.clients()
-        requests = sum(each.requests for each in clients)
-        succeeded = max(0, requests - sum(each.failures for each in clients))
-    has_adapter = any(run.session.system(each.name).adapter for each in spec.services)
+        requests = sum(client.requests for client in clients)
+        succeeded = max(0, requests - sum(client.failures for client in clients))
+    has_adapter = any(run.session.system(service.name).adapter for service in spec.services)
     wants_work = has_adapter if real else bool(busy_clients(spec))
     wants_faults = wants_faults or run.scenario.chaos is not None
     evidence = Evidence(tuple(counts.items()), requests, succeeded, wants_faults, wants_work, which, runs=1)
@@ -125,8 +131,8 @@ def evidence_of(
 
 def _real_nodes(spec: Spec) -> set[str]:
     """The nodes of programs, and the gateways of real clients if no workload runs beside them."""
-    services = [each for each in spec.services if each.name in program_services(spec)]
-    nodes = {client.client for each in services for client in each.special}
+    services = [service for service in spec.services if service.name in program_services(spec)]
+    nodes = {client.client for service in services for client in service.special}
     if services and not busy_clients(spec):
         return {*nodes, *spec.nodes}
     return {*spec.gateways} if not busy_clients(spec) else set()

@@ -56,7 +56,7 @@ class FaultBlocks:
     def _end(self, own: Standing) -> None:
         self._catch_up()
         # A script would restart such a node and kill it again, and the node would act in between.
-        for part in [each for each in own.parts if self._is_kept(each, besides=own)]:
+        for part in [component for component in own.parts if self._is_kept(component, besides=own)]:
             del own.parts[part]
         with restarting_halted(self._session, "the end of the block"):
             for command in self._standing.take_back(own):
@@ -69,15 +69,15 @@ class FaultBlocks:
         if kind not in (*DOWN, faults.Pause, faults.StopService):
             return False
         alike = DOWN if kind in DOWN else (kind,)
-        others = (each for each in self._standing if each is not besides)
-        return any((each, place) in other.parts for other in others for each in alike)
+        others = (fault for fault in self._standing if fault is not besides)
+        return any((kind, place) in other.parts for other in others for kind in alike)
 
     def _catch_up(self) -> None:
         """Take note of the commands that came from elsewhere: from calls, scripts and random faults."""
         session = self._session
-        for each in session.interventions[self._known :]:
-            if not each.is_request:
-                self._standing.add(parse(each.text), session.world.names, each.at)
+        for command in session.interventions[self._known :]:
+            if not command.is_request:
+                self._standing.add(parse(command.text), session.world.names, command.at)
         self._known = len(session.interventions)
 
     def share_with(self, script: Script) -> None:

@@ -31,7 +31,9 @@ class Variant(NamedTuple):
         """The run, which has ended, without these of its `fault_spans`."""
         recording = run.recording_before_settling
         given = run.given_commands()
-        kept = (each for each in given if not (has_span(each) and span_of(each, recording.until) in without))
+        kept = (
+            command for command in given if not (has_span(command) and span_of(command, recording.until) in without)
+        )
         return cls(recording.first(0), tuple(kept), run.scenario.expect.settle)
 
     def play(self) -> tuple[Run, list[Intervention]]:
@@ -100,7 +102,7 @@ class _Player:
                 self._session.do(command, WHERE)
 
     def _ask(self, given: Given) -> None:
-        requests = [each for each in given.further if each.is_request]
+        requests = [command for command in given.further if command.is_request]
         was_behind_wall = len(requests) < len(given.further)
         wall = list(behind_the_wall(self._session, added_node(given.recorded))) if was_behind_wall else []
         self._session.repeat(given.recorded, WHERE)

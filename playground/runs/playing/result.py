@@ -111,7 +111,7 @@ class RunResult(Record, frozen=True):
     @property
     def assumptions(self) -> list[Shortfall]:
         """The remarks that stand beside the verdict."""
-        return [each for each in self.shortfalls if each.is_assumption]
+        return [warning for warning in self.shortfalls if warning.is_assumption]
 
     @property
     def excused(self) -> list[str]:

@@ -170,7 +170,7 @@ def _client_node(session: Session, node: str) -> str:
 
 def _service(session: Session, kind: str, wanted: str | None) -> str:
     """The wanted service, or else the first one of this kind."""
-    names = [each.name for each in session.spec.services if each.kind == kind]
+    names = [service.name for service in session.spec.services if service.kind == kind]
     if not names:
         raise BadInput(f'this cluster runs no {kind}; give it services=["{kind}"]')
     if wanted is not None and wanted not in names:

@@ -88,7 +88,7 @@ class _SettlePhase:
         self._session = session
         self._world = session.world
         self._allowed = allowed
-        self._checking = {each.name: session.system(each.name).checking for each in session.spec.services}
+        self._checking = {service.name: session.system(service.name).checking for service in session.spec.services}
         self._repair = max(checking.repair_time(self._world, name) for name, checking in self._checking.items())
         self._began = self._measure_at = self._world.now
         self.deadlines: dict[str, Deadline] = {}
@@ -148,7 +148,7 @@ class _SettlePhase:
     def _grant_overtime(self, name: str) -> None:
         """Ease the load, and put the deadline off. That happens a second time only if the load was still noticeable."""
         settling = self._waiting[name]
-        service = next(each for each in self._session.spec.services if each.name == name)
+        service = next(service for service in self._session.spec.services if service.name == name)
         service = under_load(self._session.spec, service)
         has_own_time = isinstance(settling, WithOvertime)
         # Without a workload there is nothing to ease, and users' servers must recover under their load.
@@ -198,8 +198,10 @@ def with_core(liveness: CheckResult, faults: Watchful, histories: Mapping[str, S
     until = faults.core_time.stop
     core = f"while only {' '.join(faults.core)} were healthy, for {CORE_TIMEOUTS} election timeouts"
     for service, operations in histories.items():
-        done = (each for each in operations if each.outcome == "ok" and (each.ended_at or 0) <= until)
-        if not any((each.invoked_at or 0) in faults.core_time for each in done):
+        done = (
+            operation for operation in operations if operation.outcome == "ok" and (operation.ended_at or 0) <= until
+        )
+        if not any((operation.invoked_at or 0) in faults.core_time for operation in done):
             sentence = f"{service} served no clients {core}"
             finding = Finding(sentence, until, faults.core, which=IDLE_CORE)
             return CheckResult(LIVENESS, "fail", sentence, (finding,), rule=LIVENESS)

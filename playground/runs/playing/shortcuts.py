@@ -65,7 +65,8 @@ class Steadiness:
         self._with_stale_reads = {service for service, weakness in _weaknesses(scenario) if not weakness.checks}
         is_announced = fault.kind in (NO_FAULT.kind, SHUT_DOWN)
         times = (
-            session.system(each.name).fault_model.adjustment_time(each, is_announced) for each in session.spec.services
+            session.system(service.name).fault_model.adjustment_time(service, is_announced)
+            for service in session.spec.services
         )
         self._earliest = session.world.now + max(times)
         self._steady = max(STEADY, *(PAUSE * meter.patience for meter in meters.values()))
@@ -90,7 +91,7 @@ class Steadiness:
         """What stays down, or else how many requests have suffered. None if more is to come."""
         meter = self._meters[service]
         if meter.stoppages:
-            return meter.stoppages if all(each.lack for each in meter.stoppages) else None
+            return meter.stoppages if all(unavailability.lack for unavailability in meter.stoppages) else None
         # Clients can stay with a silent server, or go back to it, until the last of their timeouts.
         if self._fault.is_silent or service in self._with_stale_reads:
             return None

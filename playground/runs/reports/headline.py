@@ -38,7 +38,7 @@ def headline(result: RunResult) -> str:
 def _with_load(services: Sequence[ServiceFigures], sentences: str) -> str:
     """The load comes first, unless data is lost or something stays down."""
     load = load_headline(services)
-    is_graver = any(_losses(services)) or (_harm(services) and not any(each.overloads for each in services))
+    is_graver = any(_losses(services)) or (_harm(services) and not any(service.overloads for service in services))
     return f"{sentences} {load}".strip() if is_graver else f"{load} {sentences}".strip()
 
 
@@ -77,9 +77,9 @@ def headline_so_far(overview: Overview) -> str:
 def _recovery_and_moves(overview: Overview, moved: str) -> str:
     """If clients have noticed nothing, what has moved is the news of the run, and so it comes first."""
     sentences = [_recovery(overview), moved]
-    services = [each for each in overview.figures.values() if each.requests]
-    had_outage = any(each.longest_outage or _had_unasked_outage(each) for each in services)
-    if not had_outage and any(each.overloads for each in services):  # "No outage" would sound like good news.
+    services = [service for service in overview.figures.values() if service.requests]
+    had_outage = any(service.longest_outage or _had_unasked_outage(service) for service in services)
+    if not had_outage and any(service.overloads for service in services):  # "No outage" would sound like good news.
         others = _further_harm(services, 0)
         sentences[0] = _sentence(together(others)) if others else ""
     elif not had_outage and not _further_harm(services, 0):
@@ -118,30 +118,34 @@ def broken_checks(result: RunResult) -> list[CheckResult]:
 
 
 def _stale_reads(result: RunResult) -> str:
-    stale = _total(list(result.figures.values()), lambda each: each.stale_reads, "stale read")
+    stale = _total(list(result.figures.values()), lambda service: service.stale_reads, "stale read")
     return f"Clients got {stale}." if stale else ""
 
 
 def _overload(result: RunResult) -> str:
     """A slow processor fails requests everywhere, so the few shards that count as down would understate it."""
     clauses = [
-        f"{each.title} was overloaded, and {each.failed:,} of its {counted(each.requests, 'request')} failed"
-        for each in result.figures.values()
-        if each.hindrance and each.failed and not each.overloads
+        f"{service.title} was overloaded, and {service.failed:,} of its {counted(service.requests, 'request')} failed"
+        for service in result.figures.values()
+        if service.hindrance and service.failed and not service.overloads
     ]
     return _sentence("; ".join(clauses)) if clauses else ""
 
 
 def _noticed(result: RunResult) -> list[tuple[str, str, int]]:
     """The harm by design that clients can notice, each kind once, as its service, its noun and its count."""
-    harms = ((each.service, *harm) for each in result.by_design if each.is_accepted for harm in each.harm.items())
+    harms = (
+        (finding.service, *harm) for finding in result.by_design if finding.is_accepted for harm in finding.harm.items()
+    )
     return [(service, noun, count) for service, noun, count in dict.fromkeys(harms) if noun in HARMS.values()]
 
 
 def _nothing_lost(result: RunResult) -> str:
     """A check of the servers' own state can fail although the clients have lost nothing."""
-    lost = [result.figures[each.service].lost_writes for each in result.by_design if each.service in result.figures]
-    if not lost or _noticed(result) or any(each.lost_writes for each in result.figures.values()):
+    lost = [
+        result.figures[finding.service].lost_writes for finding in result.by_design if finding.service in result.figures
+    ]
+    if not lost or _noticed(result) or any(service.lost_writes for service in result.figures.values()):
         return ""
     return "No write is known to be lost." if None in lost else "No write was lost."
 
@@ -151,7 +155,7 @@ def _allowed(result: RunResult) -> str:
     harms = _noticed(result)
     if any(noun == HANGING for _, noun, _ in harms):
         return "that harm is"
-    if any(each.lost_writes for each in result.figures.values()):
+    if any(service.lost_writes for service in result.figures.values()):
         return "that loss is"
     if not harms:
         return "what its checks found is"
@@ -162,7 +166,9 @@ def _allowed(result: RunResult) -> str:
 
 def lasting_harm(result: RunResult) -> str:
     """The `_lasting_damage`, or else the overloads that clients still feel at the last step."""
-    felt = [each for each in result.figures.values() if each.is_lower_bound("overloaded_for") and each.waiting]
+    felt = [
+        service for service in result.figures.values() if service.is_lower_bound("overloaded_for") and service.waiting
+    ]
     return _lasting_damage(result) or load_headline(felt)
 
 
@@ -183,9 +189,9 @@ def _sentence(clause: str) -> str:
 
 
 def _losses(services: Sequence[ServiceFigures]) -> Iterator[str]:
-    if lost := _total(services, lambda each: each.lost_writes, "acknowledged write"):
+    if lost := _total(services, lambda service: service.lost_writes, "acknowledged write"):
         yield f"data is lost: {lost}"
-    if missed := _total(services, lambda each: each.never_read, "record"):
+    if missed := _total(services, lambda service: service.never_read, "record"):
         yield f"consumers never get {missed}"
 
 
@@ -215,22 +221,24 @@ def _down(services: Sequence[ServiceFigures]) -> Iterator[str]:
 
 def _what_is_down(figures: ServiceFigures) -> Iterator[tuple[str, bool]]:
     """Each in words, and whether these are a plural."""
-    periods = [each for each in figures.periods if each.lasts and not each.client]
+    periods = [period for period in figures.periods if period.lasts and not period.client]
     if not periods:
-        stayed = (each for each in figures.further_stoppages if each in figures.stayed_down)
-        for each in stayed:
-            whose = "new clients' " if each.has_fenced_leader else ""
-            yield f"{whose}{what_stopped(each, figures.shard_noun)} in {figures.title}", True
+        stayed = (
+            unavailability for unavailability in figures.further_stoppages if unavailability in figures.stayed_down
+        )
+        for unavailability in stayed:
+            whose = "new clients' " if unavailability.has_fenced_leader else ""
+            yield f"{whose}{what_stopped(unavailability, figures.shard_noun)} in {figures.title}", True
         return
-    count = len({shard for each in periods for shard in each.shards})
-    total = max(each.shard_count for each in periods)
-    is_part = all(each.shards for each in periods) and count < total
+    count = len({shard for period in periods for shard in period.shards})
+    total = max(period.shard_count for period in periods)
+    is_part = all(period.shards for period in periods) and count < total
     place = f"{count:,} of {figures.title}'s {counted(total, figures.shard_noun)}" if is_part else figures.title
-    if is_part and any(each.has_all_asked and not each.only for each in periods):
+    if is_part and any(period.has_all_asked and not period.only for period in periods):
         # A count would suggest that the others are served.
         yield f"every {figures.shard_noun} that clients ask for in {figures.title}", False
         return
-    kinds = {each.only for each in periods if is_part or not each.shards} or {each.only for each in periods}
+    kinds = {period.only for period in periods if is_part or not period.shards} or {period.only for period in periods}
     if kinds == {"reads"}:
         yield f"reads from {place}", True
     elif kinds == {"writes"}:
@@ -240,7 +248,9 @@ def _what_is_down(figures: ServiceFigures) -> Iterator[tuple[str, bool]]:
 
 
 def _unserved(services: Sequence[ServiceFigures]) -> Iterator[str]:
-    stranded = [(each, service.title) for service in services for each in service.periods if each.lasts and each.client]
+    stranded = [
+        (period, service.title) for service in services for period in service.periods if period.lasts and period.client
+    ]
     if stranded:
         clients = sorted({period.client for period, _ in stranded})
         titles = list(dict.fromkeys(title for _, title in stranded))
@@ -255,12 +265,12 @@ def _behind(services: Sequence[ServiceFigures]) -> Iterator[str]:
 
 def _recovery(overview: Overview) -> str:
     """How a run without lasting harm has gone."""
-    services = [each for each in overview.figures.values() if each.requests]
-    if all(each.longest_outage is None for each in services):
+    services = [service for service in overview.figures.values() if service.requests]
+    if all(service.longest_outage is None for service in services):
         return "No outage was measured."
-    outages = [_longest_outage(overview, name) for name, each in overview.figures.items() if each.requests]
+    outages = [_longest_outage(overview, name) for name, service in overview.figures.items() if service.requests]
     longest = max(length for length, _ in outages)
-    is_start_left_out = longest < max(each.longest_outage or 0 for each in services)
+    is_start_left_out = longest < max(service.longest_outage or 0 for service in services)
     when = " after the start" if is_start_left_out else ""
     if longest:
         text = f"The longest outage{when} lasted {_outage_by_system(services, outages)}. Nothing is down at the end"
@@ -269,7 +279,7 @@ def _recovery(overview: Overview) -> str:
         text += when
 
     of_client = client_by_system(services)
-    of_failures = "" if any(each.overloads for each in services) else failures_by_fault(overview)
+    of_failures = "" if any(service.overloads for service in services) else failures_by_fault(overview)
     if others := _further_harm(services, longest, with_clients=not of_client, with_failures=not of_failures):
         text += f", but {together(others)}"
     return " ".join(filter(None, (of_client, of_failures, f"{text}.")))
@@ -294,22 +304,22 @@ def _further_harm(
 ) -> list[str]:
     """A clause for each harm beside the `longest` outage."""
     others = []
-    clients = sorted({client for each in services for client in each.cut_off})
+    clients = sorted({client for service in services for client in service.cut_off})
     if clients and with_clients:
-        own = [period for each in services for period in each.periods if period.client]
+        own = [period for service in services for period in service.periods if period.client]
         if own and all(period.pauses for period in own):
             others.append(f"{few_listed(clients)} got late answers")
         else:
             others.append(f"{they(clients, 'was', 'were')} not served for a time")
-    failed = sum(each.failed for each in services if not each.overloads)
+    failed = sum(service.failed for service in services if not service.overloads)
     if failed and with_failures:
         others.append(f"{counted(failed, 'request')} failed")
-    if waiting := sum(each.waiting for each in services if not each.overloads):
+    if waiting := sum(service.waiting for service in services if not service.overloads):
         others.append(f"{counted(waiting, 'request')} had no answer yet")
-    unread = max((each.unread_for or 0 for each in services), default=0)
+    unread = max((service.unread_for or 0 for service in services), default=0)
     if unread - longest >= LONG_UNREAD:
         others.append(f"consumer lag reached {lasting(unread)}")
-    if any(shortage.is_open for each in services for shortage in each.shortages):
+    if any(shortage.is_open for service in services for shortage in service.shortages):
         others.append("some data is still under-replicated")
     return others
 
@@ -319,7 +329,7 @@ def _longest_outage(overview: Overview, service: str) -> tuple[int, str]:
     figures = overview.figures[service]
     if figures.outage and not figures.outage.is_open and overview.is_down_at_start(service):
         started = min([figures.outage.until, *(fault.since for fault in overview.faults)])
-        later = max(each.overlap(started, overview.until) for each in overview.experiences[service].outages)
+        later = max(outage.overlap(started, overview.until) for outage in overview.experiences[service].outages)
         return later if later >= PATIENCE else 0, ""
     peak = figures.peak
     extent = extent_of(peak, figures.shard_noun) if peak and (peak.shards or peak.only) else ""

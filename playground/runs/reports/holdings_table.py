@@ -61,7 +61,7 @@ def developments(services: Mapping[str, ServiceFigures], only_changed: bool = Tr
         for shares in figures.holdings
         if shares.is_worth_a_row
     )
-    return [each for each in found if each.has_changed or each.has_idle_consumers or not only_changed]
+    return [change for change in found if change.has_changed or change.has_idle_consumers or not only_changed]
 
 
 def holdings_tables(found: Sequence[Development], width: int) -> Iterator[list[tuple[str, ...]]]:
@@ -69,8 +69,8 @@ def holdings_tables(found: Sequence[Development], width: int) -> Iterator[list[t
 
     The nodes are its columns if they fit, or else its rows. Too many nodes give only the extremes.
     """
-    servers = [each for each in found if not each.after.group]
-    consumers = [each for each in found if each.after.group]
+    servers = [change for change in found if not change.after.group]
+    consumers = [change for change in found if change.after.group]
     for own, heading in ((servers, HEADING), (consumers, "assignment")):
         if own:
             yield _fitting_table(own, heading, width)
@@ -82,43 +82,43 @@ def _fitting_table(found: Sequence[Development], heading: str, width: int) -> li
     needed = sum(max(map(len, column)) + GAP for column in columns) - GAP
     if needed <= width:
         return rows
-    if len({name for each in found for name in each.nodes}) > MOST_ROWS:
+    if len({name for change in found for name in change.nodes}) > MOST_ROWS:
         return _extremes(found, heading)
     return [column for column in columns if any(column)]
 
 
 def _by_node(found: Sequence[Development], heading: str) -> list[tuple[str, ...]]:
-    nodes = list(dict.fromkeys(name for each in found for name in each.nodes))
-    down = {name for each in found for name in each.after.down}
+    nodes = list(dict.fromkeys(name for change in found for name in change.nodes))
+    down = {name for change in found for name in change.after.down}
     rows = [(heading, *(f"{name} down" if name in down else name for name in nodes), _ratio_heading(found))]
-    for each in found:
-        cells = (change_of(each, name) if name in each.nodes else "-" for name in nodes)
-        rows.append((each.label, *cells, _ratio(each)))
+    for change in found:
+        cells = (change_of(change, name) if name in change.nodes else "-" for name in nodes)
+        rows.append((change.label, *cells, _ratio(change)))
     return rows
 
 
 def _extremes(found: Sequence[Development], heading: str) -> list[tuple[str, ...]]:
     rows: list[tuple[str, ...]] = [(heading, "nodes", "fewest", "most", _ratio_heading(found))]
-    for each in found:
-        counts = each.after.counts
+    for change in found:
+        counts = change.after.counts
         ends = (min(counts, key=counts.__getitem__), max(counts, key=counts.__getitem__))
-        cells = (f"{name}: {change_of(each, name)}" for name in ends)
-        rows.append((each.label, _change(len(each.before.counts), len(counts)), *cells, _ratio(each)))
+        cells = (f"{name}: {change_of(change, name)}" for name in ends)
+        rows.append((change.label, _change(len(change.before.counts), len(counts)), *cells, _ratio(change)))
     return rows
 
 
 def _ratio_heading(found: Iterable[Development]) -> str:
-    return "max/mean" if any(each.after.kind.has_imbalance for each in found) else ""
+    return "max/mean" if any(change.after.kind.has_imbalance for change in found) else ""
 
 
-def _ratio(each: Development) -> str:
-    after = each.after.imbalance or 0
-    return f"{_change(each.before.imbalance or after, after)}%" if each.after.kind.has_imbalance else ""
+def _ratio(history: Development) -> str:
+    after = history.after.imbalance or 0
+    return f"{_change(history.before.imbalance or after, after)}%" if history.after.kind.has_imbalance else ""
 
 
-def change_of(each: Development, node: str) -> str:
+def change_of(history: Development, node: str) -> str:
     """`143→118`, or one number if it has stayed."""
-    return _change(each.before.counts.get(node, 0), each.after.counts.get(node, 0))
+    return _change(history.before.counts.get(node, 0), history.after.counts.get(node, 0))
 
 
 def _change(before: int, after: int) -> str:
@@ -127,19 +127,19 @@ def _change(before: int, after: int) -> str:
 
 def idle_notes(found: Iterable[Development]) -> list[str]:
     """A sentence on each group that has had idle consumers from the start. Otherwise its last move has one."""
-    unmoved = (each.after for each in found if each.has_idle_consumers and not each.moves)
+    unmoved = (change.after for change in found if change.has_idle_consumers and not change.moves)
     return [visible(f'In the group "{group.group}", {idle_words(group)}.') for group in unmoved]
 
 
 def token_notes(found: Iterable[Development]) -> list[str]:
     """Where a ring's balance comes from, if not from its rule for tokens: from the settings, or from its few keys."""
     notes = []
-    for each in found:
-        of_ranges = each.after.range_imbalance
-        if each.after.placed_by_hand:
-            notes.append(by_hand_words(each.service))
-        elif of_ranges and abs((each.after.imbalance or of_ranges) - of_ranges) >= FEW_POINTS:
-            notes.append(f"With many more keys, max/mean for {each.service} would approach {of_ranges}%.")
+    for change in found:
+        of_ranges = change.after.range_imbalance
+        if change.after.placed_by_hand:
+            notes.append(by_hand_words(change.service))
+        elif of_ranges and abs((change.after.imbalance or of_ranges) - of_ranges) >= FEW_POINTS:
+            notes.append(f"With many more keys, max/mean for {change.service} would approach {of_ranges}%.")
     return notes
 
 

@@ -93,13 +93,13 @@ class Step(NamedTuple):
     def harm(self) -> tuple[bool, int, int]:
         """A key by which the worst step is the greatest."""
         reactions = self.reactions.values()
-        periods = [each for own in reactions for each in own.figures.periods if not each.is_earlier]
-        lengths = [each.longest for each in periods]
-        lengths += (each.length for own in reactions for each in own.stoppages)
-        lengths += (each.length for own in reactions for each in (*own.behind, *own.held_back))
+        periods = [period for own in reactions for period in own.figures.periods if not period.is_earlier]
+        lengths = [period.longest for period in periods]
+        lengths += (unavailability.length for own in reactions for unavailability in own.stoppages)
+        lengths += (lag.length for own in reactions for lag in (*own.behind, *own.held_back))
         lengths += (len(part.overload.within(own.time)) for own in reactions for part in own.load.overloads)
         requests = sum(own.unexplained + (own.figures.stale_reads or 0) for own in reactions)
-        is_lasting = any(each.lasts for each in periods) or any(own.lost for own in reactions)
+        is_lasting = any(period.lasts for period in periods) or any(own.lost for own in reactions)
         return is_lasting, max(lengths, default=0), requests
 
 
@@ -154,7 +154,7 @@ def _windows(boundaries: Sequence[Boundary], times: Sequence[range]) -> list[ran
     """The time whose outages each step gets. Faults that are over in a moment leave theirs to one that follows."""
     windows = list(times)
     for place, boundary in enumerate(boundaries[:-1]):
-        are_brief = all(0 < each.until - each.since < PATIENCE for each in boundary.faults)
+        are_brief = all(0 < fault.until - fault.since < PATIENCE for fault in boundary.faults)
         if boundary.faults and are_brief and len(windows[place]) < PATIENCE:
             start = windows[place].start
             windows[place : place + 2] = range(start, start), range(start, windows[place + 1].stop)
@@ -352,19 +352,19 @@ def _fit(period: Period, request: Request) -> tuple[bool, int]:
 
 def _apart_from_start(experience: Experience, at: int) -> Experience:
     """Split the outages that began before the first fault, at the instant `at`, if it spreads or renews them."""
-    periods = (each for each in experience.figures.periods if each.since + PATIENCE <= at < each.until)
+    periods = (period for period in experience.figures.periods if period.since + PATIENCE <= at < period.until)
     phases = [phase for period in periods for phase in period.phases]
     known = [phase.cause for phase in phases if phase.since < at]
     has_new_cause = bool(known) and not all(any(map(phase.cause.is_like, known)) for phase in phases)
-    ends = {each.shard: each.until for each in experience.outages if each.since + PATIENCE <= at < each.until}
-    has_spread = any(at - PATIENCE < each.since < ends.get(each.shard, 0) for each in experience.outages)
+    ends = {outage.shard: outage.until for outage in experience.outages if outage.since + PATIENCE <= at < outage.until}
+    has_spread = any(at - PATIENCE < outage.since < ends.get(outage.shard, 0) for outage in experience.outages)
     if not has_new_cause and not has_spread:
         return experience
     parts = []
-    for each in experience.outages:
-        if each.since < at < each.until:
-            halves = (replace(each, until=at, is_open=False), replace(each, since=at))
+    for outage in experience.outages:
+        if outage.since < at < outage.until:
+            halves = (replace(outage, until=at, is_open=False), replace(outage, since=at))
             parts += [half for half in halves if half.length >= PATIENCE]
         else:
-            parts.append(each)
-    return experience._replace(log=experience.log._replace(outages=sorted(parts, key=lambda each: each.since)))
+            parts.append(outage)
+    return experience._replace(log=experience.log._replace(outages=sorted(parts, key=lambda outage: outage.since)))

@@ -93,16 +93,18 @@ def remarks_of(result: RunResult, width: int, verbose: bool) -> Iterator[Text]:
     """What stands below the table."""
     yield from (Text(line) for sentence in why_lines(result) for line in wrapped(sentence, width))
     by_design = design_lines(result, accepted=True)
-    untold = replace(result, shortfalls=tuple(each for each in result.shortfalls if each not in unused_nodes(result)))
+    untold = replace(
+        result, shortfalls=tuple(warning for warning in result.shortfalls if warning not in unused_nodes(result))
+    )
     yield from (Text(line, "yellow") for line in _in_few_lines([*by_design, *shortfall_lines(untold, verbose)], width))
     yield from (Text(line, "dim") for line in wrapped(result.cluster_line or result.short_timeouts, width))
 
 
 def assumption_lines(assumptions: Iterable[Shortfall], width: int) -> Iterator[str]:
     """The assumptions within this width. What is to be typed is never broken."""
-    for each in assumptions:
-        *lines, last = wrapped(visible(f"{each.text}."), width)
-        advice = visible(f"To {each.purpose}: {each.remedy}") if each.remedy else ""
+    for assumption in assumptions:
+        *lines, last = wrapped(visible(f"{assumption.text}."), width)
+        advice = visible(f"To {assumption.purpose}: {assumption.remedy}") if assumption.remedy else ""
         yield from lines
         if advice and len(f"{last} {advice}") > width:
             yield from (last, INDENT + advice)

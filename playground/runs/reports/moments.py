@@ -34,7 +34,7 @@ class Aside(NamedTuple):
 
 def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> Iterator[Aside]:
     """The lines for all moments but those at the places that the steps have `told`."""
-    observed = (place for place, each in enumerate(moments) if each.kind not in (Kind.FAULT, Kind.REPAIR))
+    observed = (place for place, moment in enumerate(moments) if moment.kind not in (Kind.FAULT, Kind.REPAIR))
     last_observed = max(observed, default=0)
     for _, group in groupby(range(len(moments)), lambda place: _likeness(moments[place])):
         places = [place for place in group if place not in told]
@@ -46,14 +46,14 @@ def asides(moments: Sequence[Moment], told: Collection[int], verbose: bool) -> I
             yield from (Aside(first.at, places[0], visible(f"✓ {text}")) for text in _confirmations(alike))
         elif first.kind is Kind.REPAIR:
             if places[0] < last_observed:  # Otherwise the duration of its fault says enough.
-                yield Aside(first.at, places[0], visible("; ".join(each.text for each in alike)))
+                yield Aside(first.at, places[0], visible("; ".join(moment.text for moment in alike)))
         elif first.kind is Kind.REQUEST and _are_too_many(alike) and not verbose:
             yield _summed_up(alike, places[0])
         else:
-            for place, each in zip(places, alike, strict=True):
-                if each.kind is not Kind.FAULT or refusal(each):
-                    text = brief(each.text, LONGEST_REQUEST) if each.kind is Kind.REQUEST else visible(each.text)
-                    yield Aside(each.at, place, text, _answer(each.reply) if each.reply else "")
+            for place, moment in zip(places, alike, strict=True):
+                if moment.kind is not Kind.FAULT or refusal(moment):
+                    text = brief(moment.text, LONGEST_REQUEST) if moment.kind is Kind.REQUEST else visible(moment.text)
+                    yield Aside(moment.at, place, text, _answer(moment.reply) if moment.reply else "")
 
 
 def refusal(change: Moment) -> str:
@@ -67,7 +67,7 @@ def refusal(change: Moment) -> str:
 
 
 def _confirmations(moments: Sequence[Moment]) -> list[str]:
-    clauses = [text for text, _ in groupby(each.text for each in moments)]
+    clauses = [text for text, _ in groupby(moment.text for moment in moments)]
     joined = "; ".join(clauses)
     return [joined] if len(joined) <= LONGEST_JOINED else clauses
 
@@ -77,7 +77,7 @@ def _likeness(moment: Moment) -> tuple[Kind, str]:
 
 
 def _are_too_many(requests: Sequence[Moment]) -> bool:
-    kinds = {(each.sender, each.reply and each.reply.gist) for each in requests}
+    kinds = {(request.sender, request.reply and request.reply.gist) for request in requests}
     return len(requests) > (MOST_ALIKE if len(kinds) == 1 else MOST_UNLIKE)
 
 
@@ -99,12 +99,12 @@ def _summed_up(requests: Sequence[Moment], place: int) -> Aside:
     last = instant(requests[-1].at)
     until = f" until {last}" if last != instant(first.at) else ""
     text = f"{brief(first.text, LONGEST_REQUEST)}, and {len(requests) - 1:,} more like it{until}"
-    replies = [each.reply for each in requests if each.reply]
-    are_varied = len({each.gist for each in replies}) > MOST_ALIKE
-    counts = Counter("ok" if each.is_success and are_varied else each.gist for each in replies)
+    replies = [request.reply for request in requests if request.reply]
+    are_varied = len({reply.gist for reply in replies}) > MOST_ALIKE
+    counts = Counter("ok" if reply.is_success and are_varied else reply.gist for reply in replies)
     outcome = "; ".join(f"{visible(words)} ({count:,} of {len(requests):,})" for words, count in counts.items())
-    if late := sum(each.is_late for each in replies):
+    if late := sum(reply.is_late for reply in replies):
         outcome += f"; {late:,} only after all faults were cleared"
-    if error := next((each.error for each in replies if each.error), ""):
+    if error := next((reply.error for reply in replies if reply.error), ""):
         outcome += f'; the first error is "{brief(error, LONGEST_ERROR)}"'
     return Aside(first.at, place, text, outcome)

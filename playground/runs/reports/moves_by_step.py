@@ -22,7 +22,7 @@ def moves_by_boundary(moves: Sequence[Move], boundaries: Sequence[Boundary]) -> 
         latest = max(0, bisect_right(starts, move.since) - 1)
         so_far = boundaries[: latest + 1]
         before_its_end = boundaries[: bisect_right(starts, move.until)]
-        items = {(*move.after.name, each.item): each.new for each in move.hand_overs}
+        items = {(*move.after.name, transfer.item): transfer.new for transfer in move.hand_overs}
         begun = [vacated_in.pop(item) for item in items if item in vacated_in]
         undone = [deposed_in[it.item, it.new] for it in move.hand_overs if (it.item, it.new) in deposed_in]
         if begun and move.kind is not Held.LOCKS:
@@ -39,7 +39,7 @@ def moves_by_boundary(moves: Sequence[Move], boundaries: Sequence[Boundary]) -> 
         place = _after_its_changes(move, place, before_its_end, first_holders)
         vacated_in |= {item: place for item, new in items.items() if not new}
         if move.kind is Held.LEADERS:
-            deposed_in |= {(each.item, each.old): place for each in move.hand_overs}
+            deposed_in |= {(transfer.item, transfer.old): place for transfer in move.hand_overs}
         found[place].append(move)
     return found
 
@@ -109,5 +109,5 @@ def _nodes_behind(move: Move) -> set[str]:
     if move.kind is Held.LEADERS and move.after.unpreferred <= move.before.unpreferred:
         nodes.update(move.gained)
     if move.kind in (Held.LEADERS, Held.SESSIONS) and move.after.unpreferred >= move.before.unpreferred:
-        nodes.update(each.old for each in move.hand_overs)
+        nodes.update(transfer.old for transfer in move.hand_overs)
     return nodes

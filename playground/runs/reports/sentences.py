@@ -158,7 +158,7 @@ def story_in_brief(story: str) -> str:
 
 def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
     """A sentence for each step that has done less than it seems to."""
-    found = [each for each in result.shortfalls if not each.is_assumption]
+    found = [warning for warning in result.shortfalls if not warning.is_assumption]
     shown = found if verbose else found[:MOST_SHORTFALLS]
     more = len(found) - len(shown)
     lines = [visible(str(shortfall)) for shortfall in shown]
@@ -222,12 +222,16 @@ def blame_command(result: RunResult) -> str:
     if not 1 < len(faults) <= MOST_BLAMED:
         return ""
     services = result.figures.values()
-    times = [range(period.since, period.until) for each in services for period in each.periods]
-    times += (range(it.since, it.until) for each in result.overview.experiences.values() for it in each.times_behind())
+    times = [range(period.since, period.until) for service in services for period in service.periods]
+    times += (
+        range(it.since, it.until)
+        for experience in result.overview.experiences.values()
+        for it in experience.times_behind()
+    )
     times = [time for time in times if time.start + PATIENCE > faults[0].since]
     faults_overlap = any(later.since < span.until for span, later in pairwise(faults))
     harm_overlaps = any(time.start + PATIENCE < fault.since < time.stop for time in times for fault in faults[1:])
-    if not (faults_overlap or harm_overlaps or any(each.lost_writes for each in services)):
+    if not (faults_overlap or harm_overlaps or any(service.lost_writes for service in services)):
         return ""
     harms = ((it.periods, it.slow, it.failed, it.stale_reads, it.lost_writes) for it in services)
     return f"playground blame {result.arguments}" if times or any(map(any, harms)) else ""

@@ -136,7 +136,9 @@ class Strips:
 
 def histories_of(overview: Overview) -> list[RequestHistory]:
     """One for each of the `names_of_strips`."""
-    return [each for own in overview.experiences.values() for each in (own.history, *own.client_histories.values())]
+    return [
+        history for own in overview.experiences.values() for history in (own.history, *own.client_histories.values())
+    ]
 
 
 def names_of_strips(overview: Overview) -> list[str]:

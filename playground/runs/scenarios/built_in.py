@@ -40,7 +40,7 @@ SCRIPTS = (*EXAMPLES, "more-nodes", "hot-key")
 @cache
 def built_in() -> tuple[str, ...]:
     """The names of the built-in scenarios in TOML, sorted."""
-    return tuple(sorted(each.stem for each in FOLDER.glob(f"*{SUFFIX}")))
+    return tuple(sorted(path.stem for path in FOLDER.glob(f"*{SUFFIX}")))
 
 
 def all_names() -> tuple[str, ...]:

@@ -63,22 +63,22 @@ def read_alternatives(texts: Iterable[str], where: str) -> tuple[Alternatives, .
 def undecided(alternatives: Sequence[Alternatives], settings: Iterable[str]) -> tuple[Alternatives, ...]:
     """The alternatives to which none of the settings gives a single value."""
     decided = set(map(key_of, settings))
-    return tuple(each for each in alternatives if each.key not in decided)
+    return tuple(axis for axis in alternatives if axis.key not in decided)
 
 
 def designs_of(alternatives: Sequence[Alternatives], where: str) -> list[Design]:
     """Every combination of the values. Raises BadInput if there are too many."""
     _refuse_too_many(alternatives, where)
-    return list(product(*([f"{each.key}={value}" for value in each.values] for each in alternatives)))
+    return list(product(*([f"{axis.key}={value}" for value in axis.values] for axis in alternatives)))
 
 
 def first_design(alternatives: Sequence[Alternatives]) -> Design:
     """The first value of each setting."""
-    return tuple(f"{each.key}={each.values[0]}" for each in alternatives)
+    return tuple(f"{axis.key}={axis.values[0]}" for axis in alternatives)
 
 
 def _refuse_too_many(alternatives: Sequence[Alternatives], where: str) -> None:
-    if (count := prod(len(each.values) for each in alternatives)) > DESIGNS.most:
+    if (count := prod(len(axis.values) for axis in alternatives)) > DESIGNS.most:
         raise BadInput(f"{where}: these values produce {count:,} configurations; the limit is {DESIGNS.most}")
 
 

@@ -46,10 +46,10 @@ class Entry(NamedTuple):
 def entries(words: Sequence[str] = ()) -> list[Entry]:
     """The scenarios that match all the words, sorted by name. Raises BadInput if there is none."""
     every = [entry_of(name) for name in sorted(all_names())]
-    found = [each for each in every if all(map(each.matches, words))]
+    found = [entry for entry in every if all(map(entry.matches, words))]
     if not found:
-        known = (*INTRODUCTIONS, *other_names(), *(part for each in every for part in each.name.split("-")))
-        unknown = [word for word in words if not any(each.matches(word) for each in every)]
+        known = (*INTRODUCTIONS, *other_names(), *(part for entry in every for part in entry.name.split("-")))
+        unknown = [word for word in words if not any(entry.matches(word) for entry in every)]
         hint = nearest(unknown[0].casefold(), known) if unknown else ""
         advice = hint or '; run "playground list --all" to see all scenarios'
         raise BadInput(f'no scenario matches "{visible(brief(" ".join(words)))}"{advice}')
@@ -66,7 +66,7 @@ def entry_of(name: str) -> Entry:
         return Entry(name, question, tuple(map(kind_called, json.loads(chosen[1]))), story)
     scenario = tomllib.loads(source)
     cluster = scenario.get("cluster", {})
-    kinds = (cluster.get(each, {}).get("kind", each) for each in cluster.get("services", BUILT_IN[:1]))
+    kinds = (cluster.get(service, {}).get("kind", service) for service in cluster.get("services", BUILT_IN[:1]))
     return Entry(name, scenario["title"], tuple(dict.fromkeys(kinds)), scenario.get("story", ""))
 
 
@@ -99,24 +99,24 @@ def scenario_list(as_json: bool, words: Sequence[str] = ()) -> str:
     """What `playground list` prints. Raises BadInput if no scenario matches the words."""
     found = entries(() if list(words) in (["all"], ["scenarios"]) else words)
     if as_json:
-        listed = [{"name": each.name, "title": each.title} for each in found]
+        listed = [{"name": entry.name, "title": entry.title} for entry in found]
         return json.dumps(listed, ensure_ascii=False, separators=(",", ":"))
-    width = max(len(each.name) for each in found)
+    width = max(len(entry.name) for entry in found)
     lines: list[str] = []
-    titles = {each.name: each.title for each in found}
+    titles = {entry.name: entry.title for entry in found}
     names = [name for name in EXAMPLES if name in titles]
     if names:
         lines += ["examples: chaos scripts to copy", *(f"  {name:<{width}}  {titles[name]}" for name in names), ""]
-    others = [each for each in found if each.name not in EXAMPLES]
+    others = [entry for entry in found if entry.name not in EXAMPLES]
     for system, about in (*INTRODUCTIONS.items(), ("", SEVERAL)):
-        own = [each for each in others if (each.systems == (system,) if system else len(each.systems) > 1)]
+        own = [entry for entry in others if (entry.systems == (system,) if system else len(entry.systems) > 1)]
         if own:
             lines.append(f"{system}: {about.summary}" if system else about.summary)
-            for each in sorted(own, key=lambda each: each.name != about.scenario):
+            for entry in sorted(own, key=lambda candidate: candidate.name != about.scenario):
                 lines.append(
-                    f"  {each.name:<{width}}  {each.title}{'  <- start here' if each.name == about.scenario else ''}"
+                    f"  {entry.name:<{width}}  {entry.title}{'  <- start here' if entry.name == about.scenario else ''}"
                 )
-                names.append(each.name)
+                names.append(entry.name)
             lines.append("")
     lines += _uses(names[0])
     if not words:

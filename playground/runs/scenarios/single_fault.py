@@ -74,7 +74,9 @@ def single_faults(spec: Spec) -> list[SingleFault]:
     """Each kind for each server, and for each zone that has servers. An isolation needs a server on the other side."""
     faults = [SingleFault(kind, node) for kind in KINDS for node in spec.nodes]
     faults += [SingleFault(kind, zone, is_zone=True) for kind in KINDS for zone in zone_names(spec)]
-    return [each for each in faults if each.servers(spec) and (each.kind, each.servers(spec)) != (ISOLATE, spec.nodes)]
+    return [
+        fault for fault in faults if fault.servers(spec) and (fault.kind, fault.servers(spec)) != (ISOLATE, spec.nodes)
+    ]
 
 
 def fault_duration(spec: Spec) -> int:

@@ -46,7 +46,7 @@ def load_edited(name: str | Path, settings: Sequence[str] = ()) -> Scenario:
     `settings` is a list of texts such as `"nodes=3"`, each of which does what `--set` does. One that the cluster does
     not have, or that makes a step impossible, raises `BadInput`.
     """
-    if isinstance(settings, str | Mapping) or not all(isinstance(each, str) for each in settings):
+    if isinstance(settings, str | Mapping) or not all(isinstance(setting, str) for setting in settings):
         raise BadInput(f'settings must be a list of strings such as ["nodes=3"], not {brief(repr(settings))}')
     return edited(load(os.fspath(name), settings), settings, "settings")
 
@@ -56,8 +56,8 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     if not settings:
         return scenario
     settings = list(map(ascii_setting, settings))
-    others = [each for each in settings if key_of(each) != PRODUCTION_EDITION]
-    if scenario.spec.production and (naming := [each for each in settings if each not in others]):
+    others = [setting for setting in settings if key_of(setting) != PRODUCTION_EDITION]
+    if scenario.spec.production and (naming := [setting for setting in settings if setting not in others]):
         edition = varied(scenario.spec, naming, where).production_edition
         if (in_edition := _in_edition(scenario, edition, where)) is not None:
             return edited(replace(in_edition, is_edition_typed=True), others, where)
@@ -74,7 +74,7 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     return replace(
         changed,
         # The sentence that states its point was written for its own settings.
-        lines=tuple(each for each in changed.lines if not (isinstance(each.step, Show) and GAP in each.step.label)),
+        lines=tuple(line for line in changed.lines if not (isinstance(line.step, Show) and GAP in line.step.label)),
         chaos=chaos,
         is_edited=True,
         recipe=scenario.recipe and scenario.recipe.then(Change(settings=tuple(settings))),
@@ -134,7 +134,7 @@ def _remarks(scenario: Scenario, spec: Spec, settings: Sequence[str]) -> tuple[s
     if not spec.script_rules:
         return conflicts
     outdated = conflicts_in(scenario.spec, scenario.stated)
-    kept = (each for each in scenario.remarks if each not in outdated)
+    kept = (remark for remark in scenario.remarks if remark not in outdated)
     return (*kept, *remarks_on(spec, settings), *conflicts)
 
 
@@ -167,5 +167,5 @@ def _check(scenario: Scenario, spec: Spec, where: str) -> None:
             raise BadInput(f'{where}: the scenario\'s step "{text}" cannot run with these settings: {reason}') from None
         names = names_after(line.step, names, spec)
     checks = checks_of(spec)
-    if gone := [each for each in scenario.expect.fails if each in checks_of(scenario.spec) and each not in checks]:
+    if gone := [check for check in scenario.expect.fails if check in checks_of(scenario.spec) and check not in checks]:
         raise BadInput(f"{where}: the scenario expects a failure of {no_such('check', gone[0], checks, checks)}")

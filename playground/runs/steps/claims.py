@@ -78,7 +78,7 @@ def _may_come_true(script: ScriptState, condition: Condition) -> bool:
 
 def _has_just_acted(script: ScriptState) -> bool:
     session = script.session
-    return session.spec.script_rules and any(each.at == script.now for each in session.interventions[-1:])
+    return session.spec.script_rules and any(command.at == script.now for command in session.interventions[-1:])
 
 
 def _about_the_loop(script: ScriptState, line: Line, held: bool) -> str:
@@ -100,12 +100,12 @@ def with_requests(script: ScriptState) -> list[Claim]:
     answers = script.session.answers
     answers.look(world)
     claims = list(script.claims)
-    for each in script.asked:
-        wrong = complaint(each, answers)
-        if wrong or each.refused:
-            text = f"{each.text} refused" if each.refused else each.text
-            at = world.answered_at.get(each.request_id, script.now) - script.start
-            claims.append(Claim(line=each.line, text=text, at=at, held=not wrong, detail=wrong or "refused"))
+    for request in script.asked:
+        wrong = complaint(request, answers)
+        if wrong or request.refused:
+            text = f"{request.text} refused" if request.refused else request.text
+            at = world.answered_at.get(request.request_id, script.now) - script.start
+            claims.append(Claim(line=request.line, text=text, at=at, held=not wrong, detail=wrong or "refused"))
     return sorted(claims, key=attrgetter("at"))
 
 
@@ -113,10 +113,12 @@ def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ..
     """A sentence that names the failed steps of the file `where` with their times, and a finding for each."""
     clauses = []
     findings = []
-    for each in wrong[:MOST_NAMED]:
-        text = f"line {each.line}: {each.text} ({each.detail})"
-        clauses.append(f"{text}, at {write_duration(each.at)}")
-        findings.append(Finding(f"{where}, {text}", each.at, cause=" ".join(each.causes), which=which_step(each.line)))
+    for claim in wrong[:MOST_NAMED]:
+        text = f"line {claim.line}: {claim.text} ({claim.detail})"
+        clauses.append(f"{text}, at {write_duration(claim.at)}")
+        findings.append(
+            Finding(f"{where}, {text}", claim.at, cause=" ".join(claim.causes), which=which_step(claim.line))
+        )
     if len(wrong) > MOST_NAMED:
         clauses.append(f"and {len(wrong) - MOST_NAMED} more")
     return f"{where}, {'; '.join(clauses)}", tuple(findings)

@@ -78,7 +78,7 @@ class Showing:
     def _holdings(self, label: str, at: int) -> list[ReportBlock]:
         shown = []
         others: list[str] = []
-        are_several = sum(system_of(each.kind).inspection.is_sharded for each in self.session.spec.services) > 1
+        are_several = sum(system_of(service.kind).inspection.is_sharded for service in self.session.spec.services) > 1
         for service in self.session.spec.services:
             name = service.name
             found = system_of(service.kind).inspection.holdings(self.session.world, name, self._before.get(name))
@@ -96,7 +96,7 @@ class Showing:
             line = f"{label or HOLDINGS}: {'; '.join(others)}"
             shown.append(ReportBlock(at, label or HOLDINGS, (), (), (line,), is_of_holdings=True))
         else:
-            kinds = " or ".join(each for each in names() if load_system(each).inspection.is_sharded)
+            kinds = " or ".join(system for system in names() if load_system(system).inspection.is_sharded)
             raise BadInput(f"cannot show holdings: no {kinds} server is up")
         return shown
 

@@ -38,12 +38,14 @@ class Survey:
         self.results = results
         self.spec = spec
         self.tried = [fault for fault in results if fault != NO_FAULT]
-        self.effects = [each for each in effects_of(results, spec) if each.fault != NO_FAULT or not each.has_recovered]
-        self.harmful = [each for each in self.effects if each.is_harmful]
-        self.undecided = [each for each in self.effects if each.is_undecided]
+        self.effects = [
+            effect for effect in effects_of(results, spec) if effect.fault != NO_FAULT or not effect.has_recovered
+        ]
+        self.harmful = [effect for effect in self.effects if effect.is_harmful]
+        self.undecided = [effect for effect in self.effects if effect.is_undecided]
         self.failed = {fault: run for fault, own in results.items() for run in reversed(own) if run.checks}
         """For each fault under which a check or a step has not passed: the first such run."""
-        self.has_several = len({each.service for each in self.effects}) > 1
+        self.has_several = len({effect.service for effect in self.effects}) > 1
 
     @property
     def survives(self) -> bool:
@@ -51,7 +53,7 @@ class Survey:
 
     @property
     def worst(self) -> Effect:
-        return max(self.effects, key=lambda each: (each.gravity, each.fault.kind == KILL))
+        return max(self.effects, key=lambda effect: (effect.gravity, effect.fault.kind == KILL))
 
     def answer(self) -> str:
         """The gravest findings, as a sentence without its capital and its full stop."""
@@ -59,12 +61,12 @@ class Survey:
             return "; ".join(self._harms())
         if self.undecided:
             worst = worst_of(self.undecided)
-            when = self._when([each.fault for each in self.undecided if each.service == worst.service])
+            when = self._when([effect.fault for effect in self.undecided if effect.service == worst.service])
             return f"{worst.service} has not recovered after {lasting(worst.duration)} {when}"
         if self.failed:
             return f"nothing stays down, but {self.failure()}"
         domain = "server or zone" if any(fault.is_zone for fault in self.tried) else "server"
-        longest = max((each.outage for each in self.effects if not each.strands_clients), default=0)
+        longest = max((effect.outage for effect in self.effects if not effect.strands_clients), default=0)
         outage = f", with outages of up to {lasting(longest)}" if longest else ""
         but = f", but {reservations}" if (reservations := self.reservations()) else ""
         return f"survives the failure of any one {domain}{outage}{but}"
@@ -72,24 +74,30 @@ class Survey:
     def reservations(self) -> str:
         """The harm that lasts although the design survives, as a clause; empty if there is none."""
         clauses = []
-        for own in grouped((each for each in self.effects if any(lasting_troubles([each]))), lambda each: each.service):
+        for own in grouped(
+            (effect for effect in self.effects if any(lasting_troubles([effect]))), lambda effect: effect.service
+        ):
             place = f" in {own[0].service}" if self.has_several else ""
-            kinds = either(list(dict.fromkeys(NOUNS[each.fault.kind] for each in own)))
+            kinds = either(list(dict.fromkeys(NOUNS[effect.fault.kind] for effect in own)))
             clauses.append(f"{listed(list(lasting_troubles(own)))}{place} during {kinds}")
-        if any(each.figures.stale_reads for each in self.effects):
+        if any(effect.figures.stale_reads for effect in self.effects):
             clauses.append("reads can be stale")
         return ", and ".join(clauses)
 
     def spared(self, work: Work) -> list[SingleFault]:
         """The faults under which this work goes on only because its partitions happen to lie on other brokers."""
         stopping = [
-            each
-            for each in self.harmful
-            if each.figures.shard_noun == "partition"
-            and any(one.work is work and one.lack is not Lack.MAJORITY for one in each.stoppages)
+            effect
+            for effect in self.harmful
+            if effect.figures.shard_noun == "partition"
+            and any(one.work is work and one.lack is not Lack.MAJORITY for one in effect.stoppages)
         ]
-        places = {each.fault.place for each in self.harmful if work in each.stopped and _is_like(each, stopping)}
-        return [each.fault for each in self.effects if each.fault.place not in places and _is_like(each, stopping)]
+        places = {
+            effect.fault.place for effect in self.harmful if work in effect.stopped and _is_like(effect, stopping)
+        }
+        return [
+            effect.fault for effect in self.effects if effect.fault.place not in places and _is_like(effect, stopping)
+        ]
 
     def failure(self) -> str:
         """What is in `failed`, as a clause."""
@@ -97,12 +105,12 @@ class Survey:
         return f"{first} {self._when([fault for fault, run in self.failed.items() if what_fails(run) == first])}"
 
     def _harms(self) -> Iterator[str]:
-        if losing := [each for each in self.harmful if each.lost]:
+        if losing := [effect for effect in self.harmful if effect.lost]:
             yield from self._clauses("acknowledged writes", "are lost", losing)
         for work in Work:
-            if stopping := [each for each in self.harmful if work in each.stopped]:
+            if stopping := [effect for effect in self.harmful if work in effect.stopped]:
                 subject = "a group's commits" if work is Work.COMMITS else str(work)
-                if work is Work.WRITES and all(Work.READS in each.stopped for each in stopping):
+                if work is Work.WRITES and all(Work.READS in effect.stopped for effect in stopping):
                     subject = "reads and writes"
                 yield from self._clauses(subject, "stop", stopping)
                 if spared := self.spared(work):
@@ -117,8 +125,8 @@ class Survey:
     def _clauses(self, subject: str, verb: str, effects: Sequence[Effect]) -> Iterator[str]:
         """One for the services that suffer under the same faults."""
         services: dict[str, list[str]] = {}
-        for own in grouped(effects, lambda each: each.service):
-            services.setdefault(self._when([each.fault for each in own]), []).append(own[0].service)
+        for own in grouped(effects, lambda effect: effect.service):
+            services.setdefault(self._when([effect.fault for effect in own]), []).append(own[0].service)
         for when, names in services.items():
             yield f"{subject} {verb} in {listed(names)} {when}" if self.has_several else f"{subject} {verb} {when}"
 
@@ -135,8 +143,8 @@ class Survey:
 
 def _is_like(effect: Effect, others: Sequence[Effect]) -> bool:
     """Whether its fault does what that of one of the others does, to at least as many brokers."""
-    alike = (each for each in others if each.fault._replace(target=effect.fault.target) == effect.fault)
-    return any(each.service == effect.service and effect.contacts >= each.contacts for each in alike)
+    alike = (other for other in others if other.fault._replace(target=effect.fault.target) == effect.fault)
+    return any(other.service == effect.service and effect.contacts >= other.contacts for other in alike)
 
 
 def with_same_targets(faults: Collection[SingleFault]) -> list[list[SingleFault]]:

@@ -83,7 +83,7 @@ class CureSearch:
         wanted = self._spec_with(ours)
         kept = [_spelled(wanted, setting) for setting in ours]
         for setting in tuple(kept):
-            others = [each for each in kept if each != setting]
+            others = [override for override in kept if override != setting]
             with suppress(BadInput):
                 if self._spec_with(others) == wanted:
                     kept = others
@@ -125,7 +125,7 @@ def _layouts(spec: Spec) -> Iterator[tuple[str, ...]]:
     for added in range(MOST_ADDED + 1):
         servers = (_nodes_setting(nodes),) if added else ()
         yield (*servers, *spread)
-        if members := [f"{each.name}.members={write_list(nodes)}" for each in spec.services if each.members]:
+        if members := [f"{service.name}.members={write_list(nodes)}" for service in spec.services if service.members]:
             yield (*servers, *members, *spread)
         if zone_names(spec):
             yield (*servers, *members, *_even_zones(spec), *spread)

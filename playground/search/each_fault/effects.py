@@ -43,15 +43,17 @@ class Effect(NamedTuple):
     @property
     def stoppages(self) -> list[Stoppage]:
         """What stays down for as long as the fault lasts."""
-        return [each for each in self.figures.stayed_down if each.lack is not Lack.NOTHING]
+        return [
+            unavailability for unavailability in self.figures.stayed_down if unavailability.lack is not Lack.NOTHING
+        ]
 
     @property
     def stopped(self) -> tuple[Work, ...]:
         """A stoppage of writes leaves open whether reads go on, so the outages must tell that."""
-        works = {each.work for each in self.stoppages}
+        works = {unavailability.work for unavailability in self.stoppages}
         has_reads = self.figures.stale_reads is not None
-        explained = (each for each in self.figures.periods if each.lasts and each.phases and not each.client)
-        if Work.WRITES in works and has_reads and any(each.only != Work.WRITES for each in explained):
+        explained = (period for period in self.figures.periods if period.lasts and period.phases and not period.client)
+        if Work.WRITES in works and has_reads and any(period.only != Work.WRITES for period in explained):
             works.add(Work.READS)
         return tuple(work for work in Work if work in works)
 
@@ -70,7 +72,7 @@ class Effect(NamedTuple):
     @property
     def strands_clients(self) -> bool:
         """Whether some clients are still unserved, although the servers could serve them."""
-        return not self.stoppages and any(each.lasts and each.is_asked for each in self.figures.periods)
+        return not self.stoppages and any(period.lasts and period.is_asked for period in self.figures.periods)
 
     @property
     def strands_consumers(self) -> bool:
@@ -90,7 +92,10 @@ class Effect(NamedTuple):
     def gravity(self) -> tuple[object, ...]:
         """A key by which the worst effect is the greatest."""
         works = [work in self.stopped for work in Work]
-        extent = sum(len(each.shards) / each.shard_count if each.shards else 1 for each in self.stoppages)
+        extent = sum(
+            len(unavailability.shards) / unavailability.shard_count if unavailability.shards else 1
+            for unavailability in self.stoppages
+        )
         if self.is_harmful:
             return (True, self.lost, works, extent)
         is_stranded = self.strands_clients or self.strands_consumers
@@ -100,8 +105,9 @@ class Effect(NamedTuple):
         """Why the design does not pass, if it does not."""
         if self.lost:
             yield f"{self.service}: {counted(self.lost, 'acknowledged write')} lost"
-        for each in self.stoppages:
-            yield f"{self.service}: {what_stopped(each, self.figures.shard_noun)} stay down: {visible(each.cause)}"
+        for unavailability in self.stoppages:
+            work = what_stopped(unavailability, self.figures.shard_noun)
+            yield f"{self.service}: {work} stay down: {visible(unavailability.cause)}"
         if self.is_undecided:
             yield f"{self.service}: not recovered yet, although all required servers are available"
 

@@ -65,8 +65,8 @@ class TriedCure(NamedTuple):
         return " ".join(filter(None, (survives, still, self.remark)))
 
     def _outages(self) -> Iterator[str]:
-        measured = (each for each in self.survey.effects if each.figures.requests and not each.strands_clients)
-        kinds = grouped(grouped(measured, lambda each: each.fault.kind), outages_in_words)
+        measured = (effect for effect in self.survey.effects if effect.figures.requests and not effect.strands_clients)
+        kinds = grouped(grouped(measured, lambda effect: effect.fault.kind), outages_in_words)
         for place, alike in enumerate(kinds):
             time = outages_in_words(alike[0])
             outage = f"an outage of {time}" if time and not place else time or "no outage"
@@ -94,10 +94,10 @@ class FaultReport:
             for alike in grouped(survey.failed, lambda fault: what_fails(survey.failed[fault]))
             for faults in with_same_targets(alike)
         ]
-        seeds = grouped(survey.effects, lambda each: (each.service, each.fault))
+        seeds = grouped(survey.effects, lambda effect: (effect.service, effect.fault))
         worst = list(map(worst_of, seeds))
-        grave = rows_of([each for each in worst if not each.has_recovered], survey.tried, self._detail)
-        harmless = [each for each in worst if each.has_recovered]
+        grave = rows_of([effect for effect in worst if not effect.has_recovered], survey.tried, self._detail)
+        harmless = [effect for effect in worst if effect.has_recovered]
         if self._detail is Detail.BRIEF and len(grave) > MOST_ROWS + 1:
             return [
                 *grave[:MOST_ROWS],
@@ -132,8 +132,12 @@ class FaultReport:
 
     def assumptions(self) -> list[Shortfall]:
         """What any run has assumed. The notes explain an isolation themselves."""
-        found = (each for runs in self._survey.results.values() for run in runs for each in run.details.run.shortfalls)
-        return first_of_each_topic(each for each in found if each.is_assumption and each.topic != CLIENT_LINKS.topic)
+        found = (
+            warning for runs in self._survey.results.values() for run in runs for warning in run.details.run.shortfalls
+        )
+        return first_of_each_topic(
+            warning for warning in found if warning.is_assumption and warning.topic != CLIENT_LINKS.topic
+        )
 
     def notes(self) -> list[str]:
         """All sentences below the table."""
@@ -162,7 +166,7 @@ class FaultReport:
             yield from self._caveats()
         yield from self._isolation()
         shortfalls = survey.results[NO_FAULT][0].details.run.shortfalls
-        yield from (visible(str(each)) for each in shortfalls if not each.is_assumption)
+        yield from (visible(str(warning)) for warning in shortfalls if not warning.is_assumption)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
             yield f"Without a workload for {listed(idle)}, only existing data is checked and outages are not measured."
@@ -173,7 +177,9 @@ class FaultReport:
         """What a reader would wrongly conclude from the table alone."""
         spec = self._survey.spec
         for service, _ in parts_of(spec):
-            stopped = {work for each in self._survey.harmful if each.service == service.name for work in each.stopped}
+            stopped = {
+                work for effect in self._survey.harmful if effect.service == service.name for work in effect.stopped
+            }
             yield from system_of(service.kind).fault_model.caveats(service, spec.members(service.name), stopped)
 
     def _isolation(self) -> Iterator[str]:
@@ -193,14 +199,20 @@ class FaultReport:
         If nothing fails, it is that of the worst run's main trouble.
         """
         survey = self._survey
-        harmful = sorted(survey.harmful, key=lambda each: (each.fault != NO_FAULT, each.fault.kind != KILL))
-        for own in grouped(harmful, lambda each: each.service):
+        harmful = sorted(survey.harmful, key=lambda effect: (effect.fault != NO_FAULT, effect.fault.kind != KILL))
+        for own in grouped(harmful, lambda effect: effect.service):
             service = own[0].service
             place = f" in {service}" if survey.has_several else ""
-            findings = (each for effect in own for each in effect.run.by_design if each.service == service)
-            if loss := next((each for each in findings if LOST in each.harm), None):
+            findings = (finding for effect in own for finding in effect.run.by_design if finding.service == service)
+            if loss := next((finding for finding in findings if LOST in finding.harm), None):
                 yield f"Lost writes{place}: {loss.explanation}."
-            stoppages = (each for work in Work for effect in own for each in effect.stoppages if each.work is work)
+            stoppages = (
+                unavailability
+                for work in Work
+                for effect in own
+                for unavailability in effect.stoppages
+                if unavailability.work is work
+            )
             for alike in grouped(stoppages, _root):
                 yield f"{_subject(alike)}{place}: {alike[0].cause}."
         if not harmful and not survey.failed:
@@ -219,7 +231,7 @@ class FaultReport:
             run = next(iter(survey.failed.values()))
         else:
             worst = survey.worst
-            run = next(each for each in survey.results[worst.fault] if each.seed == worst.run.seed)
+            run = next(result for result in survey.results[worst.fault] if result.seed == worst.run.seed)
         return f"playground play {run.scenario} --seed {run.seed}"
 
 
@@ -231,6 +243,8 @@ def _root(stoppage: Stoppage) -> Hashable:
 
 def _subject(stoppages: Sequence[Stoppage]) -> str:
     """The work that one cause stops. If its example has few shards, they tell which topic is meant."""
-    works = listed([work for work in Work if any(each.work is work for each in stoppages)]).capitalize()
+    works = listed(
+        [work for work in Work if any(unavailability.work is work for unavailability in stoppages)]
+    ).capitalize()
     shards = () if stoppages[0].lack is Lack.MAJORITY else stoppages[0].shards
     return f"{works} ({listed(shards)})" if 0 < len(shards) <= MOST_SHARDS else works

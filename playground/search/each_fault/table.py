@@ -65,7 +65,7 @@ def rows_of(effects: Sequence[Effect], tried: Sequence[SingleFault], detail: Det
     """The rows for these effects, of which each service has one for each fault."""
     merged = [[effect] for effect in effects] if detail is Detail.FULL else _merged(effects, detail)
     merged.sort(key=lambda alike: worst_of(alike).gravity, reverse=True)
-    return [row_of(alike, faults_in_words([each.fault for each in alike], tried)) for alike in merged]
+    return [row_of(alike, faults_in_words([effect.fault for effect in alike], tried)) for alike in merged]
 
 
 def row_of(effects: Sequence[Effect], faults: str) -> FaultRow:
@@ -85,10 +85,10 @@ def _merged(effects: Sequence[Effect], detail: Detail) -> list[list[Effect]]:
     def likeness(own: Sequence[Effect]) -> Hashable:
         # How long a recovery takes is what tells one harmless kind from another.
         recovery = "" if own[0].stopped else _told(own)
-        return tuple(each.fault.place for each in own), outline(own[0]), recovery
+        return tuple(effect.fault.place for effect in own), outline(own[0]), recovery
 
-    of_one_kind = grouped(effects, lambda each: (each.fault.kind, outline(each)))
-    return [[each for own in kinds for each in own] for kinds in grouped(of_one_kind, likeness)]
+    of_one_kind = grouped(effects, lambda effect: (effect.fault.kind, outline(effect)))
+    return [[effect for own in kinds for effect in own] for kinds in grouped(of_one_kind, likeness)]
 
 
 # ---------------------------------------------------------------- cells
@@ -119,7 +119,7 @@ def targets_in_words(faults: Collection[SingleFault], tried: Sequence[SingleFaul
 def _told(effects: Sequence[Effect]) -> str:
     first = effects[0]
     if first.stopped:
-        gravest, *others = (work for work in first.stopped if all(work in each.stopped for each in effects))
+        gravest, *others = (work for work in first.stopped if all(work in effect.stopped for effect in effects))
         return f"{_stopped(gravest, effects)} stay down" + (f", and so do {listed(others)}" if others else "")
     if first.is_undecided:
         return f"not recovered after {lasting(first.duration)}"
@@ -128,9 +128,11 @@ def _told(effects: Sequence[Effect]) -> str:
 
 def _stopped(work: Work, effects: Sequence[Effect]) -> str:
     """The work, with the number of its shards unless all are down."""
-    stoppages = [[each for each in effect.stoppages if each.work is work] for effect in effects]
-    whole = max(each.shard_count for own in stoppages for each in own)
-    counts = [sum(len(each.shards) or whole for each in own) for own in stoppages]
+    stoppages = [
+        [unavailability for unavailability in effect.stoppages if unavailability.work is work] for effect in effects
+    ]
+    whole = max(unavailability.shard_count for own in stoppages for unavailability in own)
+    counts = [sum(len(unavailability.shards) or whole for unavailability in own) for own in stoppages]
     if min(counts) >= whole:
         return str(work)
     shards = f"{_range(counts)} of {counted(whole, effects[0].figures.shard_noun)}"
@@ -140,7 +142,7 @@ def _stopped(work: Work, effects: Sequence[Effect]) -> str:
 def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
     """What clients go through while the servers can serve."""
     figures = [effect.figures for effect in effects]
-    if not any(each.requests for each in figures):
+    if not any(metrics.requests for metrics in figures):
         yield "nothing stays down"
         return
     if recovered := [effect for effect in effects if not effect.strands_clients]:
@@ -148,9 +150,9 @@ def _passing_troubles(effects: Sequence[Effect]) -> Iterator[str]:
     yield from lasting_troubles(effects)
     if any(failed := [effect.figures.failed for effect in effects if not effect.fault.is_silent]):
         yield f"{_range(failed)} {'request fails' if {*failed} == {1} else 'requests fail'}"
-    if any(stale := [each.stale_reads or 0 for each in figures]):
+    if any(stale := [metrics.stale_reads or 0 for metrics in figures]):
         yield f"{_range(stale)} stale {'read' if max(stale) == 1 else 'reads'}"
-    if any(expired := [len(expired_sessions(each.moves)) for each in figures]):
+    if any(expired := [len(expired_sessions(metrics.moves)) for metrics in figures]):
         yield f"{_range(expired)} {'session expires' if {*expired} == {1} else 'sessions expire'}"
 
 
@@ -159,8 +161,9 @@ def lasting_troubles(effects: Sequence[Effect]) -> Iterator[str]:
     if any(effect.strands_clients for effect in effects):
         yield "some clients are not served"
     figures = [effect.figures for effect in effects if effect.fault.is_silent]
-    if any(shares := [ceil(100 - each.availability) for each in figures if each.availability is not None]):
-        yield f"{_range(shares)}% of requests {'fail' if any(each.failed for each in figures) else 'get no response'}"
+    if any(shares := [ceil(100 - metrics.availability) for metrics in figures if metrics.availability is not None]):
+        outcome = "fail" if any(metrics.failed for metrics in figures) else "get no response"
+        yield f"{_range(shares)}% of requests {outcome}"
     if any(effect.strands_consumers for effect in effects):
         yield "a consumer group keeps lagging"
     if any(missed := [effect.figures.never_read or 0 for effect in effects]):

@@ -105,7 +105,7 @@ class SearchReport:
         return f"{time}; crashes: {model.crashes}{timeouts}{prelude}"
 
     def _steps(self) -> Iterator[str]:
-        system = next((each for each in names() if self.name in models_of(each)), "")
+        system = next((system for system in names() if self.name in models_of(system)), "")
         for number, (move, state) in enumerate(self.search.path(), 1):
             yield f"  {number:>2}  {_move_words(move)}"
             for note in _notes(self.search.space, move, state):
@@ -140,7 +140,7 @@ def steps(search: Search) -> list[dict[str, Any]]:
         {
             "node": move.node,
             "event": _event(move),
-            "notes": [_cited(each.text, each) for each in _notes(search.space, move, state)],
+            "notes": [_cited(note.text, note) for note in _notes(search.space, move, state)],
         }
         for move, state in search.path()
     ]
@@ -187,7 +187,7 @@ def _notes(space: Space, move: Move, state: State) -> list[Note]:
     if move.kind != TURN or move.event is None:
         return []
     _, _, effects = space.replay(space.number_of(state, move.node), move.event)
-    return [each for each in effects if isinstance(each, Note)]
+    return [effect for effect in effects if isinstance(effect, Note)]
 
 
 def _cited(text: str, note: Note) -> str:

@@ -31,14 +31,17 @@ def _value(thing: Any, without: frozenset[str]) -> Hashable:
     if thing is None or isinstance(thing, str | int | float | bytes | Record):
         return thing
     if isinstance(thing, dict):
-        return tuple(sorted(((repr(key), _value(each, without)) for key, each in thing.items()), key=itemgetter(0)))
+        return tuple(sorted(((repr(key), _value(item, without)) for key, item in thing.items()), key=itemgetter(0)))
     if isinstance(thing, list | tuple | deque):
-        return tuple(_value(each, without) for each in thing)
+        return tuple(_value(item, without) for item in thing)
     if isinstance(thing, set | frozenset):
         return tuple(sorted(map(repr, thing)))
     if callable(thing):
         return getattr(thing, "__qualname__", "")
-    return (type(thing).__name__, *(_value(each, without) for name, each in _attributes(thing) if name not in without))
+    return (
+        type(thing).__name__,
+        *(_value(attribute, without) for name, attribute in _attributes(thing) if name not in without),
+    )
 
 
 def _attributes(thing: object) -> Iterator[tuple[str, Any]]:

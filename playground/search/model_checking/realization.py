@@ -55,7 +55,7 @@ class Stage:
 
     def play(self, moves: Sequence[Move]) -> None:
         """Let the same happen here. Raises BadInput if it cannot."""
-        self._wanted.update((each.node, each.event) for each in moves)
+        self._wanted.update((move.node, move.event) for move in moves)
         for command in ("hold * -> *", *self.model.commands):
             self._director.do(command)
             self._wait(STEP)
@@ -92,7 +92,7 @@ class Stage:
 
     def _crash(self, node: str) -> None:
         self._director.do(f"power-loss {node}")
-        for packet in [each for each in self._world.held if each.source == each.target == node]:
+        for packet in [arrival for arrival in self._world.held if arrival.source == arrival.target == node]:
             self._director.do(f"drop #{packet.number}")
         self._director.do(f"restart {node}")
 
@@ -108,7 +108,7 @@ class Stage:
         """What the model says of this cluster."""
         machines = {name: self._world.machine(name, self._service) for name in self.model.machines}
         facts = {name: self.model.fact(machine) for name, machine in machines.items() if machine is not None}
-        messages = tuple(each for each in self.sent if isinstance(each.message, self.model.watched))
+        messages = tuple(envelope for envelope in self.sent if isinstance(envelope.message, self.model.watched))
         return self.model.violation(Situation(facts, messages, self.model.history))
 
 
@@ -130,7 +130,7 @@ def _directed(spec: Spec, first: Sequence[str], directions: Directions, moves: S
     steps = (*first, *(step for move in moves if move.event for step in directions.steps(move.node, move.event)))
     session = Session(spec, 1)
     with suppress(MachineFailed):
-        Script(session, tuple(Line(0, parse_step(each, WHERE)) for each in steps), WHERE).play()
+        Script(session, tuple(Line(0, parse_step(step, WHERE)) for step in steps), WHERE).play()
         if not evaluate(parse_condition(directions.harm), session, {}):
             raise BadInput(HARMLESS)
     return session.recording()

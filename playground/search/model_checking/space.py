@@ -200,7 +200,7 @@ class Space:
         facts = {name: fact for name, (fact, _) in known.items()}
         context = self._contexts.values[checked_part & FIELD]
         under_way = (self._envelopes.values[number] for number in (*self._numbers(checked_part), *context.queue))
-        messages = tuple(each for each in under_way if isinstance(each.message, self.model.watched))
+        messages = tuple(envelope for envelope in under_way if isinstance(envelope.message, self.model.watched))
         raised = max(failure for _, failure in known.values())
         return raised or self.model.violation(Situation(facts, messages, context.history))
 
@@ -222,7 +222,7 @@ class Space:
         for name in self.names:
             number = self.number_of(state, name)
             node = self.node_states[number]
-            if any(not each.latest for each in node.timers):
+            if any(not timer.latest for timer in node.timers):
                 return
             if number not in self._older:
                 self.model.age(machine := pickle.loads(node.machine), self.model.tick)
@@ -296,7 +296,9 @@ class Space:
         node = self.node_states[number]
         envelopes = self._envelopes.values
         may_crash = context.crashes < model.crashes
-        oldest = {envelopes[each].source: each for each in reversed(context.queue) if envelopes[each].target == name}
+        oldest = {
+            envelopes[index].source: index for index in reversed(context.queue) if envelopes[index].target == name
+        }
         for delivered in (*self._numbers(seen), *oldest.values()):
             source, _, message = envelopes[delivered]
             yield from self._turn_moves(name, number, Received(source, message), delivered, may_crash)
@@ -346,12 +348,12 @@ class Space:
         node = self.node_states[number]
         machine: Machine = pickle.loads(node.machine)
         if isinstance(event, TimerFired):
-            node = node._replace(timers=tuple(each for each in node.timers if each.name != event.name))
+            node = node._replace(timers=tuple(timer for timer in node.timers if timer.name != event.name))
         return machine, node, machine.handle(event, 0)
 
     def _settle(self, name: str, machine: Machine, node: NodeState, effects: Sequence[Effect]) -> Outcome:
         """Perform the effects. Timers, disk and machine make the node's next state."""
-        timers = {each.name: each for each in node.timers}
+        timers = {timer.name: timer for timer in node.timers}
         image = None
         sent = []
         at_once = []

@@ -31,8 +31,8 @@ def print_table(asked: Question, answers: Sequence[Answer], console: Console) ->
     table.add_column("")
     for heading in ("moved", "share", "least", "max/mean", "std dev", "lookups/s", "memory"):
         table.add_column(heading, justify="right", no_wrap=True)
-    for each in answers:
-        table.add_row(*_cells(asked, each))
+    for result in answers:
+        table.add_row(*_cells(asked, result))
     console.print(table)
     for line in _notes(asked, answers):
         print_line(f"  {line}", console, "dim")
@@ -54,16 +54,16 @@ def _named(nodes: tuple[str, ...]) -> str:
     return nodes[0] if len(nodes) == 1 else f"{nodes[0]} to {nodes[-1]}"
 
 
-def _cells(asked: Question, each: Answer) -> tuple[str, ...]:
+def _cells(asked: Question, answer: Answer) -> tuple[str, ...]:
     return (
-        each.strategy,
-        f"{each.moved:,}",
-        f"{each.moved_share:.1%}",
+        answer.strategy,
+        f"{answer.moved:,}",
+        f"{answer.moved_share:.1%}",
         f"{asked.least:,}",
-        f"{each.max_over_mean:.2f}",
-        f"{each.standard_deviation:,.0f}",
-        f"{each.lookups_per_second:,.0f}",
-        written_bytes(each.memory_bytes),
+        f"{answer.max_over_mean:.2f}",
+        f"{answer.standard_deviation:,.0f}",
+        f"{answer.lookups_per_second:,.0f}",
+        written_bytes(answer.memory_bytes),
     )
 
 
@@ -81,7 +81,7 @@ def written_bytes(size: int) -> str:
 
 def _notes(asked: Question, answers: Sequence[Answer]) -> list[str]:
     """Explains the columns."""
-    rings = {"ring", "bounded-ring"} & {each.strategy for each in answers}
+    rings = {"ring", "bounded-ring"} & {result.strategy for result in answers}
     notes = [
         "least: the keys that must move if loads are even before and after; an uneven strategy may move fewer",
         "max/mean, std dev: of the keys per node after the change; memory: as counted by tracemalloc",
@@ -98,14 +98,14 @@ def _notes(asked: Question, answers: Sequence[Answer]) -> list[str]:
 
 def print_plots(asked: Question, answers: Sequence[Answer], console: Console) -> None:
     """Bars of what moved, and a dot for the load of each node."""
-    width = max(len(each.strategy) for each in answers)
+    width = max(len(result.strategy) for result in answers)
     print_line(f"\nkeys moved; {MARK} is the minimum", console)
-    for each in answers:
-        print_line(f"  {each.strategy:>{width}}  {bar(each.moved_share, asked.least / asked.keys)}", console)
-    top = max(LEAST_TOP, *(each.max_over_mean for each in answers))
+    for result in answers:
+        print_line(f"  {result.strategy:>{width}}  {bar(result.moved_share, asked.least / asked.keys)}", console)
+    top = max(LEAST_TOP, *(result.max_over_mean for result in answers))
     print_line(f"\nload of each node after the change, from 0 to {top:.2f} means; {MARK} is the mean", console)
-    for each in answers:
-        print_line(f"  {each.strategy:>{width}}  {strip(list(each.loads.values()), top)}", console)
+    for result in answers:
+        print_line(f"  {result.strategy:>{width}}  {strip(list(result.loads.values()), top)}", console)
 
 
 def bar(share: float, least: float) -> str:

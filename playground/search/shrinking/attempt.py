@@ -104,14 +104,14 @@ class Attempt:
             with running.guard():
                 player.play(run, leaders)
                 self.is_cut_short = any(grace is not None and now > run.until + grace for now in running.settle())
-                checks = [each for each in running.result(expired).checks if each.name != STEPS]
+                checks = [check for check in running.result(expired).checks if check.name != STEPS]
         except Crash as crash:
             checks = [crash.as_check()]
             self.is_cut_short = False
-        self.failed = {each.name: each for each in checks if each.verdict == "fail"}
-        self.by_design = {each.name: replace(each, verdict="fail") for each in checks if each.is_expected_failure}
+        self.failed = {check.name: check for check in checks if check.verdict == "fail"}
+        self.by_design = {check.name: replace(check, verdict="fail") for check in checks if check.is_expected_failure}
         """The checks that a documented weakness has broken, as if they had failed the run."""
-        self.not_passed = tuple(each.name for each in checks if each.verdict != "pass")
+        self.not_passed = tuple(check.name for check in checks if check.verdict != "pass")
         self.whole = replace(running.recording, spec=run.spec)
         """The run with its settle phase."""
         self.run = replace(run, interventions=self.whole.interventions[: player.done])
@@ -128,18 +128,26 @@ class Attempt:
         They are listed in their workloads or, `as_commands`, become commands if the language can say all that their
         client does.
         """
-        texts = [(each, self._text(each) if as_commands else "") for each in self.operations]
-        listed = {(each.service, each.client) for each, text in texts if not text}
+        texts = [(operation, self._text(operation) if as_commands else "") for operation in self.operations]
+        listed = {(operation.service, operation.client) for operation, text in texts if not text}
         for service in workloads(run.spec):
-            own = (each.name for each, _ in texts if each.service == service and (service, each.client) in listed)
+            own = (
+                operation.name
+                for operation, _ in texts
+                if operation.service == service and (service, operation.client) in listed
+            )
             run = with_only(run, service, list(filter(None, dict.fromkeys(own))))
-        said = (Intervention(each.at, text) for each, text in texts if (each.service, each.client) not in listed)
-        return replace(run, interventions=tuple(merge(said, run.interventions, key=lambda each: each.at))).up_to(
+        said = (
+            Intervention(operation.at, text)
+            for operation, text in texts
+            if (operation.service, operation.client) not in listed
+        )
+        return replace(run, interventions=tuple(merge(said, run.interventions, key=lambda command: command.at))).up_to(
             run.until
         )
 
     def _text(self, made: WorkloadOperation) -> str:
-        kind = next(each.kind for each in self.run.spec.services if each.name == made.service)
+        kind = next(service.kind for service in self.run.spec.services if service.name == made.service)
         ask = system_of(kind).requests.as_request(made.command)
         return write(replace(ask, client=made.client, service=made.service)) if request_of(type(ask.request)) else ""
 
@@ -151,7 +159,9 @@ class _Player:
         self._running = running
         self._session = running.session
         spec = running.scenario.spec
-        self._service = next((each for each in spec.services if each.name == service), spec.services[0]).name
+        self._service = next(
+            (candidate for candidate in spec.services if candidate.name == service), spec.services[0]
+        ).name
         self.operations: list[WorkloadOperation] = []
         self.leaders: dict[tuple[int, str], str | None] = {}
         self.names: dict[str, str] = {}
@@ -162,12 +172,12 @@ class _Player:
             self._session.world.add_observer(Watch(self._observe, name, spec.clients))
 
     def play(self, run: Recording, leaders: Leaders) -> None:
-        for each in run.interventions:
-            self._running.replay((), each.at)
-            leader = None if is_request(each) else self._session.leader(self._service)
-            self._follow(leaders.get((run.until - each.at, each.text)), leader)
-            text = renamed(each.text, self.names) if self.names else each.text
-            self.leaders[run.until - each.at, text] = leader
+        for command in run.interventions:
+            self._running.replay((), command.at)
+            leader = None if is_request(command) else self._session.leader(self._service)
+            self._follow(leaders.get((run.until - command.at, command.text)), leader)
+            text = renamed(command.text, self.names) if self.names else command.text
+            self.leaders[run.until - command.at, text] = leader
             self.done = len(self._session.interventions) + 1  # It counts even if it makes a machine raise.
             with suppress(BadInput):
                 self._session.do(command_of(text))

@@ -67,7 +67,9 @@ class Best:
     def violation(self, attempt: Attempt) -> CheckResult:
         """The verdict on the same rule of the same service. A check's name changes with the number of services."""
         same = (
-            each for each in self._broken(attempt).values() if (_rule(each), each.service) == (self._rule, self.service)
+            check
+            for check in self._broken(attempt).values()
+            if (_rule(check), check.service) == (self._rule, self.service)
         )
         return next(same, CheckResult("", "pass", ""))
 
@@ -178,9 +180,9 @@ class Best:
 
 def _names_in(spec: Spec, names: tuple[str, ...]) -> tuple[str, ...]:
     """The named checks that the cluster still has. A name loses its service when the other services have gone."""
-    services = [each.name for each in spec.services]
+    services = [service.name for service in spec.services]
     return tuple(
-        name for name in check_names(spec) if name in names or any(f"{each}:{name}" in names for each in services)
+        name for name in check_names(spec) if name in names or any(f"{service}:{name}" in names for service in services)
     )
 
 
@@ -191,9 +193,11 @@ def _rule(check: CheckResult) -> tuple[str, str]:
 
 def _setting_of_programs(spec: Spec) -> object:
     """What must stay if users' programs run. Without its consumer or its brokers, any run loses records."""
-    return (spec.nodes, spec.clients, spec.services) if any(each.kind == PROGRAM for each in spec.services) else None
+    return (
+        (spec.nodes, spec.clients, spec.services) if any(service.kind == PROGRAM for service in spec.services) else None
+    )
 
 
 def _identity(run: Recording) -> bytes:
-    commands = [(each.at, each.text) for each in run.interventions]
+    commands = [(command.at, command.text) for command in run.interventions]
     return sha256(msgspec.json.encode((run.spec, run.seed, run.until, commands))).digest()

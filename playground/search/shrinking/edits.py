@@ -60,28 +60,30 @@ class Items(NamedTuple):
 
 
 def _places(run: Recording, requests: bool) -> list[int]:
-    return [place for place, each in enumerate(run.interventions) if is_request(each) == requests]
+    return [place for place, command in enumerate(run.interventions) if is_request(command) == requests]
 
 
 def _without_places(run: Recording, places: Iterable[int]) -> Recording:
     gone = set(places)
-    return replace(run, interventions=tuple(each for place, each in enumerate(run.interventions) if place not in gone))
+    return replace(
+        run, interventions=tuple(command for place, command in enumerate(run.interventions) if place not in gone)
+    )
 
 
 def _without_draws(run: Recording, draws: Iterable[Draw]) -> Recording:
     gone = set(draws)
-    return with_spec(run, draws=tuple(each for each in run.spec.draws if each not in gone))
+    return with_spec(run, draws=tuple(draw for draw in run.spec.draws if draw not in gone))
 
 
 def _listed(run: Recording) -> list[tuple[str, str]]:
-    return [(service, each) for service, work in workloads(run.spec).items() for each in work.only]
+    return [(service, operation) for service, work in workloads(run.spec).items() for operation in work.only]
 
 
 def _skipping(run: Recording, operations: Iterable[tuple[str, str]]) -> Recording:
     gone = set(operations)
     for service, work in workloads(run.spec).items():
         if work.only:
-            run = with_only(run, service, [each for each in work.only if (service, each) not in gone])
+            run = with_only(run, service, [operation for operation in work.only if (service, operation) not in gone])
     return run
 
 
@@ -89,9 +91,9 @@ def whole_faults(run: Recording) -> list[tuple[int, ...]]:
     """The place of each fault, with that of the command that ends it and no other fault, if there is one."""
     found: dict[int, tuple[int, ...]] = {}
     awaited: dict[int, Command] = {}
-    for place, each in enumerate(run.interventions):
-        command = command_of(each.text)
-        if is_request(each) and not is_wire_line(each.text) and ending(command) is None:
+    for place, intervention in enumerate(run.interventions):
+        command = command_of(intervention.text)
+        if is_request(intervention) and not is_wire_line(intervention.text) and ending(command) is None:
             continue
         over = [begin for begin, end in awaited.items() if _is_end(command, end)]
         for begin in over:
@@ -129,7 +131,9 @@ def with_one_key(run: Recording, places: Iterable[int], key: str) -> Recording:
     for place in places:
         commands[place] = Intervention(commands[place].at, KEY.sub(key, commands[place].text))
     for service, work in workloads(run.spec).items():
-        run = _with_workload(run, service, replace(work, only=tuple(KEY.sub(key, each) for each in work.only)))
+        run = _with_workload(
+            run, service, replace(work, only=tuple(KEY.sub(key, operation) for operation in work.only))
+        )
     return replace(run, interventions=tuple(commands))
 
 
@@ -156,7 +160,7 @@ def without_time(run: Recording, since: int, until: int) -> Recording:
         return at if at <= since else max(since, at - (until - since))
 
     for service, work in workloads(run.spec).items():
-        only = dict(_moved_operation(each, work, moved) for each in work.only)
+        only = dict(_moved_operation(operation, work, moved) for operation in work.only)
         ends = work.until and max(moved(work.until), moved(work.start) + 1)
         shorter = replace(work, start=moved(work.start), until=ends, only=tuple(map(" ".join, only.items())))
         run = _with_workload(run, service, shorter)
@@ -184,7 +188,7 @@ def stretched(run: Recording, factor: int) -> Recording:
 
 
 def _retimed(run: Recording, time: Callable[[int], int]) -> Recording:
-    moved = tuple(replace(each, at=time(each.at)) for each in run.interventions)
+    moved = tuple(replace(command, at=time(command.at)) for command in run.interventions)
     return replace(run, interventions=moved, until=time(run.until))
 
 
@@ -196,12 +200,12 @@ def with_spec(run: Recording, **changes: Any) -> Recording:
 
 
 def workloads(spec: Spec) -> dict[str, WorkloadSpec]:
-    return {each.name: work for each in spec.services if (work := spec.work(each.name))}
+    return {service.name: work for service in spec.services if (work := spec.work(service.name))}
 
 
 def with_only(run: Recording, service: str, only: Sequence[str]) -> Recording:
     """The run in which the service's workload makes only these operations. With none, the workload goes."""
-    clients = tuple(sorted({each.partition(".")[0] for each in only}))
+    clients = tuple(sorted({operation.partition(".")[0] for operation in only}))
     smaller = replace(workloads(run.spec)[service], only=tuple(only), clients=clients)
     return _with_workload(run, service, smaller if only else None)
 
@@ -209,13 +213,13 @@ def with_only(run: Recording, service: str, only: Sequence[str]) -> Recording:
 def _with_workload(run: Recording, service: str, smaller: WorkloadSpec | None) -> Recording:
     spec = run.spec
     work = workloads(run.spec)[service]
-    first, *rest = (smaller if each is work else each for each in (spec.workload, *spec.workloads))
+    first, *rest = (smaller if workload is work else workload for workload in (spec.workload, *spec.workloads))
     return with_spec(run, workload=first, workloads=tuple(filter(None, rest)))
 
 
 def renamed(text: str, names: Mapping[str, str]) -> str:
     """The command with other nodes. An empty name leaves a node out; if the command needs it, the result is empty."""
-    if not any(each in names for each in words(text)):
+    if not any(word in names for word in words(text)):
         return text
     with suppress(BadInput, LookupError):
         written = write(_renamed(command_of(text), names))
@@ -228,14 +232,14 @@ def _renamed(value: Any, names: Mapping[str, str]) -> Any:
     """Raises LookupError if nothing is left of the value."""
     if isinstance(value, tuple):
         kept = []
-        for each in value:
+        for item in value:
             with suppress(LookupError):
-                kept.append(_renamed(each, names))
+                kept.append(_renamed(item, names))
         if value and not kept:
             raise LookupError(value)
         return tuple(kept)
     if isinstance(value, Record):
-        return replace(value, **{field: _renamed(each, names) for field, each in asdict(value).items()})
+        return replace(value, **{field: _renamed(item, names) for field, item in asdict(value).items()})
     if isinstance(value, str) and value in names:
         if not names[value]:
             raise LookupError(value)
@@ -245,14 +249,14 @@ def _renamed(value: Any, names: Mapping[str, str]) -> Any:
 
 def with_names(run: Recording, names: Mapping[str, str]) -> Recording:
     """The run with every command `renamed`."""
-    commands = (Intervention(each.at, renamed(each.text, names)) for each in run.interventions)
-    return replace(run, interventions=tuple(each for each in commands if each.text))
+    commands = (Intervention(command.at, renamed(command.text, names)) for command in run.interventions)
+    return replace(run, interventions=tuple(command for command in commands if command.text))
 
 
 def without_names(run: Recording, names: Sequence[str]) -> Recording:
     """The run without these nodes, clients or services; unchanged if there can be no such cluster."""
-    draws = (each for each in run.spec.draws if {*names} & {*asdict(each.occasion).values()})
-    operations = (each for each in _listed(run) if each[1].partition(".")[0] in names)
+    draws = (draw for draw in run.spec.draws if {*names} & {*asdict(draw.occasion).values()})
+    operations = (operation for operation in _listed(run) if operation[1].partition(".")[0] in names)
     rest = with_names(_skipping(_without_draws(run, draws), operations), dict.fromkeys(names, ""))
     with suppress(BadInput):
         return replace(rest, spec=spec_of(_pruned(_tables(rest.spec), names), ""))
@@ -265,8 +269,8 @@ def _tables(spec: Spec) -> dict[str, Any]:
 
 def _pruned(value: Any, names: Sequence[str]) -> Any:
     if isinstance(value, dict):
-        return {key: _pruned(each, names) for key, each in value.items() if key not in names}
-    return [each for each in value if each not in names] if isinstance(value, list | tuple) else value
+        return {key: _pruned(item, names) for key, item in value.items() if key not in names}
+    return [item for item in value if item not in names] if isinstance(value, list | tuple) else value
 
 
 def settings(run: Recording) -> list[tuple[str, ...]]:
@@ -316,7 +320,7 @@ def quietened(run: Recording, draws: Sequence[Draw] = (), certain: bool = False)
 
     Random latencies become their mean. Faults with a probability are left out, or with `certain` hit every packet.
     """
-    fixed = ((each.at, _without_chance(command_of(each.text), certain)) for each in run.interventions)
+    fixed = ((command.at, _without_chance(command_of(command.text), certain)) for command in run.interventions)
     commands = tuple(Intervention(at, write(command)) for at, command in fixed if command is not None)
     return with_spec(replace(run, interventions=commands), quiet=True, draws=tuple(draws), shuffle_ties=False)
 

@@ -73,10 +73,10 @@ Steps = Iterator[str]
 """One text for each attempt: what it has achieved, or nothing."""
 
 FAMILIES: tuple[Callable[[Draw], Hashable], ...] = (
-    lambda each: each.verb,
-    lambda each: (each.verb, each.amount > 2_000),
-    lambda each: (each.verb, each.occasion.name),
-    lambda each: (each.verb, each.occasion.node),
+    lambda draw: draw.verb,
+    lambda draw: (draw.verb, draw.amount > 2_000),
+    lambda draw: (draw.verb, draw.occasion.name),
+    lambda draw: (draw.verb, draw.occasion.node),
 )
 """Draws that tend to be needless together. The second tells jitter from real delays."""
 
@@ -109,7 +109,7 @@ class Shrinker:
         self._seeded: Attempt | None = None
         self._luck = 0
         self._least_time: int | None = None
-        self._calm = next((each.at for each in run.interventions if not is_request(each)), 0)
+        self._calm = next((command.at for command in run.interventions if not is_request(command)), 0)
         """Until the first fault, or until its workload is under way, a scenario sets its cluster up."""
         if self._latest.operations:
             self._calm = min(self._calm or run.until, self._latest.operations[0].at + WARM_UP)
@@ -155,7 +155,7 @@ class Shrinker:
     @property
     def may_fail(self) -> tuple[str, ...]:
         """Its other checks that the scenario has allowed or expected to fail."""
-        return tuple(each for each in self._best.may_fail(self.best.spec) if each != self.violation.name)
+        return tuple(check for check in self._best.may_fail(self.best.spec) if check != self.violation.name)
 
     @property
     def summary(self) -> str:
@@ -223,7 +223,7 @@ class Shrinker:
 
     def _less_input(self) -> Steps:
         """Keep only the routine requests around the faults."""
-        faults = [self._run.interventions[each[0]].at for each in WHOLE_FAULTS.of(self._run)]
+        faults = [self._run.interventions[fault[0]].at for fault in WHOLE_FAULTS.of(self._run)]
         found_at = self._best.violation(self._latest).violations[0].at or 0
         last = max(faults, default=found_at)
         first = min([*faults, found_at or last])
@@ -231,7 +231,7 @@ class Shrinker:
             run = self._run
             times = {place: run.interventions[place].at for place in self._routine(run)}
             outside = ([place for place, at in times.items() if not since <= at <= until] for since, until in bounds)
-            yield from self._first((COMMANDS.without(run, each) for each in outside), "less input")
+            yield from self._first((COMMANDS.without(run, places) for places in outside), "less input")
 
     def _rounds(self) -> Steps:
         parts = 4
@@ -294,7 +294,9 @@ class Shrinker:
         if self._least_time is not None:
             # A run that ends before its violation would pass, and a fault that only makes it longer would seem needed.
             violation = (self._best.moment(self._latest) or 0) + 1_000
-            until = min(run.until, max([self._least_time, violation, *(each.at for each in run.interventions[-1:])]))
+            until = min(
+                run.until, max([self._least_time, violation, *(command.at for command in run.interventions[-1:])])
+            )
             return gain if self._best.offer(replace(run, until=until)) else ""
         if not self._best.offer(run, self._follows_leader):
             return ""
@@ -346,19 +348,21 @@ class Shrinker:
         while calm + kept < run.until * 0.8 and self._run is run:
             cut = run.until - kept
             routine = [place for place in self._routine(run) if run.interventions[place].at < cut]
-            others = [place for place, each in enumerate(run.interventions) if calm <= each.at < cut]
-            late = OPERATIONS.without(run, ((each.service, each.name) for each in operations if each.at < cut))
-            lighter = (COMMANDS.without(late, each) for each in ([*routine, *others], routine))
-            endings = dict.fromkeys(edits.without_time(each, calm, cut) for each in lighter)
+            others = [place for place, command in enumerate(run.interventions) if calm <= command.at < cut]
+            late = OPERATIONS.without(
+                run, ((operation.service, operation.name) for operation in operations if operation.at < cut)
+            )
+            lighter = (COMMANDS.without(late, places) for places in ([*routine, *others], routine))
+            endings = dict.fromkeys(edits.without_time(candidate, calm, cut) for candidate in lighter)
             chances = max(1, effort * min(MOST_CHANCES, (run.until - calm) // kept) // len(endings))
-            variants = zip(*(self._with_luck(each, chances) for each in endings), strict=False)
+            variants = zip(*(self._with_luck(ending, chances) for ending in endings), strict=False)
             yield from self._first(chain.from_iterable(variants), "a later beginning")
             kept *= 2
 
     def _close_gaps(self, most: int) -> Steps:
         """Shorten the longest pauses between commands, the last one first."""
         run = self._run
-        gaps = pairwise((0, *(each.at for each in run.interventions), run.until))
+        gaps = pairwise((0, *(command.at for command in run.interventions), run.until))
         for since, until in sorted(sorted(gaps, key=lambda gap: gap[0] - gap[1])[:most], reverse=True):
             if until - since > max(2 * FINEST, self._run.until // 8):
                 cuts = ((until - since) * eighths // 8 // FINEST * FINEST for eighths in (7, 4))
@@ -375,14 +379,14 @@ class Shrinker:
         best = self._latest
         works = edits.workloads(best.run.spec).values()
         forms = [(best.run, True)]
-        if not all(each.only for each in works):
+        if not all(workload.only for workload in works):
             forms += [(best.whole, True), (best.run, False)]  # The failure may need those of the settle phase.
         if works:
-            yield from self._first((best.spelled_out(*each) for each in forms), "operations spelled out")
+            yield from self._first((best.spelled_out(*form) for form in forms), "operations spelled out")
 
     def _leave_out(self, items: Items, gain: str, parts: int | None = None) -> Steps:
-        for each in stretches(lambda: len(items.of(self._run)), parts):
-            yield self._try(items.without(self._run, items.of(self._run)[each]), gain)
+        for stretch in stretches(lambda: len(items.of(self._run)), parts):
+            yield self._try(items.without(self._run, items.of(self._run)[stretch]), gain)
 
     @property
     def _finding(self) -> str:
@@ -396,14 +400,14 @@ class Shrinker:
         """Of routine requests keep none, those with a word of the finding such as its key, or the last ones."""
         run = self._run
         requests = {place: words(run.interventions[place].text) for place in self._routine(run)}
-        counts = Counter(word for each in requests.values() for word in each)
+        counts = Counter(word for request in requests.values() for word in request)
         told = dict.fromkeys(words(self._finding))
-        hints = sorted((each for each in told if 0 < counts[each] < len(requests) / 2), key=counts.__getitem__)
-        hints = [each for each in hints if edits.KEY.search(each)][:1] or hints[:2]
-        others = [[place for place, each in requests.items() if hint not in each] for hint in ("", *hints)]
+        hints = sorted((word for word in told if 0 < counts[word] < len(requests) / 2), key=counts.__getitem__)
+        hints = [hint for hint in hints if edits.KEY.search(hint)][:1] or hints[:2]
+        others = [[place for place, request in requests.items() if hint not in request] for hint in ("", *hints)]
         others.append([*requests][: len(requests) * 3 // 4])
         idle = OPERATIONS.without(run, OPERATIONS.of(run))
-        runs = (COMMANDS.without(each, places) for places in others for each in dict.fromkeys((idle, run)))
+        runs = (COMMANDS.without(base, places) for places in others for base in dict.fromkeys((idle, run)))
         yield from self._first(runs, "fewer requests")
 
     def _use_one_key(self) -> Steps:
@@ -421,17 +425,17 @@ class Shrinker:
 
     def _leave_out_words(self, most: int) -> Steps:
         """Leave out all commands with one verb, node or key. That takes a fault along with its end."""
-        counts = Counter(word for each in self._run.interventions for word in dict.fromkeys(words(each.text)))
+        counts = Counter(word for command in self._run.interventions for word in dict.fromkeys(words(command.text)))
         for word, _ in counts.most_common(2 * most):
-            places = [place for place, each in enumerate(self._run.interventions) if word in words(each.text)]
+            places = [place for place, command in enumerate(self._run.interventions) if word in words(command.text)]
             yield self._try(COMMANDS.without(self._run, places), f'no commands with "{word}"')
 
     def _narrow_faults(self) -> Steps:
         """Take single nodes out of the faults that hit several."""
         for place in reversed(FAULTS.of(self._run) if self._size <= SMALL else ()):
             for name in (*self._run.spec.nodes, *self._run.spec.clients):
-                for each in self._run.interventions[place : place + 1]:
-                    if text := edits.renamed(each.text, {name: ""}):
+                for command in self._run.interventions[place : place + 1]:
+                    if text := edits.renamed(command.text, {name: ""}):
                         yield self._try(edits.with_command(self._run, place, text), "a narrower fault")
 
     def _shake(self) -> Steps:
@@ -445,20 +449,20 @@ class Shrinker:
     # ------------------------------------------------------------ the cluster
 
     def _fewer_services(self) -> Steps:
-        others = [each.name for each in self._run.spec.services if each.name != self._best.service]
-        for names in (others, *([each] for each in others)):
+        others = [service.name for service in self._run.spec.services if service.name != self._best.service]
+        for names in (others, *([service] for service in others)):
             yield self._try(edits.without_names(self._run, names), "fewer services")
 
     def _fewer_nodes(self) -> Steps:
         """Remove the nodes that the commands name least first, and two servers at once, as a majority then shrinks
         too."""
-        counts = Counter(word for each in self._run.interventions for word in words(each.text))
+        counts = Counter(word for command in self._run.interventions for word in words(command.text))
         spec = self._run.spec
-        nodes, clients = (sorted(each, key=lambda name: -counts[name])[::-1] for each in (spec.nodes, spec.clients))
-        for names in (nodes[:2], *([each] for each in nodes if self._size <= SMALL)):
+        nodes, clients = (sorted(group, key=lambda name: -counts[name])[::-1] for group in (spec.nodes, spec.clients))
+        for names in (nodes[:2], *([node] for node in nodes if self._size <= SMALL)):
             yield self._try(edits.without_names(self._run, names), "fewer nodes")
-        idle = [each for each in clients[:-1] if not counts[each]]
-        for names in (idle, *([each] for each in clients if self._size <= SMALL)):
+        idle = [client for client in clients[:-1] if not counts[client]]
+        for names in (idle, *([client] for client in clients if self._size <= SMALL)):
             yield self._try(edits.without_names(self._run, names), "fewer clients")
 
     def _default_settings(self) -> Steps:
@@ -470,7 +474,7 @@ class Shrinker:
             usual = edits.with_default(self._run, path)
             # By then the pauses are just long enough for the timeouts that were set.
             runs = [usual] if self.needs_bug or usual == self._run else [usual, edits.stretched(usual, 3)]
-            is_taken = any(self._best.offer(each, same_finding=not self.needs_bug) for each in runs)
+            is_taken = any(self._best.offer(candidate, same_finding=not self.needs_bug) for candidate in runs)
             yield f"the default of {path[-1]}" if is_taken else ""
 
     # ------------------------------------------------------------ draws
@@ -490,14 +494,14 @@ class Shrinker:
         yield from self._first((quiet, edits.with_spec(quiet, shuffle_ties=run.spec.shuffle_ties)), "draws named")
         for family in FAMILIES:
             for name, _ in Counter(map(family, self._run.spec.draws)).most_common():
-                members = (each for each in self._run.spec.draws if family(each) == name)
+                members = (draw for draw in self._run.spec.draws if family(draw) == name)
                 yield self._try(DRAWS.without(self._run, members), "fewer draws")
 
 
 def _deliberate(run: Recording) -> frozenset[str]:
     """The requests that set the cluster up or change it: those beside a workload, or else those with a rare verb."""
-    requests = [each.text for each in run.interventions if is_request(each)]
+    requests = [command.text for command in run.interventions if is_request(command)]
     if edits.workloads(run.spec):
         return frozenset(requests)
-    verbs = Counter(words(each)[1] for each in requests)  # The first word is the service.
-    return frozenset(each for each in requests if verbs[words(each)[1]] <= 4 or is_wire_line(each))
+    verbs = Counter(words(request)[1] for request in requests)  # The first word is the service.
+    return frozenset(request for request in requests if verbs[words(request)[1]] <= 4 or is_wire_line(request))

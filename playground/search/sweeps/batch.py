@@ -159,8 +159,8 @@ def _checked(
         if on_start is not None:
             on_start(running)
         result = running.play().result()
-    failed = [each for each in result.checks if each.verdict != "pass"]
-    if running.has_ended_early and (failed or any(each.lost_writes for each in result.figures.values())):
+    failed = [check for check in result.checks if check.verdict != "pass"]
+    if running.has_ended_early and (failed or any(metrics.lost_writes for metrics in result.figures.values())):
         # The failure must be that of the run which the printed command repeats.
         return _checked(msgspec.structs.replace(scenario, is_lean=False, brief_fault=None), seed, observers)
     causes = tuple(map(cause_of, failed_checks(failed)))
@@ -202,6 +202,6 @@ def version() -> str:
 
 def identity(scenario: Scenario) -> str:
     """A hash of everything in a scenario that decides its runs, with the files that its services run."""
-    decisive = scenario.spec, [each.step for each in scenario.lines], scenario.chaos, scenario.expect.settle
-    files = (path for each in scenario.spec.services for path in system_of(each.kind).user_code.files(each))
+    decisive = scenario.spec, [line.step for line in scenario.lines], scenario.chaos, scenario.expect.settle
+    files = (path for service in scenario.spec.services for path in system_of(service.kind).user_code.files(service))
     return hash_of_files(msgspec.json.encode(decisive), files)[:16]

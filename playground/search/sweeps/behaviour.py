@@ -32,7 +32,7 @@ class Behaviours:
     """An observer of a whole run."""
 
     def __init__(self, spec: Spec) -> None:
-        self._names = {each.name: system_of(each.kind).message_name for each in spec.services}
+        self._names = {service.name: system_of(service.kind).message_name for service in spec.services}
         self._shapes: set[tuple[Shape, bool]] = set()
         self._restarted_until: dict[str, int] = {}
         self._turns = 0
@@ -51,5 +51,7 @@ class Behaviours:
 
     def reach(self) -> Reach:
         """What the run has shown so far."""
-        texts = (repr((each.service, each.cause, is_fresh, sorted(each.effects))) for each, is_fresh in self._shapes)
-        return Reach(tuple(sorted({crc32(each.encode()) for each in texts})), self._turns)
+        texts = (
+            repr((shape.service, shape.cause, is_fresh, sorted(shape.effects))) for shape, is_fresh in self._shapes
+        )
+        return Reach(tuple(sorted({crc32(text.encode()) for text in texts})), self._turns)

@@ -149,7 +149,7 @@ class DaskWorkers(Workers):
             self._staffed_at = now
         elif now > self._staffed_at + PATIENCE:
             raise BadInput(f'the Dask cluster "{brief(self._address)}" has had no workers for {PATIENCE:g} s')
-        return [f"the worker {each} has died or left" for each in before if each not in self._threads]
+        return [f"the worker {worker} has died or left" for worker in before if worker not in self._threads]
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Leave the cluster, which drops the batches that have not begun. A local one ends."""

@@ -71,12 +71,12 @@ def _total_facts(total: Total) -> dict[str, Any]:
 
 def totals_text(summary: Summary) -> str:
     """Some lines for each scenario, and one for the whole sweep."""
-    lines = [line for each in summary.totals for line in _total_lines(each)]
-    lines += [f"✗ {each.scenario}: {step}" for each in summary.totals for step in each.gaps]
-    runs = sum(each.runs for each in summary.totals)
-    cpu = sum(each.cpu_seconds for each in summary.totals)
-    has_doubts = any(each.outcomes.get("known") or each.emptiness for each in summary.totals)
-    if runs >= 30 and all(each.passed == each.runs for each in summary.totals) and not has_doubts:
+    lines = [line for total in summary.totals for line in _total_lines(total)]
+    lines += [f"✗ {total.scenario}: {step}" for total in summary.totals for step in total.gaps]
+    runs = sum(total.runs for total in summary.totals)
+    cpu = sum(total.cpu_seconds for total in summary.totals)
+    has_doubts = any(total.outcomes.get("known") or total.emptiness for total in summary.totals)
+    if runs >= 30 and all(total.passed == total.runs for total in summary.totals) and not has_doubts:
         lines.append(f"with 95% confidence, fewer than 1 in {int(1 / (1 - 0.05 ** (1 / runs))):,} such runs fail")
     took = f"{counted(runs, 'run')} in {span(summary.wall_seconds)} on {summary.workers}"
     return "\n".join([*lines, f"{summary.state}: {took}, using {span(cpu)} of CPU time"])
@@ -91,7 +91,7 @@ def _total_lines(total: Total) -> Iterator[str]:
     if total.profiles:
         counts = (f"{name.partition(',')[0] or 'its own'} {runs:,}" for name, runs in total.profiles.items())
         yield f"  seeds by profile: {', '.join(counts)}"
-    yield from (f"  {each}" for each in total.notes)
+    yield from (f"  {note}" for note in total.notes)
 
 
 def sweeps_text(summaries: Sequence[Summary]) -> str:
@@ -136,10 +136,10 @@ def run_lines(store: Store, summary: Summary, failed: bool) -> Iterator[str]:
     for total in summary.totals:
         width = max(len(str(seed)) for seed in (total.first_seed, total.last_seed, "seed"))
         yield f"{total.scenario}\n  {'seed':>{width}}  verdict  {'digest':<16}  {'CPU':>9}  Python   host"
-        for each in store.runs(summary.id, total.scenario, failed):
-            where = f"{each.cpu_seconds:>7.3f} s  {each.python:<7}  {each.host}  {each.checks}".rstrip()
-            where += f"  --profile {each.profile}" if each.profile else ""
-            yield f"  {each.seed:>{width}}  {each.verdict:<7}  {each.digest[:16]:<16}  {where}".rstrip()
+        for run in store.runs(summary.id, total.scenario, failed):
+            where = f"{run.cpu_seconds:>7.3f} s  {run.python:<7}  {run.host}  {run.checks}".rstrip()
+            where += f"  --profile {run.profile}" if run.profile else ""
+            yield f"  {run.seed:>{width}}  {run.verdict:<7}  {run.digest[:16]:<16}  {where}".rstrip()
     yield totals_text(summary)
 
 
@@ -147,7 +147,7 @@ def flaky_text(flakes: Sequence[Flake], repeated: int, across: int) -> str:
     """Each flake, and how many runs were `repeated`, `across` of them under several versions of Python."""
     if not repeated:
         return "no run was made twice by the same version of the playground; sweep the same seeds again"
-    lines = ["\n  ".join((f"✗ {each.scenario}, seed {each.seed}", *each.runs)) for each in flakes]
+    lines = ["\n  ".join((f"✗ {flake.scenario}, seed {flake.seed}", *flake.runs)) for flake in flakes]
     differ = f"✗ {len(flakes):,}" if flakes else "✓ none"
     pythons = f" ({across:,} compared across versions of Python)" if across else ""
     return "\n".join([*lines, f"{differ} of {counted(repeated, 'repeated run')} had different digests{pythons}"])

@@ -39,8 +39,8 @@ def profiles_to_mix(scenario: Scenario) -> tuple[str, ...]:
     """
     chaos = scenario.chaos
     services = scenario.spec.services
-    models = [system_of(each.kind).fault_model for each in services]
-    has_targets = any(model.has_targets(each.settings) for model, each in zip(models, services, strict=True))
+    models = [system_of(service.kind).fault_model for service in services]
+    has_targets = any(model.has_targets(service.settings) for model, service in zip(models, services, strict=True))
     if chaos is None or has_targets or scenario.expect.fails or _has_claims(scenario.lines, chaos.start):
         return ("",)
     profile = profile_of(chaos)
@@ -48,9 +48,9 @@ def profiles_to_mix(scenario: Scenario) -> tuple[str, ...]:
         return ("", BLACKOUTS)
     if not profile.is_general or programs_of(scenario.spec):
         return ("",)
-    swarm = SWARM + "".join(f",fixed={each}" for each in kept_for_fairness(chaos, scenario.spec))
+    swarm = SWARM + "".join(f",fixed={dimension}" for dimension in kept_for_fairness(chaos, scenario.spec))
     # A swarm cuts off any client and reorders copies of messages, whichever faults of links it is given.
-    is_fair = {"cut", "reorder"} <= {*chaos.kinds} and not any(each.spared for each in models)
+    is_fair = {"cut", "reorder"} <= {*chaos.kinds} and not any(model.spared for model in models)
     aims = "aim" not in chaos.fixed
     suits = {
         ROUNDS: aims and not {"kill", "halves"}.isdisjoint(chaos.kinds),
@@ -97,7 +97,7 @@ class Mix:
     """The profiles of one scenario's seeds, from the seed `first` on."""
 
     def __init__(self, scenario: Scenario, profiles: tuple[str, ...], first: int) -> None:
-        self._shares = {each: _share(scenario.with_profile(each or None)) for each in profiles}
+        self._shares = {profile: _share(scenario.with_profile(profile or None)) for profile in profiles}
         self._reached: dict[int, int] = {}
         """By behaviour: the number of runs that have shown it."""
         self._next_result = first
@@ -121,8 +121,8 @@ class Mix:
     def _count(self, profile: str, reach: Reach) -> None:
         """Behaviour that one earlier run has shown counts a quarter, and so on: what is rare is still worth a visit."""
         news = 0.0
-        for each in reach.behaviours:
-            self._reached[each] = times = self._reached.get(each, 0) + 1
+        for behaviour in reach.behaviours:
+            self._reached[behaviour] = times = self._reached.get(behaviour, 0) + 1
             news += 1 / (times * times)
         share = self._shares[profile]
         # Everything is new to the first runs, whatever their profile.
@@ -137,19 +137,19 @@ class Mix:
         A part of the next run counts in advance. So the long runs of a profile with a small share do not come first.
         """
         strides = {profile: self._stride(share) for profile, share in self._shares.items()}
-        profile = min(strides, key=lambda each: self._shares[each].used + strides[each] / 4)
+        profile = min(strides, key=lambda candidate: self._shares[candidate].used + strides[candidate] / 4)
         self._shares[profile].used += strides[profile]
         return profile
 
     def _stride(self, share: _Share) -> float:
         """The cost of a run, in average runs, divided by the profile's share of the work."""
         shares = self._shares.values()
-        measured = [each for each in shares if each.runs]
-        by_weight = share.weight / sum(each.weight for each in shares)
+        measured = [peer for peer in shares if peer.runs]
+        by_weight = share.weight / sum(peer.weight for peer in shares)
         # A profile without a result is assumed to need as many turns for each second as the others.
-        pace = sum(each.turns / each.runs / each.duration for each in measured) / len(measured) if measured else 1.0
-        costs = [each.turns / each.runs if each.runs else pace * each.duration for each in (share, *shares)]
-        total = sum(each.news / each.turns for each in measured)
+        pace = sum(peer.turns / peer.runs / peer.duration for peer in measured) / len(measured) if measured else 1.0
+        costs = [peer.turns / peer.runs if peer.runs else pace * peer.duration for peer in (share, *shares)]
+        total = sum(peer.news / peer.turns for peer in measured)
         by_merit = share.news / share.turns / total if total and share.runs else by_weight
         return costs[0] * len(shares) / sum(costs[1:]) / (FIXED * by_weight + (1 - FIXED) * by_merit)
 

@@ -84,7 +84,7 @@ class Outcomes:
             is_listed = cause in self.groups or len(self.groups) < MOST_CAUSES
             group = self.groups.setdefault(cause if is_listed else "other causes", Group(result))
             self.verdicts.add("unknown" if details.is_undecided else "fail")
-            group.first = min(group.first, result, key=lambda each: each.seed)
+            group.first = min(group.first, result, key=lambda run: run.seed)
             group.runs = group.runs + 1
             return result
         if result.verdict != "pass":
@@ -118,8 +118,8 @@ class Outcomes:
     def facts(self) -> dict[str, Any]:
         """For JSON."""
         causes = [
-            {"cause": cause, "runs": each.runs, "first_seed": each.first.seed, "repeat": each.first.repeat}
-            for cause, each in self._by_frequency()
+            {"cause": cause, "runs": group.runs, "first_seed": group.first.seed, "repeat": group.first.repeat}
+            for cause, group in self._by_frequency()
         ]
         decision = self.decision
         tried = {"tried": self.evidence.facts(), "causes": causes, "known": dict(self.known)}

@@ -79,7 +79,7 @@ class SweepProgress:
 
     def count(self, results: Sequence[SeedResult]) -> None:
         self.done += len(results)
-        self.failed += sum(each.verdict != "pass" for each in results)
+        self.failed += sum(result.verdict != "pass" for result in results)
 
     def words(self, elapsed: float) -> str:
         """Runs, failures, rate and the estimated time to the end, after `elapsed` seconds."""

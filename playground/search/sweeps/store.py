@@ -103,7 +103,7 @@ class Total(NamedTuple):
     def gaps(self) -> list[str]:
         """What was not tried, as sentences."""
         vacuous = f"vacuous: in fewer than one run of ten {AT_THE_BUDGET}"
-        return [vacuous if each == AT_THE_BUDGET else f"held under no seed: {each}" for each in self.never]
+        return [vacuous if step == AT_THE_BUDGET else f"held under no seed: {step}" for step in self.never]
 
 
 class Summary(NamedTuple):
@@ -144,11 +144,11 @@ class Store:
 
     def begin(self, scenarios: Sequence[Scenario], workers: str) -> None:
         self._identities = {
-            (each.typed, profile): identity(each.with_profile(profile or None))
-            for each in scenarios
-            for profile in profiles_to_mix(each)
+            (scenario.typed, profile): identity(scenario.with_profile(profile or None))
+            for scenario in scenarios
+            for profile in profiles_to_mix(scenario)
         }
-        self._names_for_ci = {each.typed: name_for_ci(each) for each in scenarios}
+        self._names_for_ci = {scenario.typed: name_for_ci(scenario) for scenario in scenarios}
         row = datetime.now(UTC).isoformat(timespec="seconds"), version(), workers
         statement = "INSERT INTO sweeps (began, version, workers) VALUES (?, ?, ?)"
         added = self._commit(lambda writing: writing.execute(statement, row))
@@ -167,10 +167,10 @@ class Store:
             (
                 self._sweep,
                 name,
-                json.dumps(each.facts() | {"scenario": self._names_for_ci[name]}),
-                "\n".join(each.lines()),
+                json.dumps(tally.facts() | {"scenario": self._names_for_ci[name]}),
+                "\n".join(tally.lines()),
             )
-            for name, each in (outcomes or {}).items()
+            for name, tally in (outcomes or {}).items()
         ]
 
         def write(writing: sqlite3.Connection) -> sqlite3.Cursor:
@@ -182,8 +182,11 @@ class Store:
 
     def _write(self, state: str) -> None:
         results = self._unwritten
-        rows = [(self._sweep, self._identities[each.scenario, each.profile], *each[: len(STORED)]) for each in results]
-        profiles = [(self._sweep, each.scenario, each.seed, each.profile) for each in results if each.profile]
+        rows = [
+            (self._sweep, self._identities[result.scenario, result.profile], *result[: len(STORED)])
+            for result in results
+        ]
+        profiles = [(self._sweep, result.scenario, result.seed, result.profile) for result in results if result.profile]
         progress = state, round(time.monotonic() - self._began, 3), self._sweep
 
         def write(writing: sqlite3.Connection) -> sqlite3.Cursor:
@@ -246,8 +249,8 @@ class Store:
             (sweep,),
         )
         rows = (
-            (*each, self._never(sweep, each[0]), self._profiles(sweep, each[0]), *self._outcomes(sweep, each[0]))
-            for each in totals
+            (*total, self._never(sweep, total[0]), self._profiles(sweep, total[0]), *self._outcomes(sweep, total[0]))
+            for total in totals
         )
         return Summary._make((*row, tuple(map(Total._make, rows))))
 

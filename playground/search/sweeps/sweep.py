@@ -61,8 +61,8 @@ class Lane:
 
     def learn(self, results: Sequence[SeedResult]) -> None:
         """Adjust the size to what these runs took."""
-        each = sum(result.cpu_seconds for result in results) / len(results)
-        self.size = round(BATCH / max(each, BATCH / MOST_SEEDS))
+        seconds_per_seed = sum(result.cpu_seconds for result in results) / len(results)
+        self.size = round(BATCH / max(seconds_per_seed, BATCH / MOST_SEEDS))
 
 
 class Batch(NamedTuple):
@@ -93,7 +93,7 @@ class Sweep:
     ) -> None:
         self._runner = runner
         self._workers = workers
-        self._lanes = [Lane(each, seeds, profiles_to_mix(each) if mixes else ("",)) for each in scenarios]
+        self._lanes = [Lane(scenario, seeds, profiles_to_mix(scenario) if mixes else ("",)) for scenario in scenarios]
         self._under_way: dict[Future[Any], Batch] = {}
         self._again: deque[Batch] = deque()
 
@@ -105,7 +105,7 @@ class Sweep:
             if not self._under_way:
                 return
             wait(self._under_way, PULSE, FIRST_COMPLETED)
-            done = [each for each in self._under_way if each.done()]
+            done = [future for future in self._under_way if future.done()]
             yield from map(self._collect, done) if done else ([],)
 
     def in_order(self, end: float = inf, ends_early: Callable[[float], bool] | None = None) -> Iterator[SeedResult]:
@@ -145,11 +145,11 @@ class Sweep:
         """The batch to hand out now, if any."""
         capacity = self._workers.capacity
         under_way = self._under_way.values()
-        if len(under_way) >= capacity or any(each.deaths == SUSPECT for each in under_way):
+        if len(under_way) >= capacity or any(batch.deaths == SUSPECT for batch in under_way):
             return None
         if self._again:
             return None if under_way and self._again[0].deaths == SUSPECT else self._again.popleft()
-        lane = min((each for each in self._lanes if each.is_ready), key=lambda each: each.seeds.start, default=None)
+        lane = min((lane for lane in self._lanes if lane.is_ready), key=lambda lane: lane.seeds.start, default=None)
         if lane is None:
             return None
         seeds = lane.take(capacity)
@@ -159,11 +159,11 @@ class Sweep:
     def _collect(self, future: Future[Any]) -> list[SeedResult]:
         lane, seeds, deaths, profiles = self._under_way.pop(future)
         try:
-            found = future.result() if profiles else [(each, Reach()) for each in future.result()]
+            found = future.result() if profiles else [(result, Reach()) for result in future.result()]
         except self._workers.deaths:
             if deaths < SUSPECT:
                 singles = (slice(place, place + 1) for place in range(len(seeds)))
-                self._again += (Batch(lane, seeds[each], deaths + 1, profiles[each]) for each in singles)
+                self._again += (Batch(lane, seeds[span], deaths + 1, profiles[span]) for span in singles)
                 return []
             lost = SeedResult(lane.typed, seeds[0], "error", complaint=WORKERS_DIED)
             found = [(lost._replace(profile=profiles[0] if profiles else ""), Reach())]

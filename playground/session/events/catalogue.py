@@ -49,7 +49,7 @@ COMMANDS = Chapter(
 )
 
 FAULTS: tuple[faults.Fault, ...] = (
-    *(sample for each in DESCRIPTIONS for sample in each.samples),
+    *(sample for description in DESCRIPTIONS for sample in description.samples),
     faults.OfKind("Prepare", faults.Cut("n1", "n2")),
 )
 
@@ -69,7 +69,7 @@ def system_lines(systems: Sequence[str], in_full: bool = False) -> Iterator[str]
     `in_full` adds the form for several nodes, and the short text.
     """
     logs = {name: log_of(name) for name in systems}
-    for chapter in {each.title: each for log in logs.values() for each in log.chapters}.values():
+    for chapter in {chapter.title: chapter for log in logs.values() for chapter in log.chapters}.values():
         yield from chapter_lines(chapter, in_full)
     for name, log in logs.items():
         for table in filter(None, (log.sentences, log.client_sentences)):
@@ -81,16 +81,18 @@ def system_lines(systems: Sequence[str], in_full: bool = False) -> Iterator[str]
 def chapter_lines(chapter: Chapter, in_full: bool = False) -> Iterator[str]:
     """A heading, and an example of each sentence. One with a `reason` is shown with each clause of its rule."""
     yield from _heading(chapter.title, chapter.terms)
-    clauses = [each for each in chapter.rules if not each.sentence.endswith(".")]
+    clauses = [rule for rule in chapter.rules if not rule.sentence.endswith(".")]
     unused = list(clauses)
-    for rule in (each for each in chapter.rules if each not in clauses):
-        is_of_clients = rule in chapter.of_clients or any(rule.id == each.id != "" for each in chapter.of_clients)
-        reasons = [each for each in clauses if each.id == rule.id and "reason" in value_names(rule.sentence)]
-        unused = [each for each in unused if each not in reasons]
-        examples = [_example(chapter, rule, reason=_example(chapter, each)) for each in reasons]
+    for rule in (rule for rule in chapter.rules if rule not in clauses):
+        is_of_clients = rule in chapter.of_clients or any(
+            rule.id == client_rule.id != "" for client_rule in chapter.of_clients
+        )
+        reasons = [clause for clause in clauses if clause.id == rule.id and "reason" in value_names(rule.sentence)]
+        unused = [clause for clause in unused if clause not in reasons]
+        examples = [_example(chapter, rule, reason=_example(chapter, reason)) for reason in reasons]
         for words in examples or [_example(chapter, rule)]:
             yield from _shown(words, CLIENTS if is_of_clients else SERVERS, in_full, str(words) if rule.id else "")
-    for part in dict.fromkeys(_example(chapter, each).sentence(SERVERS[0]) for each in unused):
+    for part in dict.fromkeys(_example(chapter, clause).sentence(SERVERS[0]) for clause in unused):
         yield f"  (part of a sentence) {part}"
 
 

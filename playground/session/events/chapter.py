@@ -23,4 +23,4 @@ class Chapter(NamedTuple):
 
 def rules_in(module: ModuleType) -> tuple[Rule, ...]:
     """The rules of a module that have a sentence, in its order."""
-    return tuple(each for each in vars(module).values() if type(each) is Rule and each.sentence)
+    return tuple(rule for rule in vars(module).values() if type(rule) is Rule and rule.sentence)

@@ -41,16 +41,16 @@ def explanation(
     """
     story = _of_story(lines, finding.at or 0)
     at = story[-1].at if finding.at is None and story else finding.at or 0
-    told = merged(each for each in story if not service or each.service in ("", service))
-    before = [each for each in reversed(told) if each.at <= at]
-    commit = next((each for each in before if each.sort is Sort.COMMIT), None)
-    before = [each for each in before if each.sort not in ROUTINE or each is commit]
+    told = merged(line for line in story if not service or line.service in ("", service))
+    before = [line for line in reversed(told) if line.at <= at]
+    commit = next((line for line in before if line.sort is Sort.COMMIT), None)
+    before = [line for line in before if line.sort not in ROUTINE or line is commit]
     names = [
-        re.compile(rf"(?<![\w-]){re.escape(each)}(?!\w)") for each in dict.fromkeys(NAME.findall(finding.sentence))
+        re.compile(rf"(?<![\w-]){re.escape(name)}(?!\w)") for name in dict.fromkeys(NAME.findall(finding.sentence))
     ]
     if not finding.lasting:
         return _with_start_up(_chosen(before, names, limit))
-    after = [each for each in told if each.at > at and each.sort not in ROUTINE]
+    after = [line for line in told if line.at > at and line.sort not in ROUTINE]
     return _with_start_up([*_chosen(before, names, limit // 2), *_chosen(after, names, limit - limit // 2)])
 
 
@@ -62,7 +62,7 @@ def _with_start_up(lines: Iterable[Happening]) -> list[Happening]:
 def _of_story(lines: Iterable[Happening], at: int) -> Sequence[Happening]:
     """The lines before the last `calm`, with which a run ends all faults to be checked; all, if that is before `at`."""
     lines = tuple(lines)
-    calm = next((each for each in reversed(lines) if each.source == "calm"), None)
+    calm = next((line for line in reversed(lines) if line.source == "calm"), None)
     return lines if calm is None or calm.at < at else lines[: lines.index(calm)]
 
 
@@ -79,8 +79,8 @@ def _chosen(lines: Sequence[Happening], names: Sequence[re.Pattern[str]], limit:
     )
     chosen: dict[int, Happening] = {}
     for share, wanted in shares:
-        fitting = [each for each in lines if each.number not in chosen and wanted(each)]
-        chosen |= {each.number: each for each in fitting[: min(share, limit - len(chosen))]}
+        fitting = [line for line in lines if line.number not in chosen and wanted(line)]
+        chosen |= {line.number: line for line in fitting[: min(share, limit - len(chosen))]}
     return sorted(chosen.values(), key=_number)
 
 
@@ -96,6 +96,6 @@ def evidence(
     lines: Iterable[Happening], finding: Finding, service: str, clients: Sequence[str] = ()
 ) -> Sequence[Happening]:
     """The few events on the finding's servers that explain it; for a finding without servers, on any node."""
-    servers = [each for each in finding.nodes if each not in clients]
-    own = [each for each in lines if not servers or not each.node or each.node in servers]
+    servers = [node for node in finding.nodes if node not in clients]
+    own = [line for line in lines if not servers or not line.node or line.node in servers]
     return explanation(own, finding, service, EVIDENCE) if finding.at is not None else ()

@@ -63,10 +63,10 @@ def _partition(groups: tuple[tuple[str, ...], ...]) -> Words:
         case (one, other):
             return says("The network is partitioned: one side has {one}, the other {other}.", one=one, other=other)
         case (_, _, _):
-            sides = tuple(f"({listed(each)})" for each in groups)
+            sides = tuple(f"({listed(group)})" for group in groups)
             return says("The network is partitioned into three groups: {sides}.", sides=sides)
         case _:
-            text = " | ".join(" ".join(each) for each in groups)
+            text = " | ".join(" ".join(group) for group in groups)
             return says("The network is partitioned into these groups: {sides}.", sides=_whole(text))
 
 

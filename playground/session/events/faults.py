@@ -31,7 +31,7 @@ def fault_line(fault: Fault) -> Line:
     """The event log's line for a fault."""
     match fault:
         case When(node, trigger, what, faults):
-            then = ", ".join(dict.fromkeys(" ".join(filter(None, fault_line(each)[1:])) for each in faults))
+            then = ", ".join(dict.fromkeys(" ".join(filter(None, fault_line(part)[1:])) for part in faults))
             return Sort.TROUBLE, node, f"when it {trigger} {what}: {then}"
         case Partition(groups):
             return Sort.TROUBLE, "", "partitioned: " + " | ".join(" ".join(group) for group in groups)
@@ -76,7 +76,7 @@ class Way(NamedTuple):
 
 def ways_of(faults: Sequence[LinkFault]) -> list[Way]:
     """The links concerned, each direction once, in few groups. Those that go both ways come first."""
-    links = dict.fromkeys((each.source, each.target) for each in faults)
+    links = dict.fromkeys((fault.source, fault.target) for fault in faults)
     both = [link for link in links if link[::-1] in links]
     found = []
     while both:
@@ -96,7 +96,8 @@ def ways_of(faults: Sequence[LinkFault]) -> list[Way]:
 def directions(faults: Sequence[LinkFault]) -> str:
     """`ways_of` in signs: `n5 ⇄ n1 n2`, `n1 n2 → n3 and n4 → n1`."""
     return " and ".join(
-        " ".join((*each.sources, "⇄" if each.both_ways else "→", *each.targets)) for each in ways_of(faults)
+        " ".join((*direction.sources, "⇄" if direction.both_ways else "→", *direction.targets))
+        for direction in ways_of(faults)
     )
 
 

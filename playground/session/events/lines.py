@@ -43,8 +43,8 @@ def event(line: Happening) -> Event:
 
 def json_lines(lines: Iterable[Happening]) -> bytes:
     """One JSON object for each line."""
-    objects = (msgspec.json.encode(msgspec.structs.asdict(event(each))) for each in lines)
-    return b"".join(each + b"\n" for each in objects)
+    objects = (msgspec.json.encode(msgspec.structs.asdict(event(line))) for line in lines)
+    return b"".join(payload + b"\n" for payload in objects)
 
 
 def text_lines(lines: Iterable[Happening], services: int = 1, rules: bool = True) -> Iterator[str]:
@@ -53,7 +53,7 @@ def text_lines(lines: Iterable[Happening], services: int = 1, rules: bool = True
     Of several services each line names its own. Without `rules` it has the section, but neither the id of the rule
     nor the numbers of the messages.
     """
-    return _with_author(_text(each, services > 1, rules) for each in merged(lines))
+    return _with_author(_text(line, services > 1, rules) for line in merged(lines))
 
 
 def _with_author(texts: Iterator[str]) -> Iterator[str]:
@@ -68,7 +68,7 @@ def _text(line: Happening, named: bool, rules: bool) -> str:
     service = f"{line.service}: " if named and line.service else ""
     reasons = ", ".join(filter(None, (line.brief_source or line.source, line.rule if rules else "")))
     why = f"  [{visible(reasons)}]" if reasons else ""
-    numbers = "".join(f"  #{each}" for each in line.messages) if rules else ""
+    numbers = "".join(f"  #{number}" for number in line.messages) if rules else ""
     mark = "✗ " if line.sort is Sort.WRONG else ""
     said = visible_sentence(in_all(sentence(line)))
     when = line.when or f"{line.at / 1e6:.6f}"

@@ -43,7 +43,7 @@ class EventLog:
     """
 
     def __init__(self, services: Iterable[ServiceSpec], limit: int | None = None) -> None:
-        self._kinds = {each.name: each.kind for each in services}
+        self._kinds = {service.name: service.kind for service in services}
         self.systems = {name: system_of(kind) for name, kind in self._kinds.items()}
         """The system of each service, by the service's name."""
         self.services = {name: system.messaging.log() for name, system in self.systems.items()}
@@ -155,7 +155,7 @@ class EventLog:
         words = link_words(fault)
         if line is not None and line.at == at and line.source == self.cause and link_words(self._links[-1]) == words:
             self._links.append(fault)
-            place = next((n for n, each in enumerate(reversed(self.lines), 1) if each is line), 0)
+            place = next((n for n, entry in enumerate(reversed(self.lines), 1) if entry is line), 0)
             if place:
                 text = f"{directions(self._links)} {words}"
                 self._links_line = replace(line, text=text, words=links_words(self._links, self._everyone()))
@@ -222,7 +222,7 @@ def _says_the_same(one: Happening, other: Happening) -> bool:
 def merged(lines: Iterable[Happening]) -> list[Happening]:
     """The lines, where nodes that say the same share one."""
     found: list[Happening] = []
-    for each in lines:
-        if not join(found, each):
-            found.append(each)
+    for line in lines:
+        if not join(found, line):
+            found.append(line)
     return found

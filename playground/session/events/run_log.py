@@ -64,18 +64,18 @@ class RunLog(EventLog):
 
     def _notice(self, seen: Observation) -> None:
         """A fault is logged with the command that causes it. A request to a client has a line of its own."""
-        new = [each for each in self.commands[self._noticed :] if not is_socket_line(each.text)]
+        new = [command for command in self.commands[self._noticed :] if not is_socket_line(command.text)]
         self._noticed = len(self.commands)
         self.cause = ""
         if type(seen) is Injected and new:
             self.cause = new[-1].text
             new = new[:-1]
-        for each in new:
-            self.say(each.at, Sort.COMMAND, "", f"command: {each.text}", words=command_words(each.text))
+        for command in new:
+            self.say(command.at, Sort.COMMAND, "", f"command: {command.text}", words=command_words(command.text))
 
     def _ends(self, turn: Turn) -> None:
         """Log the refusal of a request from outside, unless the client explains it in a note."""
-        notes = [each for each in turn.effects if type(each) is Note]
+        notes = [effect for effect in turn.effects if type(effect) is Note]
         for effect in turn.effects:
             if type(effect) is Answer and self._asked.pop(effect.request_id, 0) is None:
                 result = effect.result

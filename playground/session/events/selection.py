@@ -18,12 +18,12 @@ class Selection:
     """
 
     def __init__(self, words: Iterable[str], services: Collection[str], nodes: Collection[str]) -> None:
-        typed = [each.strip() for each in words if each.strip()]
-        given = [each for each in typed if not each.startswith("-")]
-        self.unwanted = [each[1:].lower() for each in typed if each.startswith("-") and each != "-"]
-        self.services = [each for each in given if each in services]
-        self.nodes = [re.compile(rf"\b{re.escape(each)}\b") for each in given if each in nodes]
-        self.others = [each.lower() for each in given if each not in services and each not in nodes]
+        typed = [word.strip() for word in words if word.strip()]
+        given = [word for word in typed if not word.startswith("-")]
+        self.unwanted = [word[1:].lower() for word in typed if word.startswith("-") and word != "-"]
+        self.services = [word for word in given if word in services]
+        self.nodes = [re.compile(rf"\b{re.escape(word)}\b") for word in given if word in nodes]
+        self.others = [word.lower() for word in given if word not in services and word not in nodes]
 
     def __call__(self, line: Happening) -> bool:
         return line.sort is Sort.WRONG or (self._is_of(line) and self._says(line))

@@ -93,7 +93,7 @@ def is_routine(line: Happening) -> bool:
 
 @cache
 def _routine_rules(system: str) -> frozenset[str]:
-    return frozenset(each.id for each in log_of(system).routine)
+    return frozenset(rule.id for rule in log_of(system).routine)
 
 
 @cache

@@ -68,7 +68,7 @@ def _is_above_all(amount: conditions.Constant) -> bool:
 
 
 def _may_give_text(call: conditions.Call) -> bool:
-    words = [each.text for each in call.arguments if isinstance(each, conditions.Word)]
+    words = [argument.text for argument in call.arguments if isinstance(argument, conditions.Word)]
     question = question_for(call.function, words)
     return question is None or question.gives.kind != NUMBER.kind
 
@@ -86,7 +86,7 @@ class Builder(Words):
 
     def __default__(self, data: Token | str, children: list[Any], meta: Meta) -> Any:
         """Build a fault by its description, and delegate the rules of a system to that system's verbs."""
-        children = [self._share(each) if _is_percentage(each) else each for each in children]
+        children = [self._share(child) if _is_percentage(child) else child for child in children]
         if data in BY_RULE:
             return self._fault(BY_RULE[data], children)
         verbs = self._verbs(owners()[str(data)])
@@ -129,11 +129,11 @@ class Builder(Words):
     def _fault(self, described: Description, children: list[Any]) -> values.Command:
         # Only nodes can come after an argument, as in `stop raft on n1`; they are the first tuple among the values.
         place = next(
-            place for place, each in enumerate(children) if isinstance(each, tuple) or described.subject != "nodes"
+            place for place, child in enumerate(children) if isinstance(child, tuple) or described.subject != "nodes"
         )
         subject = children[place]
         rest = children[:place] + children[place + 1 :]
-        rest = [self._service(each) if isinstance(each, Token) and each.type == "NAME" else each for each in rest]
+        rest = [self._service(child) if isinstance(child, Token) and child.type == "NAME" else child for child in rest]
         arguments = described.read(*rest)
         if described.subject == "nodes":
             return values.OnNodes(described.name, subject, arguments)
@@ -243,14 +243,14 @@ class Builder(Words):
         return token
 
     def call(self, function: Token, *given: conditions.Term | None) -> conditions.Term:
-        arguments = tuple(each for each in given if each is not None)
-        words = [each.text if isinstance(each, conditions.Word) else "" for each in arguments]
+        arguments = tuple(argument for argument in given if argument is not None)
+        words = [argument.text if isinstance(argument, conditions.Word) else "" for argument in arguments]
         if words:
             function = function.update(value=role_in_partition(function, words[0]))
         meant = question_meant(str(function), words, kinds_in(self._names))
         question = question_for(meant, [word for word in words if word])
         if question is None and meant == function and function not in language().roles:
-            questions = tuple(each.name for each in language().questions)
+            questions = tuple(question.name for question in language().questions)
             self._known(function, "function", asked_of_services(), (*asked_of_services(), *questions), questions)
         least, most = (question.least, question.most) if question else (1, 1)
         form = question.form if question else f"{function}(SERVICE)"

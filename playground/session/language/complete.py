@@ -58,8 +58,8 @@ NAMES: tuple[tuple[str, tuple[str, ...]], ...] = (
 )
 """Suggestions by the words that precede them. Systems add theirs by `Forms.names`."""
 
-VERBS = tuple(dict.fromkeys(each.verb for each in (*COMMANDS, *STEPS)))
-REQUEST_VERBS = tuple(dict.fromkeys(each.verb for each in COMMANDS if "SERVICE:" in each.form))
+VERBS = tuple(dict.fromkeys(form.verb for form in (*COMMANDS, *STEPS)))
+REQUEST_VERBS = tuple(dict.fromkeys(form.verb for form in COMMANDS if "SERVICE:" in form.form))
 
 
 def complete(text: str, cursor: int, spec: Spec, world: World | None = None, start: str = "command") -> list[str]:
@@ -76,7 +76,7 @@ def complete(text: str, cursor: int, spec: Spec, world: World | None = None, sta
     if unreadable is not None or fitting < len(tokens):
         return []
     offers = _offers(tokens, _accepted(tokens, start), ClusterNames(spec, world))
-    return [each for each in dict.fromkeys(offers) if each.startswith(begun) and each != begun]
+    return [offer for offer in dict.fromkeys(offers) if offer.startswith(begun) and offer != begun]
 
 
 def _offers(tokens: list[Token], accepted: set[str], cluster: ClusterNames) -> list[str]:
@@ -100,7 +100,7 @@ def _accepted(tokens: list[Token], start: str) -> set[str]:
 
 def _fixed(accepted: set[str], verbs: tuple[str, ...]) -> list[str]:
     """Keywords in the order of the help, then punctuation."""
-    words = [literals()[each] for each in accepted if each in literals()]
+    words = [literals()[terminal] for terminal in accepted if terminal in literals()]
     return sorted(words, key=lambda word: (verbs.index(word) if word in verbs else len(verbs), word))
 
 
@@ -124,7 +124,7 @@ def _fits(word: str, token: Token) -> bool:
 def _flags(tokens: list[Token], accepted: set[str]) -> list[str]:
     """The verb's flags that are not present yet and are compatible with those that are."""
     kinds = [flags for system in all_forms().values() for name, flags in system.flags.items() if name in accepted]
-    given = [str(each).split()[0] for each in tokens if each.type.endswith(("_FLAG", "_SWITCH"))]
+    given = [str(token).split()[0] for token in tokens if token.type.endswith(("_FLAG", "_SWITCH"))]
     barred = {*given, *(other for kind in kinds for flag in given for other in kind.excludes.get(flag, ()))}
     offers = _of_the_last_verb(tokens, {words: flags for kind in kinds for words, flags in kind.behind.items()})
     return [flag for flag in offers if flag.split()[0] not in barred]
@@ -152,7 +152,7 @@ def _names(tokens: list[Token], accepted: set[str], cluster: ClusterNames) -> li
     """The names that can follow `tokens`."""
     if not accepted & {"NAME", "PATH", "ZNODE"}:
         return []
-    known = (*NAMES, *(each for own in all_forms().values() for each in own.names.items()))
+    known = (*NAMES, *(entry for own in all_forms().values() for entry in own.names.items()))
     fitting = [(len(words.split()), names) for words, names in known if _follow(tokens, words)]
     if fitting:
         most = max(length for length, _ in fitting)
@@ -166,15 +166,15 @@ def _names(tokens: list[Token], accepted: set[str], cluster: ClusterNames) -> li
 
 
 def _by_the_last_word(tokens: list[Token], cluster: ClusterNames) -> list[str] | None:
-    match [each.type for each in tokens[-1:]]:
+    match [token.type for token in tokens[-1:]]:
         case ["COLON"]:
             return cluster.commands(str(tokens[-2]))
         case ["LPAR"]:
             return _arguments(str(tokens[-2]), cluster)
         case ["UNTIL" | "EXPECT" | "AND" | "OR" | "NOT"]:
-            return [*cluster.roles, *(f"{each.name}(" for each in language().questions)]
+            return [*cluster.roles, *(f"{question.name}(" for question in language().questions)]
         case ["SHOW"]:
-            return [HOLDINGS, *(f"{each.name}(" for each in language().questions)]
+            return [HOLDINGS, *(f"{question.name}(" for question in language().questions)]
         case ["COMPARISON"]:
             return [*cluster.nodes, *roles()]
         case _:
@@ -190,8 +190,8 @@ def _nodes(accepted: set[str], cluster: ClusterNames) -> list[str]:
 
 def _arguments(function: str, cluster: ClusterNames) -> list[str]:
     """Suggestions for the first argument in the form of the question or selector."""
-    known = [(each.name, each.form) for each in language().questions] + [
-        (each.verb, each.form) for each in language().selectors
+    known = [(question.name, question.form) for question in language().questions] + [
+        (selector.verb, selector.form) for selector in language().selectors
     ]
     form = next((form for name, form in known if name == function), f"{function}(SERVICE)")
     match form.partition("(")[2].split(",")[0].split("[")[0].strip(" )"):
@@ -203,9 +203,9 @@ def _arguments(function: str, cluster: ClusterNames) -> list[str]:
             return [*cluster.services, *cluster.nodes]
         case "SERVICE":
             return [
-                each.name
-                for each in cluster.spec.services
-                if function not in roles() or system_of(each.kind).inspection.roles
+                service.name
+                for service in cluster.spec.services
+                if function not in roles() or system_of(service.kind).inspection.roles
             ]
         case word:
             return cluster.named((word,))
@@ -217,20 +217,23 @@ class ClusterNames:
     def __init__(self, spec: Spec, world: World | None) -> None:
         self.spec = spec
         self.world = world
-        self.services = [each.name for each in spec.services]
+        self.services = [service.name for service in spec.services]
         names = world.names if world else spec.nodes
         self.nodes = [name for name in names if name not in spec.clients]
-        systems = {each.name: system_of(each.kind) for each in spec.services}
+        systems = {service.name: system_of(service.kind) for service in spec.services}
         self.roles = [
             f"{role}({name})" for role in roles() for name in systems if role in systems[name].inspection.roles
         ]
-        self.places = [place for each in systems.values() for place in each.inspection.selectors]
+        self.places = [place for system in systems.values() for place in system.inspection.selectors]
 
     def commands(self, service: str) -> list[str]:
         """Verbs that are valid only after the name of the service; see `Requests.commands`."""
-        systems = [system_of(each.kind) for each in self.spec.services if each.name == service]
-        has_wire = self.spec.gateways and any(each.adapter for each in systems)
-        return [*(verb for each in systems for verb in each.requests.commands), *(WIRE_COMMANDS if has_wire else ())]
+        systems = [system_of(candidate.kind) for candidate in self.spec.services if candidate.name == service]
+        has_wire = self.spec.gateways and any(system.adapter for system in systems)
+        return [
+            *(verb for system in systems for verb in system.requests.commands),
+            *(WIRE_COMMANDS if has_wire else ()),
+        ]
 
     def named(self, words: Iterable[str]) -> list[str]:
         """Replace placeholders in capitals by names. Forms of sentences use the same notation."""
@@ -272,7 +275,9 @@ class ClusterNames:
         if self.world is None:
             return []
         found = (
-            key for each in self.spec.services for key in system_of(each.kind).inspection.keys(self.world, each.name)
+            key
+            for service in self.spec.services
+            for key in system_of(service.kind).inspection.keys(self.world, service.name)
         )
         return sorted({key for key in found if is_bare(key)})
 
@@ -282,8 +287,8 @@ class ClusterNames:
             return []
         found = [
             name
-            for each in self.spec.services
-            for name in system_of(each.kind).inspection.completions(self.world, each.name, word)
+            for service in self.spec.services
+            for name in system_of(service.kind).inspection.completions(self.world, service.name, word)
         ]
         return [name for name in dict.fromkeys(found) if write_place(name) == name]
 

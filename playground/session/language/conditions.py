@@ -76,12 +76,12 @@ def asks(condition: Condition, functions: tuple[str, ...]) -> bool:
     """Whether the condition contains a call of one of these functions."""
     match condition:
         case Call(function, arguments):
-            return function in functions or any(asks(each, functions) for each in arguments)
+            return function in functions or any(asks(argument, functions) for argument in arguments)
         case ValueComparison(_, left, right) | Sum(left, _, right):
             return asks(left, functions) or asks(right, functions)
         case Negation(inner):
             return asks(inner, functions)
         case Both(conditions) | Either(conditions):
-            return any(asks(each, functions) for each in conditions)
+            return any(asks(operand, functions) for operand in conditions)
         case _:
             return False

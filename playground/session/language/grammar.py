@@ -95,7 +95,7 @@ def is_bare(text: str) -> bool:
 @cached_per_language
 def literals() -> dict[str, str]:
     """The fixed text of each terminal that has one, by the terminal's name in the grammar."""
-    return {each.name: each.pattern.value for each in parser().terminals if each.pattern.type == "str"}
+    return {terminal.name: terminal.pattern.value for terminal in parser().terminals if terminal.pattern.type == "str"}
 
 
 def parse(text: str, where: str = "console", line: int = 1, names: Names | None = None) -> Command:
@@ -204,14 +204,14 @@ def _respelt(text: str, start: str, names: Names | None, goal: Literal["syntax",
 
 def _refuse_added_keywords_as_names(tree: Tree[Token], respelt: str, typed: str) -> None:
     """A rule that writes a keyword means the keyword. Otherwise `kill n1, n2` would name a node called `then`."""
-    for token in tree.scan_values(lambda each: isinstance(each, Token) and each.type == "NAME"):
+    for token in tree.scan_values(lambda leaf: isinstance(leaf, Token) and leaf.type == "NAME"):
         if token in keywords() and _is_added(token, respelt, typed):
             raise GrammarError(token, f'unexpected "{token}"')
 
 
 def _is_added(word: Token, respelt: str, typed: str) -> bool:
     """Whether a rule has written this word of `respelt`. The same word may have been typed in another place."""
-    old, new, earlier = (re.findall(r"[\w-]+", each.lower()) for each in (typed, respelt, respelt[: word.start_pos]))
+    old, new, earlier = (re.findall(r"[\w-]+", text.lower()) for text in (typed, respelt, respelt[: word.start_pos]))
     if new.count(word) <= old.count(word):
         return False
     kept = SequenceMatcher(None, old, new, autojunk=False).get_matching_blocks()
@@ -235,7 +235,7 @@ def _tree(text: str, start: str, names: Names | None = None) -> Tree[Token]:
             tree = _tree_with_names(text, start, names)
     level: list[Tree[Token]] = [tree]
     for _ in range(DEEPEST):
-        level = [child for each in level for child in each.children if isinstance(child, Tree)]
+        level = [child for subtree in level for child in subtree.children if isinstance(child, Tree)]
         if not level:
             return tree
     raise GrammarError(Token("", "", column=1), f"the expression is nested too deeply; the limit is {DEEPEST} levels")
@@ -308,7 +308,7 @@ def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Name
     ended = error.token.type == "$END"
     before = reading.tokens[reading.fitting - 1] if reading.fitting else None
     expected = set(error.accepts or error.expected)
-    words = [literals()[each] for each in sorted(expected) if each in literals()]
+    words = [literals()[terminal] for terminal in sorted(expected) if terminal in literals()]
     if before is None and ended:
         return 1, Problem("the command is empty; expected a command such as kill or cut")
     if before is not None and before.type == "NAME" and expected == {"COLON"}:
@@ -317,7 +317,7 @@ def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Name
         return token.column or len(text.rstrip()) + 1, problem_of(sentence)
     # The name before a missing command is an argument, however much it resembles a verb.
     suspects = (token,) if ended and "KILL" in expected else (token, before)
-    blamed = next((each for each in suspects if _misspelt(each, words)), None)
+    blamed = next((suspect for suspect in suspects if _misspelt(suspect, words)), None)
     if blamed is not None:
         meant = closest(blamed, words)
         return blamed.column or 1, replace(_misfit(blamed, "", did_you_mean(meant)), meant_word=meant)
@@ -381,7 +381,7 @@ def _flags(terminals: set[str]) -> dict[str, tuple[str, ...]]:
     """The flags that these terminals of the grammar stand for, each with examples of its value."""
     found: dict[str, tuple[str, ...]] = {}
     for system in all_forms().values():
-        for flags in (each for terminal, each in system.flags.items() if terminal in terminals):
+        for flags in (flag_set for terminal, flag_set in system.flags.items() if terminal in terminals):
             examples = (example.partition(" ") for behind in flags.behind.values() for example in behind)
             found.update({flag: (value,) if value else () for flag, _, value in examples} | dict(flags.amounts))
     return found
@@ -396,7 +396,7 @@ def _client_too_early(reading: Reading, names: Names | None) -> Token | None:
 
 def _quoting_hint(reading: Reading, text: str, start: str, names: Names | None) -> str:
     """Advise quotes if the line is right with the last reserved word before the mistake in quotes; empty if not."""
-    last = next((each for each in reversed(reading.tokens[: reading.fitting]) if each in RESERVED), None)
+    last = next((word for word in reversed(reading.tokens[: reading.fitting]) if word in RESERVED), None)
     if last is None or last.type == "NAME":
         return ""
     try:
@@ -419,8 +419,8 @@ def _misspelt(token: Token | None, words: list[str]) -> bool:
 
 def _no_verb(token: Token) -> Problem:
     """Explain a name at the start of a command: only a service can stand there, and the colon is missing."""
-    words = sorted({each.verb for each in (*language().commands, *STEPS)})
-    if simple := next((each for each in language().commands if each.form.startswith(f"SERVICE: {token} ")), None):
+    words = sorted({form.verb for form in (*language().commands, *STEPS)})
+    if simple := next((form for form in language().commands if form.form.startswith(f"SERVICE: {token} ")), None):
         return Problem(f'"{token}" must be prefixed with a service name', f', as in "{simple.example}"')
     if token in words:
         return Problem(f'"{token}" is a scenario step, not a command', "", "unknown", "command", str(token))
@@ -430,15 +430,15 @@ def _no_verb(token: Token) -> Problem:
 
 
 def _listed(expected: set[str]) -> str:
-    fixed = [literals()[each] for each in sorted(expected) if each in literals()]
-    verbs = [word for word in fixed if any(word == each.verb for each in language().commands)]
+    fixed = [literals()[terminal] for terminal in sorted(expected) if terminal in literals()]
+    verbs = [word for word in fixed if any(word == form.verb for form in language().commands)]
     words = [f'"{word}"' for word in fixed if word not in verbs or len(verbs) < MANY]
     described = WORDS | {name: text for own in all_forms().values() for name, text in own.terminals.items()}
     if "FLOAT" in expected:  # "A number" includes integers.
         expected = expected - {"INTEGER"}
     if "PATH" in expected:
         expected = expected - {"ZNODE"}
-    open_ = [described[each] for each in sorted(expected) if each in described]
+    open_ = [described[terminal] for terminal in sorted(expected) if terminal in described]
     every = open_ + words + (["a command"] if len(verbs) >= MANY else [])
     every += ["the end of the line"] if "$END" in expected else []
     return " or ".join([", ".join(every[:-1]), every[-1]] if len(every) > 1 else every)
@@ -447,6 +447,8 @@ def _listed(expected: set[str]) -> str:
 def _example(text: str) -> str:
     """A valid example that begins with the same verb, and has the same keyword after it if possible."""
     verb, *rest = text.split(maxsplit=2)
-    examples = [each.example for each in (*language().commands, *STEPS) if each.verb == verb]
-    found = max(examples, key=lambda each: bool(rest) and rest[0] in keywords() and rest[0] in each.split(), default="")
+    examples = [form.example for form in (*language().commands, *STEPS) if form.verb == verb]
+    found = max(
+        examples, key=lambda example: bool(rest) and rest[0] in keywords() and rest[0] in example.split(), default=""
+    )
     return f', as in "{found}"' if found else ""

@@ -81,7 +81,11 @@ def typo_of(word: str, known: Iterable[str]) -> str:
     """
     if not 2 < len(word) <= LONGEST:
         return ""
-    slips = {each: _slips(word.lower(), each.lower()) for each in known if abs(len(each) - len(word)) <= 2}
+    slips = {
+        candidate: _slips(word.lower(), candidate.lower())
+        for candidate in known
+        if abs(len(candidate) - len(word)) <= 2
+    }
     best = min(slips, key=slips.__getitem__, default="")
     if not best or slips[best] > (2 if len(word) >= LONG_WORD and word[0] == best[0] else 1):
         return ""

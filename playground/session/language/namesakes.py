@@ -89,7 +89,7 @@ def set_apart(plugin: str, forms: Forms, taken_rules: Collection[str]) -> Forms:
         return re.sub(rf"{_LITERAL}|(->\s*)?(\w+)", with_own_name, source)
 
     commands = tuple(
-        replace(each, grammar=_FIRST_KEYWORDS.sub(with_own_keyword, rewritten(each.grammar))) for each in forms.commands
+        replace(form, grammar=_FIRST_KEYWORDS.sub(with_own_keyword, rewritten(form.grammar))) for form in forms.commands
     )
     declared = "".join(f"\n%declare {_terminal(plugin, word)}" for word in _shared_keywords(plugin))
     return replace(forms, commands=commands, rules=rewritten(forms.rules) + declared)
@@ -136,27 +136,27 @@ def is_namesake_for(system: str, request: Record) -> bool:
 def verbs_of_plugins() -> frozenset[str]:
     """The words for which `terminals_of_verb` can have more than the usual terminal."""
     plugins = catalogue.plugins_in_use().items()
-    return frozenset(word for name, each in plugins for word in (*_shared_keywords(name), *each.requests.commands))
+    return frozenset(word for name, plugin in plugins for word in (*_shared_keywords(name), *plugin.requests.commands))
 
 
 @catalogue.cached_per_language
 def _shared_keywords(plugin: str) -> list[str]:
     """The first words of the plug-in's commands that begin as a built-in one does."""
     commands = catalogue.plugins_in_use()[plugin].requests.forms.commands
-    verbs = (_keywords_in(found) for each in commands for found in _FIRST_KEYWORDS.finditer(each.grammar))
+    verbs = (_keywords_in(found) for form in commands for found in _FIRST_KEYWORDS.finditer(form.grammar))
     return sorted({verb.split()[0] for verb in verbs if verb in _built_in_verbs()})
 
 
 @catalogue.cached_per_language
 def _built_in_verbs() -> frozenset[str]:
     forms = (*BUILT_IN.commands, *STEPS)
-    spelt = (_keywords_in(found) for each in forms for found in _FIRST_KEYWORDS.finditer(each.grammar))
-    return frozenset((*spelt, *(each.verb for each in forms if not each.form.startswith("SERVICE:"))))
+    spelt = (_keywords_in(found) for form in forms for found in _FIRST_KEYWORDS.finditer(form.grammar))
+    return frozenset((*spelt, *(form.verb for form in forms if not form.form.startswith("SERVICE:"))))
 
 
 def _begins_only_requests(word: str) -> bool:
-    requests = [each for own in catalogue.forms().values() for each in own.commands]
-    return all(each in requests for each in (*BUILT_IN.commands, *STEPS) if each.verb.split()[0] == word)
+    requests = [form for own in catalogue.forms().values() for form in own.commands]
+    return all(form in requests for form in (*BUILT_IN.commands, *STEPS) if form.verb.split()[0] == word)
 
 
 def _keywords_in(found: re.Match[str]) -> str:

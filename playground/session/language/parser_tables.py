@@ -42,7 +42,7 @@ def _grammars() -> dict[str, Forms]:
     """`all_forms`, with the plug-ins' grammars set apart from the built-in one."""
     found = all_forms()
     for plugin in plugins_in_use():
-        taken = {*_rules(_common()), *(rule for each in forms().values() for rule in _rules_of(each))}
+        taken = {*_rules(_common()), *(rule for system_forms in forms().values() for rule in _rules_of(system_forms))}
         found[package_of(plugin)] = set_apart(plugin, found[package_of(plugin)], taken)
     return found
 
@@ -72,8 +72,12 @@ def _rules(source: str) -> list[str]:
 
 def _common() -> str:
     source = GRAMMAR.read_text(encoding="utf-8")
-    for subject in dict.fromkeys(each.subject for each in BY_RULE.values()):
-        alternatives = (f"{each.grammar} -> {rule}" for rule, each in BY_RULE.items() if each.subject == subject)
+    for subject in dict.fromkeys(description.subject for description in BY_RULE.values()):
+        alternatives = (
+            f"{description.grammar} -> {rule}"
+            for rule, description in BY_RULE.items()
+            if description.subject == subject
+        )
         source = source.replace(f"%{subject}%", "\n     | ".join(alternatives))
     return source
 
@@ -98,13 +102,15 @@ def load_parser() -> Lark:
 def _misfit(plugin: str) -> str:
     """What Lark would not notice: a name that another plug-in has, or a form that nothing implements."""
     own = all_forms()[plugin]
-    others = [each for name, each in all_forms().items() if name != plugin and name not in forms()]
-    rules = {rule for each in others for rule in _rules_of(each)}
-    functions = {question.name for each in others for question in each.questions}
-    functions |= {name for each in others for name in (*each.places, *each.roles)}
-    if taken := next((each for each in _rules_of(own) if each in rules), ""):
+    others = [plugin_forms for name, plugin_forms in all_forms().items() if name != plugin and name not in forms()]
+    rules = {rule for other in others for rule in _rules_of(other)}
+    functions = {question.name for other in others for question in other.questions}
+    functions |= {name for other in others for name in (*other.places, *other.roles)}
+    if taken := next((rule for rule in _rules_of(own) if rule in rules), ""):
         return f'the rule or alias "{taken}" already exists; choose another name'
-    if taken := next((name for name in (*(each.name for each in own.questions), *own.places) if name in functions), ""):
+    if taken := next(
+        (name for name in (*(question.name for question in own.questions), *own.places) if name in functions), ""
+    ):
         return f'the function or selector "{taken}" already exists; choose another name'
     if _rules_of(own) and not own.verbs:
         return "its forms have a grammar, but name no module as `verbs`"
@@ -138,7 +144,7 @@ def _restored(found: dict[str, Any]) -> Lark:
     """JSON has turned the numbers of states and of what they share into texts."""
     automaton = found["data"]["parser"]["parser"]
     automaton["states"] = {int(number): state for number, state in automaton["states"].items()}
-    memo = {int(number): each for number, each in found["memo"].items()}
+    memo = {int(number): entry for number, entry in found["memo"].items()}
     return Lark.load({"data": found["data"], "memo": memo})
 
 

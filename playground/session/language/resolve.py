@@ -116,7 +116,7 @@ def bind_node(who: Who, names: Mapping[str, Group]) -> Who:
 
 
 def _bound(group: Group, names: Mapping[str, Group]) -> Group:
-    return tuple(each for who in group for each in _replaced(who, names))
+    return tuple(selector for who in group for selector in _replaced(who, names))
 
 
 def _replaced(who: Who, names: Mapping[str, Group]) -> Group:
@@ -125,9 +125,9 @@ def _replaced(who: Who, names: Mapping[str, Group]) -> Group:
             return names.get(name, (who,))
         case But(inner, without):
             others = _replaced(without, names)
-            return tuple(reduce(But, others, each) for each in _replaced(inner, names))
+            return tuple(reduce(But, others, selector) for selector in _replaced(inner, names))
         case AnyOf(number, inner):
-            return tuple(AnyOf(number, each) for each in _replaced(inner, names))
+            return tuple(AnyOf(number, selector) for selector in _replaced(inner, names))
         case _:
             return (who,)
 
@@ -207,7 +207,7 @@ class Resolution:
             case "fire" | "postpone":
                 return self.on_timer(replace(command, nodes=nodes))
             case "stop" | "start":
-                self._known("service", str(command.arguments[0]), tuple(each.name for each in self.spec.services))
+                self._known("service", str(command.arguments[0]), tuple(service.name for service in self.spec.services))
                 self.servers_only(nodes)
             case "capacity":
                 self.servers_only(nodes)
@@ -238,7 +238,11 @@ class Resolution:
         """The command, with the service whose timer this is."""
         timer, service, *extra = command.arguments
         sets = [self.world.node(name).timers for name in names_in(command.nodes)]
-        named = [key for key in dict.fromkeys(each for timers in sets for each in timers) if service in (None, key[0])]
+        named = [
+            key
+            for key in dict.fromkeys(timer_key for timers in sets for timer_key in timers)
+            if service in (None, key[0])
+        ]
         found = next((key for key in named if key[1] == timer), None)
         if found is None:
             names = tuple(dict.fromkeys(name for _, name in named))
@@ -256,7 +260,7 @@ class Resolution:
         return command
 
     def _message(self, packet: Arrival) -> str:
-        kind = next(each.kind for each in self.spec.services if each.name == packet.service)
+        kind = next(service.kind for service in self.spec.services if service.name == packet.service)
         return f"#{packet.number} {system_of(kind).message_name(packet.message)} {packet.source} -> {packet.target}"
 
     def isolate(self, nodes: Group) -> Command:
@@ -275,7 +279,9 @@ class Resolution:
         for who in nodes:
             image = self.world.node(who.name).disk.durable
             if not image.records(place):
-                words = dict.fromkeys(word for each in image.records() for word in each.words[:2] if not word.isdigit())
+                words = dict.fromkeys(
+                    word for record in image.records() for word in record.words[:2] if not word.isdigit()
+                )
                 there = ", ".join(list(words)[:LISTED]) or "nothing"
                 raise BadInput(f'the disk of {who.name} has no "{place}"; current contents: {there}')
 
@@ -291,7 +297,7 @@ class Resolution:
         """Resolve groups that contain `rest` last, wherever they appear. `*` gets every node that is left then."""
         others = (Some(Choice.EVERYONE),)
         done: dict[int, Group] = {}
-        for place, group in sorted(enumerate(groups), key=lambda each: (each[1] == others, _has_rest(each[1]))):
+        for place, group in sorted(enumerate(groups), key=lambda entry: (entry[1] == others, _has_rest(entry[1]))):
             if group == others:
                 placed = {who for side in done.values() for who in side}
                 servers_first = sorted(self.world.names, key=lambda name: name in self.spec.clients)
@@ -368,7 +374,7 @@ class Resolution:
             raise BadInput(f"{client} is down, so it has no connections")
         match command.request:
             case PluginRequest("reset-connections", (str(name),)) if name:
-                connected = (each.client for each in getattr(gateway, "connections", {}).values())
+                connected = (connection.client for connection in getattr(gateway, "connections", {}).values())
                 self._known("connected client", name, tuple(dict.fromkeys(connected)))
         return command
 
@@ -377,10 +383,12 @@ class Resolution:
 
         A request about a client, such as `shut down`, goes to the service that runs a program there.
         """
-        services = {each.name: each for each in self.spec.services}
+        services = {service.name: service for service in self.spec.services}
         if command.service is not None:
             return services[self._known("service", command.service, tuple(services))]
-        knowing = [each for each in services.values() if not system_of(each.kind).refuses(command, each.name)]
+        knowing = [
+            service for service in services.values() if not system_of(service.kind).refuses(command, service.name)
+        ]
         named = tuple(who.name for who in nodes_of(command.request) if isinstance(who, Named))
         clients = tuple(name for name in named if name in self.spec.clients)
         return (
@@ -410,13 +418,13 @@ class Resolution:
 
     def new_name(self) -> str:
         """The next free name for a server."""
-        return next_name(self.servers[-1], (*self.world.names, *(each.name for each in self.spec.services)))
+        return next_name(self.servers[-1], (*self.world.names, *(service.name for service in self.spec.services)))
 
     def must_be_a_server(self, node: str) -> None:
         """Check that `node` is a server or a valid name for a new one."""
         if node in self.spec.clients:
             raise BadInput(f"{node} is a client; choose another name for the node")
-        if node in (IT, *(each.name for each in self.spec.services)):
+        if node in (IT, *(service.name for service in self.spec.services)):
             raise BadInput(f'invalid node name "{node}"')
         if node not in self.servers and len(self.servers) >= NODES.most:
             raise BadInput(f"the cluster already has {len(self.servers)} nodes; the limit is {NODES.most}")
@@ -451,15 +459,21 @@ class Resolution:
         """A role by itself, as in `kill leader`, is that of the first service that has such a role."""
         if not isinstance(who, Named) or who.name in self.world.names:
             return who
-        is_role = any(who.name in system_of(each.kind).requests.forms.roles for each in self.spec.services)
+        is_role = any(who.name in system_of(service.kind).requests.forms.roles for service in self.spec.services)
         if who.name in language().places_of_services and not is_role:
-            having = (each.name for each in self.spec.services if who.name in system_of(each.kind).inspection.selectors)
+            having = (
+                service.name
+                for service in self.spec.services
+                if who.name in system_of(service.kind).inspection.selectors
+            )
             return PlaceSelector(who.name, next(having, ""), 1)
         if who.name in language().places_of_groups and not is_role:
             return PlaceSelector(who.name, self._only_group(who.name))
         if who.name not in language().roles:
             return who
-        services = (each.name for each in self.spec.services if who.name in system_of(each.kind).inspection.roles)
+        services = (
+            service.name for service in self.spec.services if who.name in system_of(service.kind).inspection.roles
+        )
         return InRole(who.name, next(services, self.spec.services[0].name))
 
     def _only_group(self, place: str) -> str:
@@ -520,9 +534,9 @@ class Resolution:
         return tuple(name for _, name in sorted((self.rng.random(), name) for name in free)[:number])
 
     def _all_in_role(self, role: str, service: str) -> tuple[str, ...]:
-        self._known("service", service, tuple(each.name for each in self.spec.services))
+        self._known("service", service, tuple(candidate.name for candidate in self.spec.services))
         self._must_be_possible(InRole(role, service))
-        kind = next(each.kind for each in self.spec.services if each.name == service)
+        kind = next(candidate.kind for candidate in self.spec.services if candidate.name == service)
         return system_of(kind).inspection.meant_by(self.world, service, role)
 
     def _in_role(self, role: str, service: str) -> str:
@@ -536,9 +550,15 @@ class Resolution:
     def _placed(self, placed: PlaceSelector) -> str:
         """Ask the first service whose kind has such places. A plug-in's own selector comes before a built-in one."""
         self._must_be_possible(placed)
-        having = [each for each in self.spec.services if placed.place in system_of(each.kind).inspection.selectors]
-        own = [each for each in having if placed.place in system_of(each.kind).requests.forms.places]
-        named = [each for each in having if each.name == placed.key and placed.place in language().places_of_services]
+        having = [
+            service for service in self.spec.services if placed.place in system_of(service.kind).inspection.selectors
+        ]
+        own = [service for service in having if placed.place in system_of(service.kind).requests.forms.places]
+        named = [
+            service
+            for service in having
+            if service.name == placed.key and placed.place in language().places_of_services
+        ]
         service = (named or own)[0] if own else having[0]
         return system_of(service.kind).inspection.select(placed, service.name, self.world, self.rng, self.taken)
 

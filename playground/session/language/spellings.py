@@ -151,14 +151,14 @@ def _groups(found: re.Match[str]) -> str:
         groups = text.split()
     else:
         groups = text.split(", ") if re.search(r"\w \w|\w,\w", text) else [text]
-    return " | ".join(" ".join(each.replace(",", " ").split()) for each in groups)
+    return " | ".join(" ".join(group.replace(",", " ").split()) for group in groups)
 
 
 def _bracketed_groups(found: re.Match[str]) -> str | None:
     group = r"[\[({]([\w\s,]+)[\])}]"
     if re.sub(group, "", found[0]).strip(" ,|[]"):
         return None
-    return " | ".join(each.replace(",", " ") for each in re.findall(group, found[0]))
+    return " | ".join(members.replace(",", " ") for members in re.findall(group, found[0]))
 
 
 def _range_of_nodes(found: re.Match[str]) -> str | None:
@@ -266,9 +266,9 @@ _IN_ENGLISH = (
 
 _WORDS = (
     *(
-        Spelling(rf"{_VERB_BEGINS}(?i:{each}){_ENDS}", verb)
+        Spelling(rf"{_VERB_BEGINS}(?i:{synonym}){_ENDS}", verb)
         for verb, words in VERBS.items()
-        for each in words.split("|")
+        for synonym in words.split("|")
     ),
     Spelling(rf"{_VERB_BEGINS}[A-Z][A-Za-z-]*", lambda found: found[0].lower()),
     Spelling(rf"{_VERB_BEGINS}(add|remove)(?=\s+\w*\d{_ENDS})", r"\1 node", rf"^(?!.*{_COUNTED})"),
@@ -343,10 +343,10 @@ _NOTATIONS = (
 CERTAIN = (
     *_SIGNS,
     *_AMOUNTS,
-    *(each._replace(line=_OF_CONDITIONS) for each in (*_IN_ENGLISH, *_CONDITIONS)),
+    *(spelling._replace(line=_OF_CONDITIONS) for spelling in (*_IN_ENGLISH, *_CONDITIONS)),
     *_WORDS,
     *_TEXTS,
-    *(each._replace(is_the_mistake=True) for each in _AMONG_NODES),
+    *(spelling._replace(is_the_mistake=True) for spelling in _AMONG_NODES),
     *_NOTATIONS,
 )
 """The line can mean nothing else, so it is accepted. Of several that fit, the earlier one counts."""
@@ -403,7 +403,7 @@ def respell(text: str, stuck_at: StuckAt, spellings: Sequence[Spelling]) -> str 
     """The first line that these rules make of `text` and that is accepted; None if there is none."""
     if len(text) > LONGEST_LINE:
         return None
-    comment = next((each.start() for each in _COMMENT.finditer(text) if each[1]), len(text))
+    comment = next((match.start() for match in _COMMENT.finditer(text) if match[1]), len(text))
     line = text[:comment].strip(" \t")
     stuck = stuck_at(line)
     tries = min(MOST_TRIES, MOST_CHARACTERS // max(1, len(line)))
@@ -440,10 +440,10 @@ class _Search:
 
     def _edits(self, line: str, stuck: int) -> Iterator[tuple[Spelling, int, int, str]]:
         """The rule, the start, the end and the new text of each edit near the place where the parser is stuck."""
-        words = [each.span() for each in re.finditer(r"[^ \t]+", line)]
+        words = [match.span() for match in re.finditer(r"[^ \t]+", line)]
         first = max((start for start, end in words if end <= stuck), default=0)
         last = min((end for _, end in words if end > stuck), default=len(line))
-        strings = [range(each.start() + 1, each.end()) for each in _STRING.finditer(line)]
+        strings = [range(match.start() + 1, match.end()) for match in _STRING.finditer(line)]
         for spelling in self._spellings:
             if not re.search(spelling.line, line):
                 continue
@@ -451,7 +451,7 @@ class _Search:
                 is_near = found.start() <= last and found.end() >= first - 1
                 if spelling.is_the_mistake:
                     is_near = found.start() <= stuck < found.end()
-                if is_near and not any(found.start() in each for each in strings):
+                if is_near and not any(found.start() in span for span in strings):
                     meant = spelling.meant(found) if callable(spelling.meant) else found.expand(spelling.meant)
                     if meant is not None:
                         yield spelling, found.start(), found.end(), meant

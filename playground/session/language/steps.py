@@ -58,7 +58,7 @@ class Every(Record, frozen=True):
     @property
     def length(self) -> int:
         """The time until the last repetition has ended."""
-        return self.duration // self.period * self.period + sum(each.delay + each.lasts for each in self.actions)
+        return self.duration // self.period * self.period + sum(action.delay + action.lasts for action in self.actions)
 
 
 class Changes(Record, frozen=True):

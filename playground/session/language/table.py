@@ -17,7 +17,7 @@ from playground.session.plugin.catalogue import all_forms, cached_per_language, 
 from playground.session.plugin.forms import NUMBER, TRUTH, Form, Forms, Gives, Question
 
 _FAULTS: tuple[Form, ...] = (
-    *(each.form for each in DESCRIPTIONS),
+    *(description.form for description in DESCRIPTIONS),
     Form("load", "load FACTOR", "multiply the base request rate of all workloads by FACTOR", "load 3"),
 )
 _SELECTORS: tuple[Form, ...] = (
@@ -310,32 +310,32 @@ class Language:
     """The common forms, and those that these systems add."""
 
     def __init__(self, systems: Sequence[Forms]) -> None:
-        self.commands = (*_FAULTS, *(each for own in systems for each in own.commands), *wire.FORMS)
+        self.commands = (*_FAULTS, *(form for own in systems for form in own.commands), *wire.FORMS)
         """In the order in which help shows them. NODES are names or selectors, LINKS are `NODES -> NODES` or
         `NODES -- NODES`, and `*` at an end of a link is every other node, clients included. MESSAGE is the type of a
         message, such as `AppendEntries`."""
-        self.selectors = (*(each for own in systems for each in own.selectors), *_SELECTORS)
+        self.selectors = (*(form for own in systems for form in own.selectors), *_SELECTORS)
         """Words that choose nodes when the command runs. Recordings have the names that were chosen."""
-        self.numbered = tuple(each.verb for each in self.selectors if "NUMBER" in each.form)
+        self.numbered = tuple(form.verb for form in self.selectors if "NUMBER" in form.form)
         """Selectors that take a number after the key."""
-        self.places = tuple(each for own in systems for each in own.places)
+        self.places = tuple(place for own in systems for place in own.places)
         """Selectors whose argument is not a service."""
         self.places_of_services = tuple(
-            each.verb for each in self.selectors if each.verb in self.places and "(SERVICE)" in each.form
+            form.verb for form in self.selectors if form.verb in self.places and "(SERVICE)" in form.form
         )
         """Like a role, each of these can stand without its service, as in `kill controller`."""
         self.places_of_groups = tuple(
-            each.verb for each in self.selectors if each.verb in self.places and "(GROUP)" in each.form
+            form.verb for form in self.selectors if form.verb in self.places and "(GROUP)" in form.form
         )
         """Each of these can stand alone while there is only one group, as in `kill coordinator`."""
-        self.roles = (*_ROLES, *(each for own in systems for each in own.roles))
-        self.of_systems = tuple(each for own in systems for each in own.questions)
+        self.roles = (*_ROLES, *(role for own in systems for role in own.roles))
+        self.of_systems = tuple(question for own in systems for question in own.questions)
         """The questions about one system. Each takes the name of a service as a further argument."""
         self.questions: tuple[Question, ...] = (*_QUESTIONS, *self.of_systems)
         """The functions of conditions, apart from `ROLE(SERVICE)`. A comparison with a missing value is never true."""
         self.questions_by_name: dict[str, list[Question]] = {}
-        for each in self.questions:
-            self.questions_by_name.setdefault(each.name, []).append(each)
+        for question in self.questions:
+            self.questions_by_name.setdefault(question.name, []).append(question)
 
     def has_function(self, name: str) -> bool:
         """Whether a condition can ask `name(...)`."""
@@ -360,7 +360,7 @@ QUESTIONS = BUILT_IN.questions
 
 def no_such_node(word: str, nodes: tuple[str, ...], listed: tuple[str, ...]) -> str:
     """An error message that suggests a node or a selector, or else names those that are `listed`."""
-    selectors = {each.verb: each for each in language().selectors}
+    selectors = {form.verb: form for form in language().selectors}
     if word in selectors:
         fact = f'unknown node "{word}"; use {selectors[word].form}'
         return Problem(fact, f', as in "{selectors[word].example}"').message
@@ -371,11 +371,13 @@ def question_for(name: str, words: Sequence[str]) -> Question | None:
     """The question that is meant by this name with these arguments; None if there is none."""
     plugin, _, own_name = name.rpartition(":")  # See `namesakes.question_meant`.
     if plugin:
-        return next((each for each in all_forms()[package_of(plugin)].questions if each.name == own_name), None)
+        return next(
+            (question for question in all_forms()[package_of(plugin)].questions if question.name == own_name), None
+        )
     known = BUILT_IN if BUILT_IN.has_function(name) else language()
-    for each in known.questions_by_name.get(name, ()):
-        if not each.only or ", ".join(words) in each.only:
-            return each
+    for question in known.questions_by_name.get(name, ()):
+        if not question.only or ", ".join(words) in question.only:
+            return question
     return None
 
 

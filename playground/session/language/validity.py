@@ -27,16 +27,18 @@ REMOVE_NODE = "remove node"
 
 def names_of(spec: Spec) -> Names:
     """The names that sentences about this cluster may mention."""
-    names = (*spec.nodes, *spec.clients), tuple(each.name for each in spec.services)
+    names = (*spec.nodes, *spec.clients), tuple(service.name for service in spec.services)
     taken = (IT, *chain(*names))
     refuses = partial(_refusal_in, spec)
-    kinds = tuple(each.kind for each in spec.services)
+    kinds = tuple(service.kind for service in spec.services)
     return Names(*names, refuses, taken, messages_of(spec), checks_of(spec), zones=zone_names(spec), kinds=kinds)
 
 
 def bare_names(spec: Spec, nodes: tuple[str, ...]) -> Names:
     """Only the nodes and the services: enough to read a line, and too little to refuse what it asks for."""
-    return Names(nodes, tuple(each.name for each in spec.services), kinds=tuple(each.kind for each in spec.services))
+    return Names(
+        nodes, tuple(service.name for service in spec.services), kinds=tuple(service.kind for service in spec.services)
+    )
 
 
 def checks_of(spec: Spec) -> tuple[str, ...]:
@@ -50,28 +52,30 @@ def checks_of(spec: Spec) -> tuple[str, ...]:
 
 def messages_of(spec: Spec) -> tuple[str, ...]:
     """The types of the messages of all services, by name; empty if a system does not say which it has."""
-    kinds = [system_of(each.kind).messaging.types for each in spec.services]
-    return tuple(sorted({each.__name__ for kind in kinds for each in kind})) if all(kinds) else ()
+    kinds = [system_of(service.kind).messaging.types for service in spec.services]
+    return tuple(sorted({message_type.__name__ for kind in kinds for message_type in kind})) if all(kinds) else ()
 
 
 def resizing_service(spec: Spec) -> str:
     """The service under whose name a cluster adds and removes nodes itself, since none of its services has commands for
     that; empty if it does not. Only the rules of scripts go on to give such a node its share, or to take that away."""
-    requests = {each.name: system_of(each.kind).requests for each in spec.services}
+    requests = {service.name: system_of(service.kind).requests for service in spec.services}
     if not spec.script_rules or _has_verb_to_add(spec) or changing_members(spec):
         return ""
     is_alone = len(requests) == 1
-    able = (name for name, each in requests.items() if each.tolerates_resizing or (is_alone and each.resizes_alone))
+    able = (
+        name for name, support in requests.items() if support.tolerates_resizing or (is_alone and support.resizes_alone)
+    )
     return next(able, "")
 
 
 def _has_verb_to_add(spec: Spec) -> bool:
-    return any(ADD_NODE in system_of(each.kind).requests.verbs for each in spec.services)
+    return any(ADD_NODE in system_of(service.kind).requests.verbs for service in spec.services)
 
 
 def changing_members(spec: Spec) -> list[str]:
     """The services that take `add node` and `remove node` only because the cluster is `production`, as etcd does."""
-    return [each.name for each in spec.services if system_of(each.kind).requests.changes_members(spec.rules)]
+    return [service.name for service in spec.services if system_of(service.kind).requests.changes_members(spec.rules)]
 
 
 def service_to_change(spec: Spec, saying: Saying) -> str:
@@ -109,17 +113,17 @@ def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
     """Why none of these services supports the request or selector; empty if one does."""
     match saying:
         case Ask():
-            asked = [each for each in services if saying.service in (None, each.name)]
-            refusals = [system_of(each.kind).refuses(saying, each.name) for each in asked]
+            asked = [candidate for candidate in services if saying.service in (None, candidate.name)]
+            refusals = [system_of(candidate.kind).refuses(saying, candidate.name) for candidate in asked]
             return refusals[0] if refusals and all(refusals) else ""
         case InRole(role, service):
-            found = (system_of(each.kind).inspection for each in services if each.name == service)
-            roles = next(((*each.roles, *each.stand_ins) for each in found), (role,))
+            found = (system_of(candidate.kind).inspection for candidate in services if candidate.name == service)
+            roles = next(((*inspection.roles, *inspection.stand_ins) for inspection in found), (role,))
             there = f"; valid roles: {', '.join(roles)}" if roles else " because all of its servers are peers"
             problem = Problem(f"{service} has no {role}{there}", "", "unsupported", "role", role, service)
             return "" if role in roles else problem.message
         case _:
-            if any(saying.place in system_of(each.kind).inspection.selectors for each in services):
+            if any(saying.place in system_of(candidate.kind).inspection.selectors for candidate in services):
                 return ""
-            owner = next((each for each in names() if saying.place in load_system(each).inspection.selectors), "")
+            owner = next((system for system in names() if saying.place in load_system(system).inspection.selectors), "")
             return f"{saying.place}() requires a {owner} service, but this cluster has none"

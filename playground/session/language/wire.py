@@ -116,15 +116,15 @@ FORMS = tuple(
 
 def usage(verb: str) -> str:
     """How the command is written, for one whose arguments do not fit."""
-    form = next(each for each in FORMS if each.verb == verb)
+    form = next(form for form in FORMS if form.verb == verb)
     counted = "; COUNT must be at least 1" if "COUNT" in form.form else ""
     return f'write "{form.form}", as in "{form.example}"{counted}'
 
 
 def wire_arguments(kind: type[Record], arguments: tuple[object, ...]) -> dict[str, object]:
     """The fields of a command, from its arguments. Raises ValueError if they are too many."""
-    names = [each for each in ("client", "topic") if issubclass(kind, RequestFault)]
-    places = [each for each in kind.__struct_fields__ if each not in names]
+    names = [field for field in ("client", "topic") if issubclass(kind, RequestFault)]
+    places = [field for field in kind.__struct_fields__ if field not in names]
     named = {}
     while len(arguments) > 2 and arguments[-2] in names and arguments[-2] not in named:
         named[str(arguments[-2])] = str(arguments[-1])

@@ -42,7 +42,7 @@ def only_flags(flags: Mapping[str, tuple[Token, Any]], verb: str, known: tuple[s
     """Raise GrammarError for a flag that the verb does not have. Names are without their dashes."""
     for name, (token, _) in flags.items():
         if name not in known:
-            there = ", ".join(f"--{each}" for each in known)
+            there = ", ".join(f"--{flag}" for flag in known)
             raise GrammarError(token, f"{verb} does not accept {token}; valid flags: {there}")
 
 
@@ -159,7 +159,7 @@ class Words(Transformer[Token, Any]):
     def named(self, name: Token) -> values.Who:
         """A role without a service stays a name, since only the cluster says whether a node is called that."""
         if self._names is not None and name in language().roles and name not in self._names.nodes:
-            refusals = [self._names.refusal(values.InRole(str(name), each)) for each in self._names.services]
+            refusals = [self._names.refusal(values.InRole(str(name), service)) for service in self._names.services]
             if refusals and all(refusals):
                 raise GrammarError(name, refusals[0])
             return values.Named(str(name))
@@ -184,7 +184,7 @@ class Words(Transformer[Token, Any]):
 
     def _placed(self, place: Token, key: Token, number: Token | None) -> values.Who:
         is_numbered = place in language().numbered
-        has_plain_form = any(each.verb == place and "NUMBER" not in each.form for each in language().selectors)
+        has_plain_form = any(form.verb == place and "NUMBER" not in form.form for form in language().selectors)
         is_either = is_numbered and has_plain_form  # A plug-in's selector has the name of a built-in one.
         if is_numbered != (number is not None) and not is_either:
             form = f"{place}(KEY, NUMBER), where the owner is number 1" if is_numbered else f"{place}(KEY)"

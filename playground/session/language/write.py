@@ -116,7 +116,7 @@ def write_term(term: conditions.Term) -> str:
         case conditions.Constant(value, with_unit):
             return with_unit or write_value(value)
         case conditions.Call(_, arguments):
-            return f"{term.name}({', '.join(write_term(each) for each in arguments)})"
+            return f"{term.name}({', '.join(write_term(argument) for argument in arguments)})"
         case conditions.Sum(left, sign, right):
             return f"{write_term(left)} {'+' if sign > 0 else '-'} {write_term(right)}"
         case _:

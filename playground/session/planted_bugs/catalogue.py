@@ -35,10 +35,13 @@ def planted_bugs() -> dict[str, PlantedBug]:
         if not system.checking.planted_bugs:
             continue
         collection: Collection = import_module(system.checking.planted_bugs).COLLECTION
-        for each in collection.mutations:
-            assert each.name not in found, f"two planted bugs are called {each.name}"
-            found[each.name] = PlantedBug(
-                system.name, each.chaos_scenario or collection.chaos_scenario, each, each.name in collection.benchmark
+        for mutation in collection.mutations:
+            assert mutation.name not in found, f"two planted bugs are called {mutation.name}"
+            found[mutation.name] = PlantedBug(
+                system.name,
+                mutation.chaos_scenario or collection.chaos_scenario,
+                mutation,
+                mutation.name in collection.benchmark,
             )
     return found
 
@@ -60,11 +63,11 @@ def with_bug(name: str | None) -> AbstractContextManager[object]:
 def chosen(names: Iterable[str]) -> tuple[str, ...]:
     """The bugs that these names mean, each of a bug, a system or `benchmark`; without names, all. Raises BadInput."""
     known = planted_bugs()
-    systems = dict.fromkeys(each.system for each in known.values())
+    systems = dict.fromkeys(bug.system for bug in known.values())
     found: dict[str, None] = {}
     for name in tuple(names) or systems:
         meant = system_called(name) or name
-        own = [bug for bug, each in known.items() if meant in (each.system, each.in_benchmark and "benchmark")]
+        own = [bug for bug, entry in known.items() if meant in (entry.system, entry.in_benchmark and "benchmark")]
         found.update(dict.fromkeys(own or [planted_bug(name).mutation.name]))
     return tuple(found)
 
@@ -72,14 +75,16 @@ def chosen(names: Iterable[str]) -> tuple[str, ...]:
 def catalogue() -> str:
     """All planted bugs by system: name, what is forgotten, source."""
     found = planted_bugs().values()
-    width = max(len(each.mutation.name) for each in found)
-    systems = dict.fromkeys(each.system for each in found)
+    width = max(len(bug.mutation.name) for bug in found)
+    systems = dict.fromkeys(bug.system for bug in found)
     return "\n\n".join(_of_system(system, found, width) for system in systems)
 
 
 def _of_system(system: str, among: Iterable[PlantedBug], width: int) -> str:
-    own = [each.mutation for each in among if each.system == system]
-    return "\n".join([system, *(f"  {each.name:<{width}}  {each.forgets} [{each.source}]" for each in own)])
+    own = [bug.mutation for bug in among if bug.system == system]
+    return "\n".join(
+        [system, *(f"  {mutation.name:<{width}}  {mutation.forgets} [{mutation.source}]" for mutation in own)]
+    )
 
 
 def description(name: str) -> str:

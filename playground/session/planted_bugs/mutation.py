@@ -96,7 +96,9 @@ def planted(mutation: Mutation) -> Iterator[Probe]:
     probe = Probe()
     code = _compiled(function, source_of(mutation).text, edited(mutation))
     # The new code runs `"the probe".reached = True`. Replacing that constant by the object needs no global name.
-    function.__code__ = code.replace(co_consts=tuple(probe if each == PROBE else each for each in code.co_consts))
+    function.__code__ = code.replace(
+        co_consts=tuple(probe if constant == PROBE else constant for constant in code.co_consts)
+    )
     _PLANTED.append(mutation.name)
     try:
         yield probe
@@ -153,9 +155,9 @@ def _compiled(function: FunctionType, original: str, source: str) -> CodeType:
     # Both versions are parsed as `def around(FREE VARIABLES): def function(...): ...`. Python only accepts a new code
     # object for a function if it has as many free variables as the old one.
     head = f"def around({', '.join(own.co_freevars)}):\n"
-    trees: list[Any] = [ast.parse(head + textwrap.indent(textwrap.dedent(each), " ")) for each in (original, source)]
+    trees: list[Any] = [ast.parse(head + textwrap.indent(textwrap.dedent(text), " ")) for text in (original, source)]
     # Three levels down (the module, `around`, the function) are the statements that are compared.
-    _put_probe(*(each.body[0].body[0].body for each in trees))
+    _put_probe(*(tree.body[0].body[0].body for tree in trees))
     trees[1].body[0].body[0].name = "changed"  # A method may call a function of the same name.
     # The function begins in line 2 of the parsed text. Moving it to its real line keeps tracebacks right.
     tree = ast.increment_lineno(trees[1], own.co_firstlineno - 2)
@@ -173,7 +175,7 @@ def _put_probe(old: list[Any], new: list[Any]) -> None:
     for a, b in pairs[place : place + 1]:
         if (
             isinstance(a, ast.If | ast.For | ast.While)
-            and len({ast.unparse(each).split("\n")[0] for each in (a, b)}) == 1
+            and len({ast.unparse(statement).split("\n")[0] for statement in (a, b)}) == 1
         ):
             part = "orelse" if [*map(ast.dump, a.body)] == [*map(ast.dump, b.body)] else "body"
             _put_probe(getattr(a, part), getattr(b, part))
@@ -182,4 +184,4 @@ def _put_probe(old: list[Any], new: list[Any]) -> None:
 
 
 def _inside(code: CodeType, name: str) -> CodeType:
-    return next(each for each in code.co_consts if isinstance(each, CodeType) and each.co_name == name)
+    return next(constant for constant in code.co_consts if isinstance(constant, CodeType) and constant.co_name == name)

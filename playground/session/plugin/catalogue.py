@@ -142,7 +142,7 @@ PRACTICE = {
 
 def other_names() -> dict[str, str]:
     """The built-in system for each well-known product."""
-    return {product: name for name, each in INTRODUCTIONS.items() for product in each.products}
+    return {product: name for name, introduction in INTRODUCTIONS.items() for product in introduction.products}
 
 
 def system_called(word: str) -> str:
@@ -172,8 +172,8 @@ def _from_elsewhere() -> dict[str, EntryPoint]:
     """The systems of installed packages. None takes the place of a built-in one."""
     from importlib.metadata import entry_points  # Slow to import, and no built-in system needs it.
 
-    found = sorted(entry_points(group=GROUP), key=lambda each: each.name)
-    return {each.name: each for each in found if each.name not in BUILT_IN}
+    found = sorted(entry_points(group=GROUP), key=lambda entry_point: entry_point.name)
+    return {entry_point.name: entry_point for entry_point in found if entry_point.name not in BUILT_IN}
 
 
 def _is_for_lessons(name: str) -> bool:
@@ -269,7 +269,7 @@ def package_of(plugin: str) -> str:
 
 def command_packages() -> tuple[str, ...]:
     """The keys of `all_forms` that have commands with a grammar."""
-    return tuple(name for name, each in all_forms().items() if each.verbs)
+    return tuple(name for name, package_forms in all_forms().items() if package_forms.verbs)
 
 
 def cached_per_language(function: Function) -> Function:
@@ -283,7 +283,7 @@ def answer_to(question: str) -> Any:
     """The function that answers a question of one system's forms. Its module is loaded when it is first asked."""
     plugin, _, name = question.rpartition(":")
     packages = [all_forms()[package_of(plugin)]] if plugin else all_forms().values()
-    module = next(own.answers for own in packages if any(each.name == name for each in own.questions))
+    module = next(own.answers for own in packages if any(candidate.name == name for candidate in own.questions))
     return import_module(module).ANSWERS[name]
 
 
@@ -296,5 +296,5 @@ def forget_plugins() -> None:
 
 
 def _language_changed() -> None:
-    for each in _CACHES:
-        each.cache_clear()
+    for function in _CACHES:
+        function.cache_clear()

@@ -131,13 +131,13 @@ class Weakness(NamedTuple):
 def injects(commands: Iterable[Command], fault: str) -> bool:
     """Whether one of the commands is this fault of nodes, such as `power-loss`."""
     faults = (command.fault if isinstance(command, OnPoint) else command for command in commands)
-    return any(isinstance(each, OnNodes) and each.fault == fault for each in faults)
+    return any(isinstance(command, OnNodes) and command.fault == fault for command in faults)
 
 
 def erases_disks(commands: Sequence[Command]) -> bool:
     """Whether the commands make a disk lose what it has synced: it is wiped, or it lies and then loses power."""
     liars: set[Who] = set()
-    for command in (each for each in commands if isinstance(each, OnNodes)):
+    for command in (command for command in commands if isinstance(command, OnNodes)):
         if command.fault == "disk lie":
             liars.update(command.nodes)
         elif command.fault == "power-loss" and not liars.isdisjoint(command.nodes):
@@ -185,7 +185,7 @@ class Checking:
     ) -> tuple[Checker, ...]:
         """`checkers`, and the checker of `invariants`."""
         own = self.checkers(world, service, clients, history)
-        if self.invariants is None or any(INVARIANTS in each.names for each in own):
+        if self.invariants is None or any(INVARIANTS in checker.names for checker in own):
             return own
         return (*own, self.invariants(world, service.name))
 

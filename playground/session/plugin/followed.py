@@ -84,8 +84,8 @@ class Followed(Record, frozen=True, kw_only=True):
 
     def remark(self, node: str) -> Remark | None:
         """What stands beside this node."""
-        return next((each for each in self.remarks if each.node == node), None)
+        return next((remark for remark in self.remarks if remark.node == node), None)
 
     def carrier(self, number: int) -> str | None:
         """The label of the packet with this number; None if it is other traffic."""
-        return next((each.label for each in self.carriers if each.number == number), None)
+        return next((carrier.label for carrier in self.carriers if carrier.number == number), None)

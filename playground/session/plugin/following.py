@@ -109,7 +109,7 @@ class Trail:
             return
         found = self._gathering.setdefault(subject, _Gathering(self.world.now, [], sentence, until, tone, rule))
         found.nodes += [node] if node not in found.nodes else []
-        if any(node in each.nodes for each in self._gathering.values() if each is not found):
+        if any(node in gathering.nodes for gathering in self._gathering.values() if gathering is not found):
             self._gathering[subject] = self._gathering.pop(subject)  # It comes after what this node did before.
 
     def gather_note(self, node: str, note: Note, until: Callable[[], bool], tone: Tone = "plain") -> None:
@@ -124,7 +124,9 @@ class Trail:
     def tell_gathered(self) -> None:
         """Tell the gathered steps that are complete, and those that began before them."""
         oldest = self.world.now - LONGEST_GATHERING
-        complete = [subject for subject, each in self._gathering.items() if each.began <= oldest or each.until()]
+        complete = [
+            subject for subject, gathering in self._gathering.items() if gathering.began <= oldest or gathering.until()
+        ]
         while complete and complete[-1] in self._gathering:
             self._tell_oldest()
 
@@ -159,14 +161,14 @@ class Trail:
 
     def is_under_way(self, kind: type[Record], source: str = "", target: str = "") -> bool:
         """Whether a working node has yet to take a message of this type. What the present turn sends does not count."""
-        queued = (each for node in self.world.nodes.values() for each in node.queued_packets())
+        queued = (packet for node in self.world.nodes.values() for packet in node.queued_packets())
         return any(
-            each.service == self.service
-            and isinstance(each.message, kind)
-            and source in ("", each.source)
-            and target in ("", each.target)
-            and self.is_working(each.target)
-            for each in chain(self.world.agenda.packets(), queued)
+            packet.service == self.service
+            and isinstance(packet.message, kind)
+            and source in ("", packet.source)
+            and target in ("", packet.target)
+            and self.is_working(packet.target)
+            for packet in chain(self.world.agenda.packets(), queued)
         )
 
     def has_sent(self, node: str) -> bool:
@@ -213,7 +215,7 @@ class Trail:
         """Remember that this turn writes the request to its node's disk, for `is_syncing`."""
         file = self.world.node(turn.node).disk.peek(self.service)
         self._writes[turn.node] = (
-            file.written + len(file.blocked) + sum(isinstance(each, WRITES) for each in turn.effects)
+            file.written + len(file.blocked) + sum(isinstance(effect, WRITES) for effect in turn.effects)
         )
 
     def is_refused(self, node: str) -> bool:
@@ -354,7 +356,7 @@ def sends(turn: Turn, kind: type[M]) -> Iterator[tuple[str, M]]:
 
 def notes(turn: Turn, *rules: Rule) -> Iterator[Note]:
     """The notes of this turn; with `rules`, those that cite one of them or have its sentence."""
-    ids = {each.id for each in rules}
+    ids = {rule.id for rule in rules}
     for effect in turn.effects:
         if type(effect) is Note and (not rules or effect.rule in ids or (effect.words and effect.words.rule.id in ids)):
             yield effect

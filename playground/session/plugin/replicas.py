@@ -100,14 +100,14 @@ class KeyObserver(ABC):
         """Take one observation of the service."""
         if not isinstance(seen, Turn):
             return
-        for each in (seen.event, *seen.effects):
-            if isinstance(each, Asked | Invoke) and getattr(each.command, "key", None) == self.key:
-                request = Request(seen.node, self.written(each.command), seen.at, self.clock(seen.node))
-                self.requests[seen.node, each.request_id] = request
-            elif isinstance(each, Answer) and (seen.node, each.request_id) in self.requests:
-                self._end(self.requests[seen.node, each.request_id], each.result, seen)
-            elif isinstance(each, Send):
-                self.take_send(seen, each)
+        for event in (seen.event, *seen.effects):
+            if isinstance(event, Asked | Invoke) and getattr(event.command, "key", None) == self.key:
+                request = Request(seen.node, self.written(event.command), seen.at, self.clock(seen.node))
+                self.requests[seen.node, event.request_id] = request
+            elif isinstance(event, Answer) and (seen.node, event.request_id) in self.requests:
+                self._end(self.requests[seen.node, event.request_id], event.result, seen)
+            elif isinstance(event, Send):
+                self.take_send(seen, event)
 
     def take_send(self, turn: Turn, send: Send) -> None:
         """Take one message of the service as it is sent."""

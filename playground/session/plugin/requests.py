@@ -63,7 +63,7 @@ class Requests:
         """`forms`, with a form for each of `commands`."""
         simple = []
         for verb, record in self.commands.items():
-            words = " ".join((verb, *(each.upper() for each in record.__struct_fields__)))
+            words = " ".join((verb, *(field.upper() for field in record.__struct_fields__)))
             summary = " ".join((record.__doc__ or "").strip().partition("\n\n")[0].split()).removesuffix(".")
             simple.append(Form(verb, f"SERVICE: {words} [on CLIENT]", summary, f"{system}: {words}"))
         return replace(self.forms, commands=(*self.forms.commands, *simple))
@@ -71,7 +71,7 @@ class Requests:
     def refusal(self, ask: Ask, service: str) -> str:
         """A sentence if no service of this kind can ever do what is asked; otherwise empty."""
         verb = verb_of(ask.request)
-        known = dict.fromkeys((*self.verbs, *(each.verb for each in self.forms.commands), *self.commands))
+        known = dict.fromkeys((*self.verbs, *(form.verb for form in self.forms.commands), *self.commands))
         return "" if verb in known else unsupported(service, verb, f"; valid commands: {', '.join(known)}")
 
     def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
@@ -118,7 +118,7 @@ class Workloads:
 
     def validate(self, table: Table, workload: Any, settings: Any, nodes: tuple[str, ...]) -> None:
         """Raise `table.wrong(...)` if the clients cannot run this workload against servers with these settings."""
-        if not any(getattr(workload, each) for each in workload.MIX):
+        if not any(getattr(workload, field) for field in workload.MIX):
             raise table.wrong(
                 workload.MIX[0], f"a workload needs a positive weight for one of {', '.join(workload.MIX)}"
             )

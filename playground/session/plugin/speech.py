@@ -143,7 +143,7 @@ def _field(value: object, depth: int) -> str:
             return "..."
         case tuple() | list():
             more = f" and {len(value) - MOST_ITEMS} more" if len(value) > MOST_ITEMS else ""
-            return f"[{', '.join(_field(each, depth + 1) for each in value[:MOST_ITEMS])}{more}]"
+            return f"[{', '.join(_field(item, depth + 1) for item in value[:MOST_ITEMS])}{more}]"
         case dict():
             return f"{{{_field_list(value, depth + 1)}}}"
         case Record() if type(value).__str__ is object.__str__ and (fields := stated_fields(value)):
@@ -181,7 +181,7 @@ def few(items: Iterable[str], noun: str, most: int = 2) -> str:
     found = list(items)
     if not found:
         return f"no {noun}s"
-    return listed([shown(each) for each in found]) if len(found) <= most else counted(len(found), noun)
+    return listed([shown(item) for item in found]) if len(found) <= most else counted(len(found), noun)
 
 
 def numbered(first: int, count: int, noun: str, plural: str = "") -> str:

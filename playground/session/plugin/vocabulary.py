@@ -44,7 +44,7 @@ class Vocabulary(NamedTuple):
 
 
 def _spelt(word: str, known: Collection[str]) -> str | None:
-    return next((each for each in known if each.lower() == word.lower()), None)
+    return next((candidate for candidate in known if candidate.lower() == word.lower()), None)
 
 
 def _unknown(what: str, word: str, known: Collection[str]) -> str:

@@ -37,7 +37,7 @@ class BalancerHolders(Holders):
         if self._rotation and not any(type(effect) is Note for effect in turn.effects):
             return False
         state = BalancerState(self._timeline)
-        pools = ({*each.pool} - {*state.out_of_rotation(each)} for each in state.balancers.values())
+        pools = ({*balancer.pool} - {*state.out_of_rotation(balancer)} for balancer in state.balancers.values())
         used = {name for pool in pools for name in pool}
         rotation = [name for name in state.world.names if name in used]
         is_new = bool(state.balancers) and rotation != self._rotation
@@ -50,7 +50,7 @@ class BalancerHolders(Holders):
         yield Holding(Shares(Held.JOBS, self._ledger.jobs()), holders={})
 
     def workers_in(self, turn: Turn) -> Collection[str]:
-        return [each.target for each in turn.effects if type(each) is Send and type(each.message) is Job]
+        return [effect.target for effect in turn.effects if type(effect) is Send and type(effect.message) is Job]
 
 
 def _ledger(world: World, service: str) -> BalancerLedger:
@@ -60,7 +60,9 @@ def _ledger(world: World, service: str) -> BalancerLedger:
 
 def _pool(world: World, service: str) -> list[str]:
     """The workers that were last asked for, since that request may not have reached the balancers yet."""
-    if queued := [each.command for each in queued_commands(world, service) if isinstance(each.command, Pool)]:
+    if queued := [
+        question.command for question in queued_commands(world, service) if isinstance(question.command, Pool)
+    ]:
         return list(queued[-1].workers)
     timeline = Timeline.of(world, service)
     first = (timeline.spec.members or _ledger(world, service).first_servers)[timeline.spec.settings.balancers :]

@@ -58,7 +58,9 @@ class BalancerLedger:
 
     def jobs(self) -> dict[str, int]:
         """The jobs sent to each worker that has had one or is in a pool now."""
-        pooled = {each.name for view in views(self._world, self.service, BalancerView).values() for each in view.pool}
+        pooled = {
+            backend.name for view in views(self._world, self.service, BalancerView).values() for backend in view.pool
+        }
         return {name: self._sent[name] for name in self._world.names if name in pooled or self._sent[name]}
 
 

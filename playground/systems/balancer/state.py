@@ -41,15 +41,17 @@ class BalancerState(ServiceState):
     def balancers(self) -> dict[str, Balancer]:
         """The balancers that run, by name."""
         machines = ((name, self.world.machine(name, self.service)) for name in self.servers.names)
-        return {name: each for name, each in machines if isinstance(each, Balancer) and self.servers.runs(name)}
+        return {
+            name: machine for name, machine in machines if isinstance(machine, Balancer) and self.servers.runs(name)
+        }
 
     def out_of_rotation(self, balancer: Balancer) -> list[str]:
         return [name for name, missed in balancer.pool.items() if missed > self.settings.unhealthy_after]
 
     def queues(self, workers: Iterable[str]) -> dict[str, int]:
         """The jobs at each that is up. The balancer's count has those on slow links, and none that timed out."""
-        machines = {each: self.world.machine(each, self.service) for each in workers}
-        return {each: len(it.queue) for each, it in machines.items() if isinstance(it, Worker)}
+        machines = {worker: self.world.machine(worker, self.service) for worker in workers}
+        return {worker: len(it.queue) for worker, it in machines.items() if isinstance(it, Worker)}
 
     def is_drained(self, name: str) -> bool:
         """Whether the pool has a running worker, and no worker has more than one job, even outside the pool."""
@@ -58,7 +60,7 @@ class BalancerState(ServiceState):
     def backlog(self, name: str) -> str:
         """A sentence if the workers that this balancer reaches are overloaded; otherwise empty."""
         queues = self.queues(self.servers.reached(name, self.balancers[name].pool))
-        busy = [each for each, jobs in queues.items() if jobs >= OVERLOAD]
+        busy = [worker for worker, jobs in queues.items() if jobs >= OVERLOAD]
         return f"Requests pile up at {listed(busy)}." if busy and sum(queues.values()) >= OVERLOAD * len(queues) else ""
 
     def why_overloaded(self) -> Cause | None:
@@ -92,9 +94,9 @@ class BalancerState(ServiceState):
             return trouble
         running = list(self.balancers)
         named = (self.timeline.spec.members or self.servers.names)[: self.settings.balancers]
-        workers = counted(len({each for it in self.balancers.values() for each in it.pool}), "worker")
+        workers = counted(len({worker for it in self.balancers.values() for worker in it.pool}), "worker")
         sentence = f"{they(running, 'spreads', 'spread')} requests over {workers}."
-        if spares := [each for each in named if each not in running]:
+        if spares := [worker for worker in named if worker not in running]:
             return Status(Health.DEGRADED, "a balancer is missing", f"{self.servers.absence(spares)}; {sentence}")
         return Status(Health.OK, "healthy", sentence)
 
@@ -102,12 +104,12 @@ class BalancerState(ServiceState):
         balancer = self.balancers[name]
         out = self.out_of_rotation(balancer)
         working = self.servers.reached(name, balancer.pool)
-        missing = [each for each in balancer.pool if each not in working]
+        missing = [worker for worker in balancer.pool if worker not in working]
         if not working:
-            is_alone = not any(self.servers.reached(other, each.pool) for other, each in self.balancers.items())
+            is_alone = not any(self.servers.reached(other, peer.pool) for other, peer in self.balancers.items())
             health = Health.DOWN if is_alone else Health.DEGRADED
             return Status(health, f"no worker for {name}", f"{name} can talk to none of its workers.")
-        if unnoticed := [each for each in missing if each not in out]:
+        if unnoticed := [worker for worker in missing if worker not in out]:
             them = "them" if unnoticed[1:] else "it"
             sentence = f"{name} gets no answer from {listed(unnoticed, 3)}, but keeps {them} in rotation."
             episode = "health check" if self.settings.health_checks else ""
@@ -159,4 +161,6 @@ class Settling:
         if self._busy:
             return f"{listed(self._busy)} still had jobs queued"
         pools = (view.pool for view in views(self._world, self._service, BalancerView).values())
-        return next((f"{each.name} was out of rotation" for pool in pools for each in pool if not each.healthy), "")
+        return next(
+            (f"{backend.name} was out of rotation" for pool in pools for backend in pool if not backend.healthy), ""
+        )

@@ -61,7 +61,7 @@ class BalancerNarrator(Narrator):
             self._router = router
             self._out = out
             self._is_overloaded = False
-        if new := [each for each in out if each not in self._out]:
+        if new := [worker for worker in out if worker not in self._out]:
             missed = f"{they(new, 'has', 'have')} missed {counted(self.settings.unhealthy_after, 'probe')}"
             self.say(
                 f"{missed}, and {name} takes {'it' if len(new) == 1 else 'them'} out of rotation.",
@@ -69,7 +69,7 @@ class BalancerNarrator(Narrator):
                 Health.DEGRADED,
                 is_outcome=True,
             )
-        if back := [each for each in self._out if each in balancer.pool and each not in out]:
+        if back := [worker for worker in self._out if worker in balancer.pool and worker not in out]:
             self.say(f"{name} takes {listed(back)} back into rotation.", (name, *back), is_outcome=True)
         self._out = out
         if not self._is_overloaded and (backlog := state.backlog(name)):

@@ -106,7 +106,9 @@ class BalancerRequests(Requests):
         if not isinstance(ask.request, Members):
             return ask.request
         return _pool(
-            ask.request, next(each for each in session.spec.services if each.name == ask.service), session.world
+            ask.request,
+            next(service for service in session.spec.services if service.name == ask.service),
+            session.world,
         )
 
 

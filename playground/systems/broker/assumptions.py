@@ -15,16 +15,16 @@ from playground.status.stoppage import Lack
 
 def _topic_commands(run: Circumstances) -> list[CreateTopic | AlterTopic]:
     """The commands for the topic under load, whose own settings overrule the brokers'."""
-    commands = (each for each in run.requests if isinstance(each, CreateTopic | AlterTopic))
-    return [each for each in commands if run.workload is None or each.topic == run.workload.topic]
+    commands = (request for request in run.requests if isinstance(request, CreateTopic | AlterTopic))
+    return [command for command in commands if run.workload is None or command.topic == run.workload.topic]
 
 
 def _own_replicas(run: Circumstances) -> int:
-    return max((each.replicas for each in _topic_commands(run) if isinstance(each, CreateTopic)), default=0)
+    return max((command.replicas for command in _topic_commands(run) if isinstance(command, CreateTopic)), default=0)
 
 
 def _has_own_minimum(run: Circumstances) -> bool:
-    return any(each.config.min_insync_replicas for each in _topic_commands(run))
+    return any(command.config.min_insync_replicas for command in _topic_commands(run))
 
 
 def _counts(run: Circumstances) -> dict[str, int]:

@@ -45,7 +45,11 @@ def clients(world: World, service: str) -> dict[str, BrokerClient]:
 def client_views(world: World, service: str) -> dict[str, BrokerClientView]:
     """The view of each client that is up, and of each gateway of real clients."""
     machines = {name: client_of(world, name, service) or world.machine(name, service) for name in world.names}
-    views = ((name, each.view()) for name, each in machines.items() if each and not isinstance(each, BrokerMachine))
+    views = (
+        (name, machine.view())
+        for name, machine in machines.items()
+        if machine and not isinstance(machine, BrokerMachine)
+    )
     return {name: view for name, view in views if isinstance(view, BrokerClientView)}
 
 
@@ -114,20 +118,22 @@ def leading_replicas(world: World, service: str, topic: str) -> dict[TopicPartit
 def saved_batches(world: World, service: str, name: str, partition: TopicPartition) -> list[RecordBatch]:
     """The partition's log as the node would find it on its disk."""
     journals = world.node(name).disk.saved(service).journals if name in world.nodes else ()
-    records = next((each.records for each in journals if each.name == f"{LOG}{partition}"), ())
-    return [each for each in records if isinstance(each, RecordBatch)]
+    records = next((journal.records for journal in journals if journal.name == f"{LOG}{partition}"), ())
+    return [record for record in records if isinstance(record, RecordBatch)]
 
 
 def saved_start(world: World, service: str, name: str, partition: TopicPartition) -> int:
     """Where that log starts."""
-    saved = (each.value for each in world.node(name).disk.saved(service).cells) if name in world.nodes else ()
+    saved = (cell.value for cell in world.node(name).disk.saved(service).cells) if name in world.nodes else ()
     return next((it.log_start_offset for it in saved if isinstance(it, Checkpoint) and it.partition == partition), 0)
 
 
 def has_diverging_follower(world: World, service: str) -> bool:
     """Whether a running follower knows its leader's epoch, and still has to truncate its log."""
     states = brokers(world, service)
-    for replica in (each for state in states.values() if not state.is_shut_down for each in state.replicas.values()):
+    for replica in (
+        candidate for state in states.values() if not state.is_shut_down for candidate in state.replicas.values()
+    ):
         leader = states[replica.leader].leading(replica.partition) if replica.leader in states else None
         if leader is None or (leader.topic_id, leader.leader_epoch) != (replica.topic_id, replica.leader_epoch):
             continue
@@ -138,7 +144,7 @@ def has_diverging_follower(world: World, service: str) -> bool:
 
 def cleanup_policies(world: World, service: str) -> dict[str, str]:
     """By topic, according to the broker with the newest metadata; may be empty just after all brokers restart."""
-    state = max(brokers(world, service).values(), key=lambda each: each.image.offset, default=None)
+    state = max(brokers(world, service).values(), key=lambda broker: broker.image.offset, default=None)
     if state is None:
         return {}
     return {topic: str(state.topic_setting(topic, "cleanup_policy")) for topic in state.image.topics}
@@ -169,9 +175,9 @@ def _at_newest_coordinators(
         for partition, by_name in coordinated(state).items():
             if (replica := state.leading(partition)) is None:
                 continue
-            for name, each in by_name.items():
+            for name, item in by_name.items():
                 if replica.leader_epoch > epochs.get(name, -1):
-                    found[name] = (each, broker)
+                    found[name] = (item, broker)
                     epochs[name] = replica.leader_epoch
     return found
 
@@ -204,7 +210,7 @@ def transactions(world: World, service: str) -> dict[str, tuple[Transaction, str
     """For every transactional id: the transaction at its newest coordinator, and that coordinator."""
 
     def coordinated(state: State) -> dict[TopicPartition, dict[str, Transaction]]:
-        return {partition: each.transactions for partition, each in state.transactions.coordinated.items()}
+        return {partition: shard.transactions for partition, shard in state.transactions.coordinated.items()}
 
     return _at_newest_coordinators(world, service, coordinated)
 
@@ -234,16 +240,16 @@ def hanging(world: World, service: str) -> tuple[Hanging, ...]:
         return ()
     if TRANSACTIONS_TOPIC in image.topics and leading_replicas(world, service, TRANSACTIONS_TOPIC) is None:
         return ()
-    known = {each.now.producer_id: each.now for each, _ in transactions(world, service).values()}
+    known = {transaction.now.producer_id: transaction.now for transaction, _ in transactions(world, service).values()}
     found: list[Hanging] = []
     for record in image.partitions.values():
         replica = leading_replica(world, service, record.partition)
-        for each in replica.producers.open_transactions() if replica is not None else ():
-            now = known.get(each.producer_id)
+        for transaction in replica.producers.open_transactions() if replica is not None else ():
+            now = known.get(transaction.producer_id)
             if now is None or not now.is_open_in(record.partition):
                 who = (now.transactional_id, now.state) if now is not None else ("", "")
-                ids = each.producer_id, each.producer_epoch
-                found.append(Hanging(record.partition, each.start_offset, record.leader, *ids, *who))
+                ids = transaction.producer_id, transaction.producer_epoch
+                found.append(Hanging(record.partition, transaction.start_offset, record.leader, *ids, *who))
     return tuple(found)
 
 

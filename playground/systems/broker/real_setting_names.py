@@ -60,8 +60,8 @@ ASSIGNORS = {
 
 def _assignor(text: str) -> str:
     """Of a list, a group takes the first that all members have. It is cooperative only if all in the list are."""
-    classes = [each.rpartition(".")[2] for each in re.findall(r"[\w.-]+", text.lower())]
-    names = [re.sub(r"[-_]|(partition)?assignor$", "", each) for each in classes]
+    classes = [class_path.rpartition(".")[2] for class_path in re.findall(r"[\w.-]+", text.lower())]
+    names = [re.sub(r"[-_]|(partition)?assignor$", "", class_name) for class_name in classes]
     if not names or not all(name in ASSIGNORS for name in names):
         known = "RangeAssignor, RoundRobinAssignor, StickyAssignor, CooperativeStickyAssignor"
         raise BadInput(f'cannot be "{brief(text)}"; valid values: {known}')

@@ -97,7 +97,7 @@ def _with_enough_replicas(service: ServiceSpec, settings: BrokerSettings, exposu
     proposed = replace(settings, min_insync_replicas=minimum, **factors)
     topics = dict(_own_topics(proposed, replication, exposure))
     # With fewer acks, an isolated leader goes on acknowledging records that its successor never gets.
-    acks = dict.fromkeys(("client.acks", *(f"client.{each.client}.acks" for each in service.special)), "all")
+    acks = dict.fromkeys(("client.acks", *(f"client.{client.client}.acks" for client in service.special)), "all")
     values = {"controllers": settings.controllers, **factors, "min_insync_replicas": minimum, **acks}
     has_more_replicas = any(factor > getattr(settings, name) for name, factor in factors.items())
     return Cure(

@@ -114,7 +114,7 @@ class BrokerMachines(Machines):
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         """Choose the machines that have connections, if the cluster has any. The first screen does not load them."""
-        if not spec.has_tcp and not any(each.keep_connections for each in client_settings(service)):
+        if not spec.has_tcp and not any(settings.keep_connections for settings in client_settings(service)):
             return factory
         from playground.systems.broker.connected import with_connections
 
@@ -182,10 +182,14 @@ class BrokerInspection(Inspection):
         if what == "GROUP":
             return groups(world, service)
         image = newest_image(world, service)
-        partitions = [each for each in image.partitions if each.topic not in INTERNAL] if image is not None else []
+        partitions = (
+            [partition for partition in image.partitions if partition.topic not in INTERNAL]
+            if image is not None
+            else []
+        )
         match what:
             case "TOPIC":
-                return sorted({each.topic for each in partitions})
+                return sorted({partition.topic for partition in partitions})
             case "TOPIC/N":
                 return map(write_partition, partitions)
             case _:
@@ -195,9 +199,9 @@ class BrokerInspection(Inspection):
         assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
         clients = client_settings(service)
         if what == "GROUP":
-            return (*(each.group_id for each in clients if each.group_id), USUAL_GROUP)
+            return (*(client.group_id for client in clients if client.group_id), USUAL_GROUP)
         if what == "TOPIC":
-            subscribed = (topic for each in clients for topic in each.subscribe)
+            subscribed = (topic for client in clients for topic in client.subscribe)
             work = workload or BrokerWorkload()
             return (*service.settings.initial_topics, *subscribed, work.topic, *work.further_topics, *INTERNAL)
         return None
@@ -288,7 +292,7 @@ class BrokerFaultModel(FaultModel):
     def reaction_time(self, service: ServiceSpec) -> int:
         """A new controller begins every session anew, and a client may then still wait for a silent broker."""
         settings: Any = service.settings
-        clients: list[Any] = [service.client, *(each.settings for each in service.special)]
+        clients: list[Any] = [service.client, *(client.settings for client in service.special)]
         fail_over = settings.controller_election_timeout_longest + settings.broker_session_timeout
         return int(2 * fail_over + max(client.request_timeout for client in clients))
 
@@ -313,7 +317,7 @@ class BrokerFaultModel(FaultModel):
 
     def workload_variations(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
         table = f"workload.{service}"
-        others = [each for each in workload.clients or clients if each not in workload.transactors]
+        others = [client for client in workload.clients or clients if client not in workload.transactors]
         if workload.transactors and len(others) > 1:
             transactors = write_list((*workload.transactors, others[-1]))
             yield f"{table}.transactors={transactors} {service}.client.{others[-1]}.transactional_id=rival"
@@ -322,7 +326,7 @@ class BrokerFaultModel(FaultModel):
         yield from group_variations.of_workload(service, workload, clients)
         # Several batches of one producer are under way to one partition, and a transaction spans several.
         yield f"{table}.records=6 {table}.batch=4 {service}.client.batch_size=64"
-        yield from (f"{table}.drills={each}" for each in (40, 55, 70, 80, 90, 100))
+        yield from (f"{table}.drills={percent}" for percent in (40, 55, 70, 80, 90, 100))
 
 
 SYSTEM = System(

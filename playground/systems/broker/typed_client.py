@@ -147,7 +147,7 @@ class BrokerClient(ServiceClient):
             if image is None:
                 return False
             running = [name for name, state in lookup.brokers(world, self.service).items() if state.is_broker]
-            return bool(image.topics) or all(each in image.active_brokers() for each in running)
+            return bool(image.topics) or all(broker in image.active_brokers() for broker in running)
 
         if world.now < LONGEST_START:
             with suppress(TimeoutError):

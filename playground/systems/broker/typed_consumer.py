@@ -57,7 +57,7 @@ def record_of(consumed: Consumed) -> TopicRecord:
 
 def settings_of(caller: Caller) -> BrokerClientSettings:
     """The settings of the client machine."""
-    service = next(each for each in caller.session.spec.services if each.name == caller.service)
+    service = next(service for service in caller.session.spec.services if service.name == caller.service)
     settings = service.client_settings(caller.node)
     assert isinstance(settings, BrokerClientSettings), f"A broker's client has no {settings}."
     return settings
@@ -86,7 +86,7 @@ class Consumer:
     @property
     def assignment(self) -> list[tuple[str, int]]:
         """The topic and number of each partition that it reads now, sorted. During a rebalance there may be none."""
-        return sorted((each.topic, each.partition) for each in self._positions())
+        return sorted((entry.topic, entry.partition) for entry in self._positions())
 
     async def poll(self, timeout: float = 1.0, *, max_records: int | None = None) -> list[TopicRecord]:
         """The records that have arrived. If there are none, it waits up to `timeout` seconds, and may return none."""
@@ -174,7 +174,7 @@ class Consumer:
         if not self._has_begun or self._is_replaced:
             return
         self._follow_assignment()
-        own = [each.request_id for each in turn.effects if isinstance(each, Invoke)]
+        own = [effect.request_id for effect in turn.effects if isinstance(effect, Invoke)]
         for effect in turn.effects:
             if isinstance(effect, Answer) and effect.request_id in own and isinstance(effect.result, commands.Polled):
                 self._receive(effect.result)
@@ -199,7 +199,7 @@ class Consumer:
     def _positions(self) -> dict[TopicPartition, int]:
         """By assigned partition: the offset after all that the machine has polled."""
         machine = self._machine()
-        return {each.partition: each.position for each in machine.consumed_view()} if machine else {}
+        return {entry.partition: entry.position for entry in machine.consumed_view()} if machine else {}
 
     def _receive(self, polled: commands.Polled) -> None:
         # After a truncation of the log the machine goes back, and reads offsets again that still wait.
@@ -210,7 +210,7 @@ class Consumer:
 
     def _forget(self, partition: TopicPartition, offset: int) -> None:
         """Drop the waiting records from this offset on, because the machine reads them again."""
-        self._unread = [each for each in self._unread if each.partition != partition or each.offset < offset]
+        self._unread = [record for record in self._unread if record.partition != partition or record.offset < offset]
 
     def _ready(self) -> list[Consumed]:
         """The records that the test may have now."""
@@ -219,7 +219,7 @@ class Consumer:
             return []
         reading = machine.reading()
         unfinished = self._last_poll if machine.is_busy else ()
-        return [each for each in self._unread if each.partition in reading and each not in unfinished]
+        return [record for record in self._unread if record.partition in reading and record not in unfinished]
 
     async def _wait_for(self, count: int, limit: int) -> None:
         """Wait until `count` records are ready, or for `limit` microseconds. Raises if the consumer has ended."""
@@ -235,13 +235,13 @@ class Consumer:
     def _hand_over(self, records: list[Consumed]) -> list[TopicRecord]:
         """`records` are the first that wait in their partitions."""
         taken = set(records)
-        self._unread = [each for each in self._unread if each not in taken]
+        self._unread = [record for record in self._unread if record not in taken]
         if self._subscription.group:
             # Where nothing waits, the machine's position also passes the markers of transactions.
             next_offsets = self._positions() | _first_offsets(self._unread)
             for partition in _first_offsets(records):
                 self._caller.send(commands.StoreOffset(partition, next_offsets[partition]))
-        return [record_of(each) for each in records]
+        return [record_of(record) for record in records]
 
 
 def _first_offsets(records: Sequence[Consumed]) -> dict[TopicPartition, int]:

@@ -93,7 +93,9 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
             return Ask(_with_more_partitions(ask.request, name, world), ask.client, ask.service, ask.reach)
         case commands.Consume((), group):
             return Ask(commands.Consume(_topics_of(group, name, world), group), ask.client, ask.service, ask.reach)
-        case Reassign(_, replicas, _, 0) if any(name_of(each) not in lookup.brokers(world, name) for each in replicas):
+        case Reassign(_, replicas, _, 0) if any(
+            name_of(replica) not in lookup.brokers(world, name) for replica in replicas
+        ):
             _must_be_brokers(replicas, name, world)
         case ShutDown(who) if name_of(who) in lookup.separate_controllers(world, name):
             raise BadInput(f"{name_of(who)} is a controller without a broker; use: shut down {name_of(who)} --whole")
@@ -124,7 +126,7 @@ def _with_more_partitions(request: AddPartitions, service: str, world: World) ->
 def _topic_sizes(service: str, world: World) -> dict[str, int]:
     image = lookup.newest_image(world, service)
     partitions = image.partitions if image is not None else ()
-    sizes = Counter(each.topic for each in partitions if each.topic not in INTERNAL)
+    sizes = Counter(partition.topic for partition in partitions if partition.topic not in INTERNAL)
     asked = [question.command for question in queued_commands(world, service)]
     for client in lookup.clients(world, service).values():
         asked += client.administration.commands
@@ -137,7 +139,7 @@ def _topic_sizes(service: str, world: World) -> dict[str, int]:
 def _must_hang(partition: TopicPartition, service: str, world: World) -> None:
     """Neither the partition's leader nor the client can know whether a coordinator still has the transaction."""
     replica = lookup.leading_replica(world, service, partition)
-    hanging = any(each.partition == partition for each in lookup.hanging(world, service))
+    hanging = any(transaction.partition == partition for transaction in lookup.hanging(world, service))
     if replica is not None and replica.producers.open_count and not hanging:
         raise BadInput(f"the transaction in {partition} is in progress; its coordinator or its timeout will end it")
 
@@ -154,7 +156,7 @@ def _topics_of(group: str, service: str, world: World) -> tuple[str, ...]:
     found = lookup.group_and_coordinator(world, service, group)
     members = found[0].members.values() if found is not None else ()
     topics = dict.fromkeys(
-        topic for each in members for protocol in each.protocols for topic in protocol.subscription.topics
+        topic for member in members for protocol in member.protocols for topic in protocol.subscription.topics
     )
     if topics:
         return tuple(topics)
@@ -168,8 +170,8 @@ def _topics_of(group: str, service: str, world: World) -> tuple[str, ...]:
 def _must_be_brokers(who: Sequence[Who], service: str, world: World) -> None:
     image = lookup.newest_image(world, service)
     known = tuple(image.brokers) if image is not None else ()
-    for each in who:
-        name = name_of(each)
+    for selector in who:
+        name = name_of(selector)
         if name not in known:
             raise BadInput(f'"{name}" is not a broker; valid brokers: {", ".join(known)}')
 
@@ -178,9 +180,11 @@ def request(ask: Ask, session: Running) -> Record:
     """The command for the client's machine."""
     match ask.request:
         case Reassign(partition, replicas, throttle, wait) if wait:
-            return commands.ReassignWhenReady(partition, tuple(name_of(each) for each in replicas), throttle, wait)
+            return commands.ReassignWhenReady(
+                partition, tuple(name_of(replica) for replica in replicas), throttle, wait
+            )
         case Reassign(partition, replicas, throttle):
-            return commands.Reassign(partition, tuple(name_of(each) for each in replicas), throttle)
+            return commands.Reassign(partition, tuple(name_of(replica) for replica in replicas), throttle)
         case ShutDown(who):
             return commands.ShutDown(name_of(who))
         case command:
@@ -238,8 +242,10 @@ def _transaction_coordinator(key: str, service: str, world: World) -> str:
 def _follower(key: str, service: str, world: World, rng: RandomStream, taken: Sequence[str]) -> str:
     """A random in-sync follower, or any other replica if there is none."""
     record = lookup.record_of(world, service, partition_named(key))
-    replicas = [each for each in record.replicas if each != record.leader and each not in taken] if record else []
-    in_sync = [each for each in replicas if record is not None and each in record.in_sync_replicas]
+    replicas = (
+        [replica for replica in record.replicas if replica != record.leader and replica not in taken] if record else []
+    )
+    in_sync = [replica for replica in replicas if record is not None and replica in record.in_sync_replicas]
     among = in_sync or replicas
     if not among:
         raise BadInput(f"{key} has no other follower at the moment")

@@ -47,8 +47,10 @@ class KeeperHolders(Holders):
         tree = machine.state.tree
         self._zxid = tree.last_zxid
         before = self._sessions, self._locks, self._belongings
-        expired: Owners = {str(each): () for each in self._ledger.last_expired if self._sessions.get(str(each))}
-        self._sessions = expired | {str(each.session_id): (each.client,) for each in tree.sessions.values()}
+        expired: Owners = {
+            str(session_id): () for session_id in self._ledger.last_expired if self._sessions.get(str(session_id))
+        }
+        self._sessions = expired | {str(session.session_id): (session.client,) for session in tree.sessions.values()}
         free: Owners = {path: () for path in self._locks if self._locks[path] or tree.get(path) is not None}
         self._locks = free | _held_locks(machine.state)
         self._belongings = {str(key): _belongings(machine.state, own) for key, own in tree.ephemerals.items() if own}
@@ -88,7 +90,7 @@ def _has_turn(state: State, path: str, own: Contender) -> bool:
     directory = state.tree.get(path)
     rivals = LockRecipe.rivals if own.wants in LockRecipe.rivals else ElectionRecipe.rivals
     queue = contenders(directory.children, *rivals) if directory else []
-    return sum(each < own and {each.wants, own.wants} != {"read"} for each in queue) < own.permits
+    return sum(contender < own and {contender.wants, own.wants} != {"read"} for contender in queue) < own.permits
 
 
 def _held_locks(state: State) -> Owners:

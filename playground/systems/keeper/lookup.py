@@ -65,8 +65,8 @@ def first_in(state: State, path: str) -> Znode | None:
     if directory is None:
         return None
     there = contenders(directory.children, *LockRecipe.rivals) + contenders(directory.children, *ElectionRecipe.rivals)
-    found = (state.tree.get(child_of(path, each.name)) for each in there)
-    return next((each for each in found if each is not None and each.ephemeral_owner), None)
+    found = (state.tree.get(child_of(path, contender.name)) for contender in there)
+    return next((znode for znode in found if znode is not None and znode.ephemeral_owner), None)
 
 
 def client_of_session(state: State, session_id: int) -> str:

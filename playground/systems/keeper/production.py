@@ -44,8 +44,8 @@ def implied_bounds(service: ServiceSpec, asked: Mapping[str, Any]) -> Iterator[s
 def time_to_expire(service: ServiceSpec) -> int:
     """A silent leader may have to be replaced first, and its successor gives every session its whole timeout again."""
     settings: Any = service.settings
-    clients: list[Any] = [service.client, *(each.settings for each in service.special)]
-    session = granted_timeout(settings, max(each.session_timeout for each in clients))
+    clients: list[Any] = [service.client, *(spec.settings for spec in service.special)]
+    session = granted_timeout(settings, max(client.session_timeout for client in clients))
     return session + int((settings.sync_limit + 2) * settings.tick_time)
 
 

@@ -176,7 +176,7 @@ class KeeperInspection(Inspection):
 
     def completions(self, world: World, service: str, what: str) -> Iterable[str]:
         state = lookup.furthest(world, service) if what == "PATH" else None
-        return (each.path for each in state.tree.walk()) if state is not None else ()
+        return (znode.path for znode in state.tree.walk()) if state is not None else ()
 
     def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> KeeperLedger:
         return KeeperLedger(world, service)
@@ -224,7 +224,7 @@ class KeeperFaultModel(FaultModel):
     )
     # A run makes only a few extra requests, so each one stages several races.
     rare_requests = tuple(
-        " then ".join(f"{{service}}: {each}" for each in (*INTERRUPTED, PAUSE, *one, PAUSE, *other))
+        " then ".join(f"{{service}}: {step}" for step in (*INTERRUPTED, PAUSE, *one, PAUSE, *other))
         for one, other in combinations((UNDONE, MOVED, ENDING), 2)
     )
     races = "playground.systems.keeper.faults.races"
@@ -246,12 +246,12 @@ class KeeperFaultModel(FaultModel):
 
     def workload_variations(self, service: str, workload: KeeperWorkload, clients: tuple[str, ...]) -> Iterator[str]:
         table = f"workload.{service}"
-        others = [each for each in workload.clients or clients if each not in workload.lockers]
+        others = [client for client in workload.clients or clients if client not in workload.lockers]
         if workload.lockers and len(others) > 1:
             yield f"{table}.lockers={write_list((*workload.lockers, others[-1]))}"
         yield f"{table}.ephemeral=100 {table}.create={4 * workload.create}"
         yield f"{table}.watched=100"
-        usual = sum(getattr(workload, each) for each in workload.MIX)
+        usual = sum(getattr(workload, operation) for operation in workload.MIX)
         # Steps that set the scene should be answered before clients begin to change servers and close sessions.
         later = f"{table}.start={write_duration(workload.start + SECOND)}"
         logins = write_list(others[1:2] if len(others) > 3 else ())
@@ -264,7 +264,7 @@ class KeeperFaultModel(FaultModel):
     def has_recovered(self, world: World, service: str) -> bool:
         """Every server that is up serves clients, and all have the same leader."""
         states = lookup.servers(world, service).values()
-        return all(each.zab.serves for each in states) and len({each.zab.state.leader for each in states}) <= 1
+        return all(state.zab.serves for state in states) and len({state.zab.state.leader for state in states}) <= 1
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
         return (Reconnect(server), GetData(str(key))) if f in ("create", "set", "delete") else ()

@@ -161,8 +161,8 @@ class KeeperClient(ServiceClient):
 
     def _contender(self, path: str) -> RecipeView | None:
         view = lookup.clients(self._session.world, self.service).get(self.node)
-        locks = (each for each in view.recipes if each.recipe == "lock") if view else ()
-        return next((each for each in locks if each.path == path and each.state != "leaving"), None)
+        locks = (recipe for recipe in view.recipes if recipe.recipe == "lock") if view else ()
+        return next((lock for lock in locks if lock.path == path and lock.state != "leaving"), None)
 
     def _refuse_second_contender(self, path: str) -> None:
         """The client machine grants a lock that it holds once more, so two tasks on one node would both be inside."""

@@ -32,9 +32,9 @@ def refusal(ask: Ask, service: str) -> str:
     """Why `service` cannot do this at all; empty if it can."""
     if type(ask.request) not in (*REQUESTS, ShutDown):
         verb = verb_of(ask.request)
-        if f"{verb} PATH" in [each.verb for each in REQUESTS.values()]:
+        if f"{verb} PATH" in [request.verb for request in REQUESTS.values()]:
             return f"{service} stores znodes, whose paths begin with / and are not quoted: {verb} /a"
-        known = dict.fromkeys(each.verb for each in REQUESTS.values())
+        known = dict.fromkeys(request.verb for request in REQUESTS.values())
         return f'{service} has no command "{verb}"; valid commands: {", ".join(known)}, shut down'
     if ask.reach != Reach():
         return f"{service} has no --n, --r and --w: a quorum stores each write, and one server answers each read"

@@ -38,7 +38,7 @@ ACLS = (
     (Acl("auth", "", "cdrwa"),),
     (Acl("digest", digest_of(LOGIN), "cdrwa"), Acl("world", "anyone", "r")),
     (Acl("ip", "10.0.0.2/31", "cdrw"), Acl("world", "anyone", "a")),
-    *((Acl("world", "anyone", each),) for each in ("cdwa", "cdra", "drwa", "crwa")),
+    *((Acl("world", "anyone", perms),) for perms in ("cdwa", "cdra", "drwa", "crwa")),
 )
 PARENTS = "/box", "/box2"
 """One name begins with the other, although neither znode is below the other."""

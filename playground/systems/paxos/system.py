@@ -55,11 +55,11 @@ def _last_change(saved: Saved, alpha: int) -> int:
     """The last slot on a disk for which acceptors count that were replaced; 0 if there is none."""
     snapshot = saved.cell("snapshot")
     log = saved.journal("log")
-    proposals = [each for each in (log.records if log is not None else ()) if isinstance(each, Proposal)]
-    slots = [each.slot + alpha - 1 for each in proposals if isinstance(each.value, Configuration)]
+    proposals = [record for record in (log.records if log is not None else ()) if isinstance(record, Proposal)]
+    slots = [proposal.slot + alpha - 1 for proposal in proposals if isinstance(proposal.value, Configuration)]
     if isinstance(snapshot, Snapshot):
-        slots += [each.slot - 1 for each in snapshot.configurations]
-    known = max((each.slot for each in proposals), default=0)
+        slots += [config.slot - 1 for config in snapshot.configurations]
+    known = max((proposal.slot for proposal in proposals), default=0)
     return min(max(slots, default=0), max(known, snapshot.last_included_slot if isinstance(snapshot, Snapshot) else 0))
 
 
@@ -118,9 +118,9 @@ class PaxosInspection(LogInspection):
     def status(self, world: World, service: str) -> tuple[str, ...]:
         views = log_views(world, service).items()
         return tuple(
-            f"{node}: {each.role}, promised {each.promised}, chosen up to {each.commit_index}"
-            for node, each in views
-            if isinstance(each, PaxosView)
+            f"{node}: {view.role}, promised {view.promised}, chosen up to {view.commit_index}"
+            for node, view in views
+            if isinstance(view, PaxosView)
         )
 
     def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> PaxosLedger:

@@ -41,10 +41,10 @@ class PrimaryTracer(Tracer):
 
     def _has_it(self, state: StateUpdate) -> bool:
         client_id, sequence = self._identity
-        session = next((each for each in state.contents.sessions if each.client_id == client_id), None)
+        session = next((candidate for candidate in state.contents.sessions if candidate.client_id == client_id), None)
         if session is None or not self.is_write:
             return False
-        return session.first_unanswered > sequence or any(each.sequence == sequence for each in session.results)
+        return session.first_unanswered > sequence or any(result.sequence == sequence for result in session.results)
 
     def take(self, turn: Turn) -> None:
         node = turn.node
@@ -91,12 +91,12 @@ class PrimaryTracer(Tracer):
             return
         backups = self.trail.machine(node).backups
         holders = filter(None, map(self.trail.machine, self.holders()))
-        is_alone = self.is_write and all(each.is_primary for each in holders)  # A dead predecessor is no backup.
+        is_alone = self.is_write and all(holder.is_primary for holder in holders)  # A dead predecessor is no backup.
         if not self.is_write:
             text = f"{node} answers from its own state: {holds(self.key, response.value)}."
         elif is_alone:
             text = f"{node} decides to answer although no backup has the {self._noun}."
-        elif silent := [name for name, each in backups.items() if each.version < self._holders.get(node, 0)]:
+        elif silent := [name for name, backup in backups.items() if backup.version < self._holders.get(node, 0)]:
             text = f"{node} decides to answer without waiting for {listed(silent)}."
         else:
             text = f"{they(sorted(backups), 'has', 'have')} saved the {self._noun} too, so {node} decides to answer."
@@ -135,7 +135,7 @@ class PrimaryTracer(Tracer):
         primaries = {name: self.trail.machine(name).state for name in self._leading()}
         if not primaries or any(map(self._has_it, primaries.values())):
             return ""
-        name = max(primaries, key=lambda each: primaries[each].order)
+        name = max(primaries, key=lambda primary: primaries[primary].order)
         return f"the primary {name} does not have it" if primaries[name].order > self._order else ""
 
     def holders(self) -> tuple[str, ...]:

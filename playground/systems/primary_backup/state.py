@@ -51,12 +51,16 @@ class PrimaryBackupState(ServiceState):
     def machines(self) -> dict[str, PrimaryBackupMachine]:
         """The servers that take part. A machine that was added later does not."""
         found = {name: self.world.machine(name, self.service) for name in self.members}
-        return {name: each for name, each in found.items() if isinstance(each, PrimaryBackupMachine) and each.patience}
+        return {
+            name: machine
+            for name, machine in found.items()
+            if isinstance(machine, PrimaryBackupMachine) and machine.patience
+        }
 
     @property
     def primaries(self) -> list[str]:
         """The primaries that run."""
-        return sorted(each.node for each in self.leaders if each.works)
+        return sorted(leader.node for leader in self.leaders if leader.works)
 
     @property
     def unsettled(self) -> str:
@@ -89,7 +93,7 @@ class PrimaryBackupState(ServiceState):
             sentence = wait if heir else f"{primary} is the primary; {self.servers.absence(missing)}."
             headline = self.servers.short_absence(missing)
             return Status(Health.DEGRADED, headline, sentence, "fail-over" if heir else "", due=due)
-        if silent := [each.name for each in members[primary].view().backups if each.given_up]:
+        if silent := [backup.name for backup in members[primary].view().backups if backup.given_up]:
             sentence = f"{primary} is the primary, and has not heard {listed(silent)} lately."
             return Status(Health.DEGRADED, f"{counted(len(silent), 'backup')} silent", sentence)
         others = members[primary].others

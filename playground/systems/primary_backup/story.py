@@ -51,7 +51,7 @@ class PrimaryBackupNarrator(Narrator):
         name = turn.node
         machine = state.machines[turn.node]
         if cites(turn, rules.TAKE_OVER):
-            rivals = [each for each in state.primaries if each != name]
+            rivals = [primary for primary in state.primaries if primary != name]
             silence = self.world.now - self.timer_set[name] if name in self.timer_set else machine.patience
             text = f"{name} has heard no primary for {lasting(silence)} and takes over."
             if rivals:
@@ -68,8 +68,8 @@ class PrimaryBackupNarrator(Narrator):
             text = f"{name} gives way to {winner} and drops any writes that {winner} lacks."
             self.say(text, (name, winner), Health.DEGRADED, is_outcome=True)
         elif self.settings.replication != "asynchronous":  # Otherwise it has never waited.
-            notes = (each.words for each in turn.effects if type(each) is Note and each.words is not None)
-            new = [each.values["backup"] for each in notes if each.rule is rules.GIVE_UP]
+            notes = (effect.words for effect in turn.effects if type(effect) is Note and effect.words is not None)
+            new = [note.values["backup"] for note in notes if note.rule is rules.GIVE_UP]
             self.say(
                 f"{name} has not heard {listed(new)} for too long, and stops waiting.", (name, *new), Health.DEGRADED
             )

@@ -81,7 +81,7 @@ class PrimaryBackupFaultModel(FaultModel):
     def has_recovered(self, world: World, service: str) -> bool:
         """There is one primary, and it waits for all of its backups."""
         primaries = [view for view in views(world, service).values() if view.role == "primary"]
-        return len(primaries) == 1 and not any(each.given_up for each in primaries[0].backups)
+        return len(primaries) == 1 and not any(backup.given_up for backup in primaries[0].backups)
 
 
 class PrimaryBackupChecking(Checking):

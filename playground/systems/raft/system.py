@@ -176,7 +176,7 @@ class RaftInspection(MembersInspection):
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         views = log_views(world, service).items()
-        return tuple(f"{node}: {each.role} of term {each.term}, committed {each.commit_index}" for node, each in views)
+        return tuple(f"{node}: {view.role} of term {view.term}, committed {view.commit_index}" for node, view in views)
 
 
 class RaftChecking(LogChecking):
@@ -212,10 +212,13 @@ class RaftChecking(LogChecking):
         """Without `fast_backup`, a leader may go back through its whole log, one entry for each round trip."""
         machines = (world.machine(name, service) for name in world.names)
         slow = (
-            each.state for each in machines if isinstance(each, RaftMachine) and not each.state.settings.fast_backup
+            machine.state
+            for machine in machines
+            if isinstance(machine, RaftMachine) and not machine.state.settings.fast_backup
         )
         return max(
-            ((each.log.last_index - each.log.base_index) * each.settings.heartbeat_interval for each in slow), default=0
+            ((server.log.last_index - server.log.base_index) * server.settings.heartbeat_interval for server in slow),
+            default=0,
         )
 
 

@@ -19,7 +19,7 @@ BOOTSTRAPPED = 'its disk was wiped, so etcd exits with "member has already been 
 
 def guard_start(world: World, service: str, node: str) -> None:
     """Check the next starts of a member whose disk was just wiped. If no log is left, a new cluster begins instead."""
-    journals = (each.disk.saved(service).journal("log") for each in world.nodes.values())
+    journals = (host.disk.saved(service).journal("log") for host in world.nodes.values())
     logs = [journal for journal in journals if journal is not None]
     if logs:
         wiped_at = max(log.first + len(log.records) - 1 for log in logs)
@@ -47,4 +47,4 @@ def _was_outside(world: World, service: str, node: str, index: int) -> bool:
     """Whether the node has been no voter at some time since this log index. If it is one now, it is a new member."""
     logs = (state.log for state in log_states(world, service).values() if isinstance(state, State))
     newest = max(logs, key=lambda log: (log.last_term, log.last_index), default=None)
-    return newest is not None and any(node not in each.voters for each in newest.configurations_since(index))
+    return newest is not None and any(node not in config.voters for config in newest.configurations_since(index))

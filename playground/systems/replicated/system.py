@@ -191,12 +191,14 @@ class LogChecking(Checking):
         """Give the present voters to each client that knows none of them, as the operator who replaced them would."""
         world = session.world
         leaders = session.state(service).leaders
-        kind = next(each.kind for each in session.spec.services if each.name == service)
+        kind = next(spec.kind for spec in session.spec.services if spec.name == service)
         if not leaders or "endpoints" not in system_of(kind).requests.verbs:  # A plug-in may have its own verbs.
             return False
         voters = log_views(world, service)[leaders[0].node].voters
         clients = {name: client_of(world, name, service) for name in session.spec.clients}
-        stranded = [name for name, each in clients.items() if isinstance(each, LogClient) and each.is_stranded(voters)]
+        stranded = [
+            name for name, client in clients.items() if isinstance(client, LogClient) and client.is_stranded(voters)
+        ]
         for name in stranded:
             session.do(f"{service}: endpoints {' '.join(voters)} on {name}", "the settle phase")
         return bool(stranded)
@@ -212,7 +214,7 @@ class LogFaultModel(FaultModel):
     def has_recovered(self, world: World, service: str) -> bool:
         """There is a leader, no change of members is half done, and every voter has applied what is committed."""
         views = log_views(world, service)
-        for leader in (views[each.node] for each in Timeline.of(world, service).state().leaders[:1]):
+        for leader in (views[claimant.node] for claimant in Timeline.of(world, service).state().leaders[:1]):
             applied = (views[name].last_applied if name in views else -1 for name in leader.voters)
             return len(leader.electorates) == 1 and min(applied) >= leader.commit_index
         return False

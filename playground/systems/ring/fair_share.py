@@ -25,7 +25,7 @@ def weight_for(world: World, service: str, node: str) -> float:
         return 1.0
     known = (*state.ring.everyone, *state.ring.departed, node)
     waiting = [name for name in servers(world, service) if name not in known]
-    members = tuple(each for each in state.ring.goal if each.name != node)
+    members = tuple(member for member in state.ring.goal if member.name != node)
     for name in waiting:
         members += (Member(name, _least_weight(members, name, state.settings)),)
     return _least_weight(members, node, state.settings)

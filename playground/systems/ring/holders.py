@@ -67,7 +67,7 @@ class RingHolders(Holders):
     def by_modulo(self, before: Holding, after: Holding) -> int | None:
         old = before.layout.members
         new = after.layout.goal if after.layout.members == old else after.layout.members
-        if self._settings.placement != "ring" or {each.name for each in old} == {each.name for each in new}:
+        if self._settings.placement != "ring" or {member.name for member in old} == {member.name for member in new}:
             return None
         return len(gains_by_modulo(before.holders, old, new, self._settings))
 
@@ -123,8 +123,8 @@ class RingHolders(Holders):
         """A replica to which a write is on its way is not behind yet."""
         stores = {name: store_of(self._world, self._service, name).keys for name in present}
         states = servers(self._world, self._service).values()
-        writes = (each for state in states for each in state.operations.values() if each.is_write)
-        awaited = {(each.key, name) for each in writes for name in each.silent}
+        writes = (operation for state in states for operation in state.operations.values() if operation.is_write)
+        awaited = {(write.key, name) for write in writes for name in write.silent}
         hinted = self._hinted()
         joined = partial(join, last_write_wins=self._settings.conflicts == "last_write_wins")
         for key in keys:
@@ -150,5 +150,7 @@ class RingHolders(Holders):
         if isinstance(turn.event.message, messages.WriteRequest):
             self._written.append(turn.event.message.key)
         return [
-            each.target for each in turn.effects if isinstance(each, Send) and isinstance(each.message, TO_REPLICAS)
+            effect.target
+            for effect in turn.effects
+            if isinstance(effect, Send) and isinstance(effect.message, TO_REPLICAS)
         ]

@@ -61,8 +61,8 @@ def store_of(world: World, service: str, node: str) -> Store:
     """What the node has on its disk. Its memory is quicker to read, but has more if the disk is full."""
     if isinstance(machine := world.machine(node, service), RingMachine) and not world.node(node).disk.full:
         return Store(machine.state.storage.keys, machine.state.tombstones.since)
-    cells = (each for each in world.node(node).disk.saved(service).cells if each.name.startswith(PREFIX))
-    keys = {each.name.removeprefix(PREFIX): each.value for each in cells if isinstance(each.value, Versions)}
+    cells = (cell for cell in world.node(node).disk.saved(service).cells if cell.name.startswith(PREFIX))
+    keys = {cell.name.removeprefix(PREFIX): cell.value for cell in cells if isinstance(cell.value, Versions)}
     return Store(keys, {key: None for key, versions in keys.items() if is_deleted(versions)})
 
 
@@ -70,15 +70,15 @@ def deleted_keys(stores: Collection[Store], last_write_wins: bool) -> set[str]:
     """The keys whose every value some tombstone has replaced, even if a node has not learnt that yet."""
 
     def together(key: str) -> Versions:
-        return reduce(lambda a, b: join(a, b, last_write_wins), (each.keys.get(key, NOTHING) for each in stores))
+        return reduce(lambda a, b: join(a, b, last_write_wins), (store.keys.get(key, NOTHING) for store in stores))
 
-    return {key for key in {key for each in stores for key in each.tombstones} if is_deleted(together(key))}
+    return {key for key in {key for store in stores for key in store.tombstones} if is_deleted(together(key))}
 
 
 def live_keys(stores: Collection[Store], settings: RingSettings) -> dict[str, None]:
     """The keys that some store has, and that are not deleted."""
     deleted = deleted_keys(stores, settings.conflicts == "last_write_wins")
-    return {key: None for each in stores for key in each.keys if key not in deleted}
+    return {key: None for store in stores for key in store.keys if key not in deleted}
 
 
 def holders(world: World, service: str, key: str) -> dict[str, Versions]:
@@ -98,7 +98,7 @@ def known_versions(world: World, service: str, key: str) -> Versions:
 
 def alive(versions: Versions) -> tuple[Version, ...]:
     """The siblings that are not tombstones."""
-    return tuple(each for each in versions.siblings if not each.deleted)
+    return tuple(version for version in versions.siblings if not version.deleted)
 
 
 def value(world: World, service: str, key: str, node: str | None) -> kv.Value:

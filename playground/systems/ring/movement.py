@@ -37,7 +37,7 @@ class Movement(Record, frozen=True):
 
     def words(self) -> str:
         """`161 of 720 copies`. With fewer nodes than N, the total changes too, and is left out."""
-        is_same = sum(each.before for each in self.shares) == self.copies > 1
+        is_same = sum(share.before for share in self.shares) == self.copies > 1
         return f"{self.moved:,} of {self.copies:,} copies" if is_same else copies_of(self.moved)
 
 
@@ -57,7 +57,7 @@ def movement(
     old = homes_of(keys, before, settings)
     new = homes_of(old, after, settings)
     moves = gains(old, new)
-    names = dict.fromkeys(each.name for each in (*before, *after))
+    names = dict.fromkeys(member.name for member in (*before, *after))
     held_before = counts_of(names, old)
     held_after = counts_of(names, new)
     return Movement(
@@ -79,10 +79,13 @@ def gains_by_modulo(
     keys: Collection[str], before: tuple[Member, ...], after: tuple[Member, ...], settings: RingSettings
 ) -> list[tuple[str, str]]:
     """The copies that would move if key k lived on node hash(k) mod n and its successors."""
-    old_names = tuple(each.name for each in before)
-    new_names = numbered(old_names, [each.name for each in after])
+    old_names = tuple(member.name for member in before)
+    new_names = numbered(old_names, [member.name for member in after])
     rivals = (Modulo(names, settings.hash) for names in (old_names, new_names))
-    old, new = ({key: each.preference_list(key, min(settings.n, len(each.nodes))) for key in keys} for each in rivals)
+    old, new = (
+        {key: placement.preference_list(key, min(settings.n, len(placement.nodes))) for key in keys}
+        for placement in rivals
+    )
     return gains(old, new)
 
 
@@ -98,7 +101,7 @@ def shares_of(ring: HashRing, replicas: int = 1) -> Mapping[str, float]:
 
 def divisor(members: Iterable[Member]) -> int:
     """The n of hash mod n. A member of weight 2 has two of the remainders."""
-    return sum(max(1, round(each.weight)) for each in members)
+    return sum(max(1, round(member.weight)) for member in members)
 
 
 def copies_of(count: int) -> str:
@@ -108,4 +111,4 @@ def copies_of(count: int) -> str:
 
 def numbered(before: Sequence[str], now: Sequence[str]) -> tuple[str, ...]:
     """The members with new ones at the end, as servers are usually numbered."""
-    return (*(each for each in before if each in now), *(each for each in now if each not in before))
+    return (*(node for node in before if node in now), *(node for node in now if node not in before))

@@ -55,7 +55,7 @@ def down_ranges(
         return {}
     placed = placement(ring.members, settings)
     groups = [{*side} for side in able]
-    absent = {each.node: each for each in _outside(servers, ring.names, largest, full)}
+    absent = {absence.node: absence for absence in _outside(servers, ring.names, largest, full)}
     found = {}
     for number, name in enumerate(range_names(placed)):
         replicas = placed.preference_list_at(number, settings.n)

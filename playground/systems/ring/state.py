@@ -225,7 +225,7 @@ class RingState(ServiceState):
 
     def _clients(self) -> Iterator[RingClientView]:
         views = (self.world.view(client, self.service) for client in self.servers.clients)
-        return (each for each in views if isinstance(each, RingClientView))
+        return (view for view in views if isinstance(view, RingClientView))
 
     @property
     def status(self) -> Status:
@@ -312,19 +312,26 @@ class RingState(ServiceState):
     def keys_short_of_copies(self) -> int:
         """The live keys with too few copies, as after a wiped disk. It is 0 if writes under way explain them all."""
         copies = min(self.settings.n, len(self.present))
-        stores = [each.storage.keys for each in self.states.values()]
+        stores = [state.storage.keys for state in self.states.values()]
         counts = Counter(chain(*stores) if sum(map(len, stores)) <= MOST_COPIES else ())
         if min(counts.values(), default=copies) >= copies:
             return 0
-        busy = {each.key for state in self.states.values() for each in state.operations.values() if each.is_write}
+        busy = {
+            operation.key
+            for state in self.states.values()
+            for operation in state.operations.values()
+            if operation.is_write
+        }
         short = {key for store in stores for key in store if counts[key] < copies and alive(store[key])}
         return len(short) if short - busy else 0
 
     def _transfer(self) -> Status | None:
         """A client is writing or reading a file. It is stuck if it has had to ask for a chunk again."""
         for view in self._clients():
-            if chunks := [each for each in view.outstanding if getattr(each.command, "key", "").startswith(FILES)]:
-                if any(each.tries > 1 for each in chunks):
+            if chunks := [
+                request for request in view.outstanding if getattr(request.command, "key", "").startswith(FILES)
+            ]:
+                if any(chunk.tries > 1 for chunk in chunks):
                     sentence = f"{view.name} is waiting for a file chunk."
                     return Status(Health.DEGRADED, f"{view.name} is stuck", sentence)
                 verb = "reads" if isinstance(chunks[0].command, Read) else "writes"
@@ -334,7 +341,7 @@ class RingState(ServiceState):
     def _verdicts(self, names: list[str]) -> list[tuple[int, str, str]]:
         """When each suspicion of one of these nodes ends, who has it, and of whom; the earliest first."""
         pairs = ((watcher, name) for side in self.sides for watcher in side for name in names)
-        timers = ((self.world.timer(each, self.service, f"suspicion {it}"), each, it) for each, it in pairs)
+        timers = ((self.world.timer(observer, self.service, f"suspicion {it}"), observer, it) for observer, it in pairs)
         return sorted((timer.due, watcher, name) for timer, watcher, name in timers if timer is not None)
 
     def _split(self) -> Status:
@@ -468,7 +475,7 @@ def _unrest(world: World, service: str, may_differ: bool, hint_age: int) -> Iter
         return
     yield from (f"{name} is a member and is down" for name in ring.everyone if name not in states)
     yield from (f"{name} is not accepting clients" for name, state in states.items() if not state.serves_clients)
-    yield from (f"{each.name} has not yet rejoined" for each in ring.evicted if each.name in states)
+    yield from (f"{member.name} has not yet rejoined" for member in ring.evicted if member.name in states)
     if ring.coming:
         yield f"ranges are still moving in epoch {ring.epoch}"
     for name, state in states.items():
@@ -489,8 +496,8 @@ def _leftovers(states: dict[str, State], hint_age: int) -> Iterator[str]:
             if not hint_age or state.hints.age_for(target, state.now) >= min(hint_age, state.now):
                 yield f"{name} keeps {count} hint{'' if count == 1 else 's'} for {target}"
     for name, state in states.items():
-        for each in state.unheard:
-            yield f"{name} has not yet heard from {each.owner}, a previous owner of its ranges"
+        for source in state.unheard:
+            yield f"{name} has not yet heard from {source.owner}, a previous owner of its ranges"
     for name, state in states.items():
         if strays := sum(1 for key in state.storage.keys if name not in state.homes(key)):
             yield f"{name} holds {'1 key that belongs' if strays == 1 else f'{strays} keys that belong'} to others"

@@ -154,7 +154,7 @@ class RingMachines(Machines):
         """A founder gets the newest table on any disk, or it would take itself for a member of the first one."""
         factory: Any = world.node(node).factories[service]
         cells = (world.node(name).disk.saved(service).cell("ring") for name in world.names)
-        tables = (each for each in cells if isinstance(each, Ring))
+        tables = (cell for cell in cells if isinstance(cell, Ring))
         table = max(tables, key=attrgetter("epoch", "proposer"), default=None)
         return partial(factory, table=table) if table is not None and node in factory().state.everyone else None
 

@@ -137,7 +137,7 @@ def files(world: World, service: str) -> tuple[str, ...]:
 
 
 def _is_file(value: Record) -> bool:
-    return isinstance(value, Versions) and any(isinstance(each.value, Manifest) for each in alive(value))
+    return isinstance(value, Versions) and any(isinstance(version.value, Manifest) for version in alive(value))
 
 
 # ---------------------------------------------------------------- requests
@@ -179,7 +179,7 @@ def place(placed: PlaceSelector, service: str, world: World, rng: RandomStream, 
         raise BadInput(f"no server of {service} is up, so the nodes of {placed.key} are unknown")
     replicas = state.preference_list(placed.key)
     if placed.place == "outsider":
-        others = [each for each in state.ring.names if each not in replicas]
+        others = [member for member in state.ring.names if member not in replicas]
         return _outsider(placed.key, others, taken, rng)
     if placed.number > len(replicas):
         raise BadInput(f"{placed.key} has {len(replicas)} replicas, not {placed.number}")
@@ -187,7 +187,7 @@ def place(placed: PlaceSelector, service: str, world: World, rng: RandomStream, 
 
 
 def _outsider(key: str, others: list[str], taken: Sequence[str], rng: RandomStream) -> str:
-    free = [each for each in others if each not in taken]
+    free = [candidate for candidate in others if candidate not in taken]
     if not free:
         raise BadInput(f"every {'other ' if others else ''}member of the ring is a replica of {key}")
     return free[int(rng.random() * len(free))]

@@ -48,8 +48,8 @@ class SynodSteps(QuorumReaction):
 
     def _known(self) -> list[str]:
         """The values that working servers have learned. There are two only if Paxos' rules were broken."""
-        learned = (each.learner.chosen for each in self._working().values())
-        return list(dict.fromkeys(shown(each) for each in learned if each is not None))
+        learned = (server.learner.chosen for server in self._working().values())
+        return list(dict.fromkeys(shown(value) for value in learned if value is not None))
 
     def take(self, turn: Turn) -> None:
         server = self.trail.machine(turn.node)
@@ -74,7 +74,7 @@ class SynodSteps(QuorumReaction):
         for kind in (ProposeRequest, LearnRequest):
             for target, request in sends(turn, kind):
                 self._tell_request(turn, target, request)
-        for answer in (each for each in turn.effects if type(each) is Answer):
+        for answer in (effect for effect in turn.effects if type(effect) is Answer):
             if answer.request_id == self.trail.request_id:
                 continue  # The follower of a request tells its answer.
             if not isinstance(answer.result, Ok):
@@ -119,7 +119,7 @@ class SynodSteps(QuorumReaction):
         ballot = request.ballot
         if self.is_repeating and not self.actors((kind, ballot)):
             return  # Of a duel's last ballots, the Accept that was told still gets its answer.
-        answer = next(message for each in (Promise, Accepted, Nack) for _, message in sends(turn, each))
+        answer = next(message for kind in (Promise, Accepted, Nack) for _, message in sends(turn, kind))
         proposer = self._working().get(ballot.proposer)
         phase = "prepare" if kind is Prepare else "accept"
         is_awaited = proposer is not None and (proposer.proposer.ballot, proposer.proposer.phase) == (ballot, phase)
@@ -161,7 +161,7 @@ class SynodSteps(QuorumReaction):
             return f"{they(nodes, 'learns', 'learn', 5)} that {value} is chosen: {evidence}."
 
         def awaits() -> bool:
-            ignorant = (name for name, each in self._working().items() if each.learner.chosen is None)
+            ignorant = (name for name, server in self._working().items() if server.learner.chosen is None)
             return any(self.trail.is_under_way(Accepted, target=name) for name in ignorant)
 
         tone: Tone = "bad" if self._known()[1:] else "good"
@@ -190,7 +190,7 @@ class SynodSteps(QuorumReaction):
     def unfinished(self) -> str:
         trail = self.trail
         servers = self._working()
-        if trying := [name for name, each in servers.items() if each.proposer.phase != "idle"]:
+        if trying := [name for name, server in servers.items() if server.proposer.phase != "idle"]:
             return self._shortage() or f"{they(trying, 'is', 'are')} still trying to get a value chosen."
         asking = [name for name in servers if trail.world.timer(name, trail.service, LEARN) is not None]
         if asking and (known := self._known()):
@@ -202,8 +202,8 @@ class SynodSteps(QuorumReaction):
 
     def _has_unnoticed_choice(self) -> bool:
         servers = self._working().values()
-        ballots = Counter(each.acceptor.state.accepted for each in servers if each.acceptor.has_accepted)
-        return any(ballots[each.acceptor.state.accepted] >= each.quorums.phase_2 for each in servers)
+        ballots = Counter(server.acceptor.state.accepted for server in servers if server.acceptor.has_accepted)
+        return any(ballots[server.acceptor.state.accepted] >= server.quorums.phase_2 for server in servers)
 
     def conclusion(self) -> str:
         known = self._known()
@@ -211,7 +211,7 @@ class SynodSteps(QuorumReaction):
             return "No running server knows of a chosen value, and none is proposing one."
         if known[1:]:
             return f"Agreement is broken: servers have learned {listed(known)}."
-        if ignorant := [name for name, each in self._working().items() if each.learner.chosen is None]:
+        if ignorant := [name for name, server in self._working().items() if server.learner.chosen is None]:
             return f"The value {known[0]} is chosen, but {they(ignorant, 'does', 'do')} not know that."
         return f"Every running server knows that {known[0]} is chosen."
 
@@ -243,11 +243,11 @@ class SynodSteps(QuorumReaction):
         servers = self._working()
         if learner not in servers or servers[learner].learner.chosen is not None:
             return False
-        is_proposed = any(each.proposer.phase == "accept" for each in servers.values())
+        is_proposed = any(server.proposer.phase == "accept" for server in servers.values())
         return is_proposed or bool(self._known()) or learner in self.actors(Inquire)
 
     def remarks(self) -> Sequence[Remark]:
-        return [remark for name, each in self._working().items() if (remark := _remark(name, each))]
+        return [remark for name, server in self._working().items() if (remark := _remark(name, server))]
 
 
 def _proposal(server: SynodMachine, note: Note) -> str:

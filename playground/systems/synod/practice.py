@@ -42,7 +42,7 @@ class _Ballots:
     def prepare(self, proposer: str, acceptors: Collection[str]) -> list[Packet]:
         """Begin a ballot whose Prepare reaches these acceptors. Returns their answers, which have not arrived yet."""
         requests = self.bench.request(proposer, ProposeRequest("c1", 1, self.wanted[proposer]))
-        return [answer for each in requests if each.target in acceptors for answer in self.bench.deliver(each)]
+        return [answer for request in requests if request.target in acceptors for answer in self.bench.deliver(request)]
 
     def hold(self, proposer: str) -> None:
         """A ballot whose requests reach only some acceptors. The others are delayed, and no learner hears anything."""
@@ -54,7 +54,7 @@ class _Ballots:
             self.bench.deliver(answer)
         reached = draws.some(draws.between(1, 2), SERVERS)
         self.bench.exchange(
-            lambda each: isinstance(each.message, Accept) and each.source == proposer and each.target in reached
+            lambda packet: isinstance(packet.message, Accept) and packet.source == proposer and packet.target in reached
         )
 
 
@@ -173,15 +173,15 @@ VALUE_PITFALLS = (
 def _value(draws: Draws, pitfall: str) -> Case | None:
     ballots = _Ballots(draws)
     *earlier, proposer = list(ballots.wanted)[: draws.between(3, 5)]
-    for each in earlier:
-        ballots.hold(each)
+    for earlier_proposer in earlier:
+        ballots.hold(earlier_proposer)
     states = {name: ballots.state(name) for name in SERVERS}
     quorums = draws.shuffled(combinations(SERVERS, MAJORITY))
     heard = next((quorum for quorum in quorums if _value_pitfall(states, quorum) == pitfall), None)
     if heard is None:
         return None
     promises = ballots.prepare(proposer, heard)
-    if not all(isinstance(each.message, Promise) for each in promises):
+    if not all(isinstance(packet.message, Promise) for packet in promises):
         return None
     for promise in promises:
         sent = ballots.bench.deliver(promise)

@@ -40,7 +40,7 @@ class SynodLedger:
     def chosen(self) -> tuple[str, ...]:
         """Every value that was ever chosen; more than one is a violation of agreement."""
         self.evidence.confirm()
-        return tuple(dict.fromkeys(each.value for each in self.evidence.choices))
+        return tuple(dict.fromkeys(choice.value for choice in self.evidence.choices))
 
     def observe(self, observation: Observation) -> None:
         if not isinstance(observation, Turn) or observation.service != self._service:
@@ -109,7 +109,10 @@ def section_of(world: World, service: str, ledger: SynodLedger) -> Section:
     there = views(world, service)
     ledger.evidence.confirm()
     facts = SynodFacts(
-        tuple(ChoiceFacts(each.value, str(each.ballot), each.at, each.acceptors) for each in ledger.evidence.choices),
+        tuple(
+            ChoiceFacts(choice.value, str(choice.ballot), choice.at, choice.acceptors)
+            for choice in ledger.evidence.choices
+        ),
         len(ledger.ballots),
         str(ledger.highest),
         min(ledger.ballots.values(), default=None),
@@ -126,9 +129,9 @@ def _choices(choices: list[Choice], facts: SynodFacts) -> tuple[str, ...]:
     """Describe the choices. A value that is chosen again in a later ballot is not repeated."""
     if not choices:
         return ("nothing was chosen",)
-    news = [each for place, each in enumerate(choices) if all(each.value != old.value for old in choices[:place])]
+    news = [choice for place, choice in enumerate(choices) if all(choice.value != old.value for old in choices[:place])]
     after = facts.first_ballot_at or 0
-    return tuple(_choice(each, after) for each in news[:MOST])
+    return tuple(_choice(choice, after) for choice in news[:MOST])
 
 
 def _choice(choice: Choice, began: int) -> str:
@@ -157,7 +160,7 @@ def _ballots(ledger: SynodLedger) -> str:
 def _messages(facts: SynodFacts) -> str:
     if not facts.messages:
         return ""
-    return f"messages: {', '.join(f'{each.sent:,} {each.message}' for each in facts.messages)}"
+    return f"messages: {', '.join(f'{traffic.sent:,} {traffic.message}' for traffic in facts.messages)}"
 
 
 def _time(duration: int) -> str:

@@ -48,6 +48,6 @@ def _check_quorums(table: Table, settings: SynodSettings, acceptors: int) -> Non
 def must_be_a_server(name: str, service: str, world: World) -> None:
     """Raise BadInput if the service has no server on this node. A server that is down is accepted; it will not
     answer."""
-    servers = [each for each in world.names if each in views(world, service) or not world.node(each).up]
+    servers = [server for server in world.names if server in views(world, service) or not world.node(server).up]
     if name not in servers:
         raise BadInput(f"{name} does not run {service} (valid servers: {', '.join(servers)}){nearest(name, servers)}")

@@ -59,16 +59,16 @@ class SynodState(ServiceState):
                 found[name] = AcceptorState(view.promised, view.accepted, view.accepted_value)
             else:
                 cells = (cell.value for cell in self.world.node(name).disk.saved(self.service).cells)
-                found[name] = next((each for each in cells if isinstance(each, AcceptorState)), AcceptorState())
+                found[name] = next((cell for cell in cells if isinstance(cell, AcceptorState)), AcceptorState())
         return found
 
     @cached_property
     def votes(self) -> dict[tuple[Ballot, str], list[str]]:
         """The acceptors that have each ballot and its value safely on disk, the highest ballot first."""
         cells = {name: self.world.node(name).disk.durable.cells.get((self.service, CELL)) for name in self.servers}
-        durable = {name: each for name, each in cells.items() if isinstance(each, AcceptorState)}
+        durable = {name: cell for name, cell in cells.items() if isinstance(cell, AcceptorState)}
         found: dict[tuple[Ballot, str], list[str]] = {}
-        for name, own in sorted(durable.items(), key=lambda each: each[1].accepted, reverse=True):
+        for name, own in sorted(durable.items(), key=lambda pair: pair[1].accepted, reverse=True):
             if own.value is not None:
                 found.setdefault((own.accepted, own.value), []).append(name)
         return found
@@ -93,7 +93,10 @@ class SynodState(ServiceState):
     @property
     def is_forgotten(self) -> bool:
         """Whether a value was chosen, and every server has lost it with its disk."""
-        known = (*(each.value for each in self.acceptors.values()), *(view.chosen for view in self.views.values()))
+        known = (
+            *(acceptor.value for acceptor in self.acceptors.values()),
+            *(view.chosen for view in self.views.values()),
+        )
         return bool(self.chosen) and self.chosen[0] not in known
 
     def has_quorum(self, names: Collection[str]) -> bool:

@@ -65,7 +65,7 @@ class SynodNarrator(Narrator):
     def narrate(self, state: SynodState, turn: Turn | None) -> None:
         if turn is not None and (view := state.views.get(turn.node)):
             self._tell_proposer(turn, view)
-        for value in (each for each in state.chosen if each not in self._chosen):
+        for value in (choice for choice in state.chosen if choice not in self._chosen):
             self._tell_choice(state, value)
             self.timeline.memory = self._chosen = (*self._chosen, value)
 
@@ -82,8 +82,8 @@ class SynodNarrator(Narrator):
             self.say(f"{name} has {counted(len(view.promises), 'promise')} and {what}.", (name,))
 
     def _tell_choice(self, state: SynodState, value: str) -> None:
-        votes = ((ballot, names) for (ballot, each), names in state.votes.items() if each == value)
-        ballot, names = max(votes, key=lambda each: len(each[1]), default=(None, []))
+        votes = ((ballot, names) for (ballot, vote_value), names in state.votes.items() if vote_value == value)
+        ballot, names = max(votes, key=lambda vote: len(vote[1]), default=(None, []))
         how = ""
         if len(names) >= state.quorums.phase_2:
             how = f": {they(names, 'has', 'have', 5)} accepted it in ballot {ballot}"

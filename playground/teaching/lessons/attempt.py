@@ -130,14 +130,14 @@ class Attempt(Struct):
         questions = sum(page.question is not None for page in lesson.pages)
         goals = sum(isinstance(page.task, Goal) for page in lesson.pages)
         return Score(
-            points=sum(each.points for each in marks),
+            points=sum(mark.points for mark in marks),
             most=questions + GOAL_POINTS * goals,
-            right=sum(bool(each.right) for each in marks),
+            right=sum(bool(mark.right) for mark in marks),
             questions=questions,
-            reached=sum(each.reached for each in marks),
+            reached=sum(mark.reached for mark in marks),
             goals=goals,
-            hints=sum(each.hints for each in marks),
-            shown=sum(each.shown for each in marks),
+            hints=sum(mark.hints for mark in marks),
+            shown=sum(mark.shown for mark in marks),
         )
 
 

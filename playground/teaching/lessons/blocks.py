@@ -112,7 +112,7 @@ def blocks(text: str, where: str) -> Iterator[Prose | Block]:
             yield from _prose(prose)
             prose = []
             latest = kind
-            content = [fence.content(each) for each in lines[at + 1 : end]]
+            content = [fence.content(line) for line in lines[at + 1 : end]]
             as_prose = None if is_certain else Prose(at + 1, "\n".join(lines[at : end + 1]))
             yield Block(at + 1, kind, tuple(_written(content, at + 2)), "\n".join(content), as_prose)
         else:
@@ -150,7 +150,7 @@ def _closes(fence: _Fence, kind: str, lines: list[str], closers: list[int], open
 
 def _written(lines: list[str], first: int) -> Iterator[Written]:
     return (
-        Written(number, each.strip(), each[0].isspace()) for number, each in enumerate(lines, first) if each.strip()
+        Written(number, line.strip(), line[0].isspace()) for number, line in enumerate(lines, first) if line.strip()
     )
 
 

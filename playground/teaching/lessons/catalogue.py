@@ -105,11 +105,11 @@ def paragraphs(lesson: Lesson) -> dict[str, str]:
 
 def _reworded(value: Any, change: Callable[[str], str], is_spoken: bool = False) -> Any:
     if isinstance(value, str) and is_spoken:
-        return "\n\n".join(change(each) if each.strip() else each for each in value.split("\n\n"))
+        return "\n\n".join(change(paragraph) if paragraph.strip() else paragraph for paragraph in value.split("\n\n"))
     if type(value) is tuple:
-        return tuple(_reworded(each, change, is_spoken) for each in value)
+        return tuple(_reworded(item, change, is_spoken) for item in value)
     if type(value).__module__ == Lesson.__module__:
-        return replace(value, **{key: _reworded(each, change, key in SPOKEN) for key, each in asdict(value).items()})
+        return replace(value, **{key: _reworded(item, change, key in SPOKEN) for key, item in asdict(value).items()})
     return value
 
 

@@ -62,8 +62,8 @@ class Proof(Struct):
 
     def report(self, whole: bool = True) -> str:
         """For people; unless `whole`, only the verdict and the flaws."""
-        lines = [*(self.seen if whole else ()), *(f"UNTRUE: {each}" for each in self.flaws)]
-        lines += (f"advice: {each}" for each in self.advice)
+        lines = [*(self.seen if whole else ()), *(f"UNTRUE: {flaw}" for flaw in self.flaws)]
+        lines += (f"advice: {suggestion}" for suggestion in self.advice)
         if whole and self.ok:
             lines.append(f"all of it is true under seed {', '.join(map(str, self.seeds))}")
         return "\n  ".join([f"{'✓' if self.ok else '✗'} {self.lesson}: {self.title}", *lines])
@@ -132,7 +132,10 @@ class _Checker:
 
     def flaw(self, line: int, sentence: str) -> None:
         self.proof.ok = False
-        flaw = next((each for each in self.proof.flaws if (each.line, each.sentence) == (line, sentence)), None)
+        flaw = next(
+            (candidate for candidate in self.proof.flaws if (candidate.line, candidate.sentence) == (line, sentence)),
+            None,
+        )
         if flaw is None:
             self.proof.flaws.append(flaw := Flaw(line, sentence, []))
         if self.seed is not None and self.seed not in flaw.seeds:
@@ -218,7 +221,9 @@ class _Checker:
             line = self.lesson.pages[bet.page].line
             asked = bet.asked
             self.came_true[bet.page].update(bet.truths)
-            self.see(f"{asked.text} -> {' / '.join(option_of(asked, each).text for each in bet.truths) or 'nothing'}")
+            self.see(
+                f"{asked.text} -> {' / '.join(option_of(asked, answer).text for answer in bet.truths) or 'nothing'}"
+            )
             for condition in _asked_in(self.lesson.pages[bet.page]):
                 self._is_answerable(line, condition, scene)
             if len(bet.truths) != 1:
@@ -230,8 +235,8 @@ class _Checker:
                 self.flaw(line, sentence)
 
     def _failures(self, scene: Scene) -> None:
-        for each in scene.failures:
-            self.flaw(each.line, f"{each.text}: {each.detail}")
+        for claim in scene.failures:
+            self.flaw(claim.line, f"{claim.text}: {claim.detail}")
 
     def _reach(self, player: LessonPlayer, goal: Goal) -> None:
         line = player.page.line
@@ -251,7 +256,7 @@ class _Checker:
         elif dead_end := scene.dead_end or self._dead_end_on_the_way(player, goal):
             self.flaw(line, f'the solution of the goal "{goal.text}" loses it: {dead_end.text}')
         elif not scene.is_reached:
-            found = "; ".join(lacking(tuple(replace(each, text="") for each in goal.needs), scene, player.say))
+            found = "; ".join(lacking(tuple(replace(need, text="") for need in goal.needs), scene, player.say))
             self.flaw(line, f'the solution of the goal "{goal.text}" does not reach it: {found}')
         else:
             self.see(f"{goal.text} -> reached")
@@ -280,7 +285,7 @@ class _Checker:
 
     def refuse_constants(self, page: Page) -> None:
         of_goal = _asked_by(page.task) if isinstance(page.task, Goal) else ()
-        conditions = (*_asked_in(page), *of_goal, *(each.condition for each in page.premises))
+        conditions = (*_asked_in(page), *of_goal, *(premise.condition for premise in page.premises))
         for part in (part for condition in conditions for part in _constants(condition)):
             self.flaw(page.line, f'"{write_condition(part)}" is a constant: it does not depend on the cluster')
 
@@ -291,7 +296,7 @@ class _Checker:
         outcomes = [(counter, self._try_counter(index, counter)) for counter in run.counters]
         futile = [counter for counter, found in outcomes if all(found[page] <= usual[page] for page in questions)]
         for page, asked in questions.items():
-            happened = " / ".join(option_of(asked, each).text for each in sorted(usual[page])) or "nothing"
+            happened = " / ".join(option_of(asked, answer).text for answer in sorted(usual[page])) or "nothing"
             for number, option in enumerate(asked.options, 1):
                 if str(number) in self.came_true[page]:
                     continue
@@ -310,14 +315,16 @@ class _Checker:
                 found = truths(asked, scene)
                 answers[page] = set(found)
                 self.came_true[page].update(found)
-                texts = " / ".join(option_of(asked, each).text for each in found) or "nothing"
+                texts = " / ".join(option_of(asked, answer).text for answer in found) or "nothing"
                 self.see(f"if {counter.text or f'line {counter.line} is played'} -> {texts}")
         return answers
 
     def advise_on_dead_ends(self, line: int, goal: Goal) -> None:
-        for each in goal.dead_ends:
-            if each not in self.dead_ends_seen:
-                self.proof.advice.append(Flaw(line, f'no wrong solution leads to "{each.text}"; add one that does', []))
+        for dead_end in goal.dead_ends:
+            if dead_end not in self.dead_ends_seen:
+                self.proof.advice.append(
+                    Flaw(line, f'no wrong solution leads to "{dead_end.text}"; add one that does', [])
+                )
 
     def try_without_bug(self, index: int, goal: Goal) -> None:
         setup = self.lesson.setup_of(index)
@@ -339,13 +346,13 @@ def _instead_of_otherwise(before: Value, after: Value) -> str:
 
 
 def _asked_by(goal: Goal) -> list[Condition]:
-    return [*goal.conditions, *(each.condition for each in goal.obstacles)]
+    return [*goal.conditions, *(obstacle.condition for obstacle in goal.obstacles)]
 
 
 def _asked_in(page: Page) -> list[Condition]:
     asked = page.question
     found = [getattr(asked, "term", None), *(option.condition for option in (asked.options if asked else ()))]
-    return [each for each in found if each is not None]
+    return [condition for condition in found if condition is not None]
 
 
 def _constants(condition: Condition) -> Iterator[Condition]:

@@ -37,13 +37,13 @@ def _setups(lesson: Lesson) -> Iterator[Setup]:
         if page.setup is not None:
             yield page.setup
         if isinstance(page.task, Demonstration):
-            yield from (each.setup for each in page.task.counters)
+            yield from (counter.setup for counter in page.task.counters)
 
 
 def _not_allowed(setups: Iterable[Setup]) -> list[str]:
     if os.environ.get(RUN_PROGRAMS) == "1":
         return []
-    return [*dict.fromkeys(line for each in setups for line in programs_of(each.spec) if line not in _allowed)]
+    return [*dict.fromkeys(line for setup in setups for line in programs_of(setup.spec) if line not in _allowed)]
 
 
 def _refusal(sentence: str) -> BadInput:

@@ -96,7 +96,7 @@ class Experiment:
     def _snapshot(self, service: str) -> Snapshot:
         watched = self._monitor.services[service]
         balance = self._monitor.balance[service].fields()
-        has_partitions = any(each.kind is Held.LEADERS for each in balance["holdings"])
+        has_partitions = any(holding.kind is Held.LEADERS for holding in balance["holdings"])
         return Snapshot(
             status=watched.told(),
             leader="" if has_partitions else watched.state().leader,  # Kafka's controller is not called a leader.
@@ -150,12 +150,12 @@ class Experiment:
             yield self._say("changed-leader", now.leader)
 
     def _moves(self, before: Snapshot, now: Snapshot) -> Iterator[str]:
-        for moves in by_holding(each for each in now.moves if each not in before.moves):
+        for moves in by_holding(move for move in now.moves if move not in before.moves):
             move = added_up(moves)
             if move.kind.is_data:
                 yield from self._data(move)
             elif move.kind is Held.SESSIONS:
-                yield from (self._say("lost-sessions", each.old) for each in move.hand_overs)
+                yield from (self._say("lost-sessions", hand_over.old) for hand_over in move.hand_overs)
             elif move.kind in (Held.VOTES, Held.WORKERS):
                 yield from (self._say(f"lost-{move.kind}", name) for name in move.left)
                 yield from (self._say(f"got-{move.kind}", name) for name in move.joined)
@@ -172,10 +172,10 @@ class Experiment:
         """For what has one holder: a lock, the lead of a partition, or the reading of one."""
         by_taker: dict[str, list[str]] = {}
         # In a rebalance, a consumer may give a partition up and get it straight back. That is no change.
-        passed_on = {each.item for each in move.hand_overs if each.new not in ("", each.old)}
-        for each in net_hand_overs(move):
-            if not each.new or each.item in passed_on or each.item in move.before.unheld:
-                by_taker.setdefault(each.new, []).append(each.item)
+        passed_on = {hand_over.item for hand_over in move.hand_overs if hand_over.new not in ("", hand_over.old)}
+        for hand_over in net_hand_overs(move):
+            if not hand_over.new or hand_over.item in passed_on or hand_over.item in move.before.unheld:
+                by_taker.setdefault(hand_over.new, []).append(hand_over.item)
         for taker, items in by_taker.items():
             yield self._say(f"got-{move.kind}" if taker else f"unheld-{move.kind}", self._listed(items), taker)
 
@@ -187,11 +187,11 @@ class Experiment:
             yield self._say("stopped-elections")
         servers = timeline.servers
         absent = (timeline.spec.client_settings(name) for name in servers.clients if not servers.runs(name))
-        if any(getattr(each, "transaction_timeout", 0) >= NEVER for each in absent):
+        if any(getattr(config, "transaction_timeout", 0) >= NEVER for config in absent):
             yield self._say("stopped-transactions")
         if all(servers.talk(one, other) for one in filter(servers.runs, servers) for other in servers):
             return  # No server misses another.
-        if any(getattr(settings, each, 0) >= NEVER for each in ("probe_interval", "suspicion_time")):
+        if any(getattr(settings, setting, 0) >= NEVER for setting in ("probe_interval", "suspicion_time")):
             yield self._say("stopped-detector")
         if not getattr(settings, "health_checks", True):
             yield self._say("stopped-health-checks")

@@ -21,7 +21,7 @@ def general_terms() -> str:
 
 def terms_of(spec: Spec) -> dict[str, str]:
     """The general terms and those of this cluster's systems, with their meanings."""
-    own = (row for each in spec.services for row in system_of(each.kind).glossary.items())
+    own = (row for service in spec.services for row in system_of(service.kind).glossary.items())
     return dict((*ROW.findall(general_terms()), *own))
 
 

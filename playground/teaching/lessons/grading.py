@@ -93,13 +93,13 @@ class Grade(msgspec.Struct, frozen=True):
         if self.edition and (self.edition.release != VERSION or self.also_fits):
             lines.append(f"Graded under the lesson of release {self.edition.release} (edition {self.edition.hash}).")
         if self.also_fits:
-            others = listed([each.release for each in self.also_fits])
+            others = listed([edition.release for edition in self.also_fits])
             lines.append(f"The file also fits the lesson from {others}; use --edition RELEASE to choose.")
         lines += [f"Ignored {error}" for error in self.ignored or ()]
-        for each in self.items:
-            sign = "✓" if each.passed else "-" if each.skipped else "✗"
-            lines.append(f"{sign} {each.points}/{each.most}  page {each.page}: {each.text}")
-            lines += [f"       {each.remark}"] if each.remark else []
+        for item in self.items:
+            sign = "✓" if item.passed else "-" if item.skipped else "✗"
+            lines.append(f"{sign} {item.points}/{item.most}  page {item.page}: {item.text}")
+            lines += [f"       {item.remark}"] if item.remark else []
         if self.diverges and not self.verified:
             claim = f"the record claims {self.claimed} of {self.most} points, which this release cannot verify"
             today = f"Replayed with this release, it scores {self.points}:"
@@ -128,8 +128,8 @@ def grade(lesson: Lesson, path: str, edition: str | None = None) -> Grade:
     else:
         # If none fits, today's says what is wrong with the file.
         chosen, *others = fitting(text, list(editions.values())) or [lesson]
-    labels = {each.hash: each for each in editions}
-    also_fits = [labels[each.edition] for each in others if each.edition not in chosen.replaces]
+    labels = {candidate.hash: candidate for candidate in editions}
+    also_fits = [labels[other_lesson.edition] for other_lesson in others if other_lesson.edition not in chosen.replaces]
     return msgspec.structs.replace(_examine(chosen, text, path), edition=labels[chosen.edition], also_fits=also_fits)
 
 
@@ -137,7 +137,7 @@ def _distinct_editions(lesson: Lesson) -> dict[Edition, Lesson]:
     """The editions of a built-in lesson, from today's back."""
     found: dict[Edition, Lesson] = {}
     for release, then in by_release(lesson).items():
-        if all(each.hash != then.edition for each in found):
+        if all(edition.hash != then.edition for edition in found):
             found[Edition(then.edition, release)] = then
     return found
 
@@ -172,7 +172,7 @@ def _editions(lesson: Lesson, text: str, where: str) -> list[Lesson]:
         return [lesson]
     candidates: list[Lesson] = []
     for fault_edition in dict.fromkeys(map(fault_edition_of, claimed.releases or [this_release()])):
-        candidates += (each.with_fault_edition(fault_edition) for each in _texts(lesson, claimed))
+        candidates += (variant.with_fault_edition(fault_edition) for variant in _texts(lesson, claimed))
     return candidates
 
 
@@ -200,9 +200,9 @@ class _Comparison:
     """Looks for proof that the replay of a record is another run. A record of this very release needs none."""
 
     def __init__(self, claimed: Attempt, lesson: Lesson) -> None:
-        self.others = [each for each in claimed.releases if each != this_release()]
+        self.others = [release for release in claimed.releases if release != this_release()]
         self._why = ""
-        if any(each.random != this_release().random for each in self.others):
+        if any(release.random != this_release().random for release in self.others):
             self._why = "its random choices cannot be reproduced"
         elif not lesson.accepts(claimed.edition):
             self._why = "the lesson has changed since"
@@ -255,9 +255,9 @@ class _Examiner:
             skipped = page.question is not None and not mark.is_answered
             remark = self.remarks.get(at, "the solution was shown" if mark.shown else "skipped" if skipped else "")
             items.append(Item(at + 1, text, mark.points, most, mark.points > 0, remark, skipped))
-        ok = all(each.passed for each in items) if verified is None else verified
-        points = sum(each.points for each in items)
-        most = sum(each.most for each in items)
+        ok = all(item.passed for item in items) if verified is None else verified
+        points = sum(item.points for item in items)
+        most = sum(item.most for item in items)
         return Grade(self.lesson.name, ok, points, most, verified, items)
 
     def _run_until(self, at: int) -> None:

@@ -178,7 +178,7 @@ def _misfit(hand_in: HandIn, lesson: Lesson) -> _Misfit:
         steps = _possible_steps(lines, lesson, page)
         if not lines:
             has_gaps |= bool(hand_in.commands) and page not in hand_in.commands
-        elif _verbs(steps).isdisjoint(_verbs(each.step for each in goal.solution)):
+        elif _verbs(steps).isdisjoint(_verbs(line.step for line in goal.solution)):
             has_other_commands = True
         has_unknown_names |= len(steps) < len(lines)
         keys |= _keys(steps)

@@ -139,7 +139,7 @@ class Goal(Record, frozen=True):
     @property
     def conditions(self) -> tuple[Condition, ...]:
         """Everything that decides whether it is reached."""
-        return (*(each.condition for each in self.needs), *(each.condition for each in self.dead_ends))
+        return (*(need.condition for need in self.needs), *(dead_end.condition for dead_end in self.dead_ends))
 
 
 class Premise(Record, frozen=True):
@@ -285,7 +285,7 @@ class Lesson(Record, frozen=True):
         if edition not in self.formerly.editions:
             return self
         specs = iter(self.formerly.specs)
-        pages = (replace(each, setup=each.setup and replace(each.setup, spec=next(specs))) for each in self.pages)
+        pages = (replace(page, setup=page.setup and replace(page.setup, spec=next(specs))) for page in self.pages)
         return replace(self, pages=tuple(pages))
 
     def with_fault_edition(self, edition: int) -> Lesson:
@@ -310,23 +310,27 @@ class Lesson(Record, frozen=True):
 
     def opening(self, page: int) -> int:
         """The page that started the cluster of this one."""
-        return next(each for each in range(page, -1, -1) if self.pages[each].setup is not None)
+        return next(number for number in range(page, -1, -1) if self.pages[number].setup is not None)
 
     def setup_of(self, page: int) -> Setup:
         """The cluster of this page."""
-        return next(each.setup for each in self.pages[page::-1] if each.setup is not None)
+        return next(earlier_page.setup for earlier_page in self.pages[page::-1] if earlier_page.setup is not None)
 
     def hidden_on(self, page: int) -> frozenset[Detail]:
         """What the latest `hide` line up to this page leaves out."""
-        lines = (each.focus.hidden for each in self.pages[page::-1] if each.focus.hidden is not None)
+        lines = (
+            earlier_page.focus.hidden for earlier_page in self.pages[page::-1] if earlier_page.focus.hidden is not None
+        )
         return frozenset(next(lines, ()))
 
     def next_run(self, page: int) -> tuple[int, Demonstration]:
         """The run that answers the prediction on this page, with its own page."""
-        tasks = enumerate((each.task for each in self.pages[page:]), page)
+        tasks = enumerate((later_page.task for later_page in self.pages[page:]), page)
         return next((index, task) for index, task in tasks if isinstance(task, Demonstration))
 
     def answered_by(self, page: int) -> dict[int, Predict]:
         """The predictions that the run on this page answers, by their pages."""
-        asked = enumerate(each.question for each in self.pages[: page + 1])
-        return {at: each for at, each in asked if isinstance(each, Predict) and self.next_run(at)[0] == page}
+        asked = enumerate(earlier_page.question for earlier_page in self.pages[: page + 1])
+        return {
+            at: question for at, question in asked if isinstance(question, Predict) and self.next_run(at)[0] == page
+        }

@@ -42,7 +42,7 @@ class Course:
             raise BadInput(f'course directory "{brief(folder)}" not found')
         self.folder = HOME if folder is None or Path(folder).resolve() == HOME else Path(folder)
         self.language = language
-        known = sorted({each.parent.name for root in (HOME, self.folder) for each in root.glob("*/*.toml")})
+        known = sorted({path.parent.name for root in (HOME, self.folder) for path in root.glob("*/*.toml")})
         if language not in known:
             raise BadInput(f'unknown language "{brief(language)}"; valid languages: {", ".join(known)}')
 
@@ -72,10 +72,11 @@ class Course:
         """A sentence for each prerequisite that is not an earlier lesson of the course."""
         order = [cover.name for cover in self.listed.values()]
         return [
-            f'{cover.name} requires "{brief(each)}", which is no lesson before it{nearest(each, order[:place])}'
+            f'{cover.name} requires "{brief(prerequisite)}", which is no lesson before it'
+            f"{nearest(prerequisite, order[:place])}"
             for place, cover in enumerate(self.listed.values())
-            for each in cover.requires
-            if each not in order[:place]
+            for prerequisite in cover.requires
+            if prerequisite not in order[:place]
         ]
 
     def has(self, name: str) -> bool:
@@ -190,7 +191,7 @@ def _shown(path: Path) -> str:
 
 def released(name: str, edition: str) -> Lesson | None:
     """A built-in lesson as some release had it; None if no release had that edition."""
-    return next((each for each in _released_editions(name) if each.edition == edition), None)
+    return next((lesson for lesson in _released_editions(name) if lesson.edition == edition), None)
 
 
 def continued(lesson: Lesson, edition: str) -> Lesson | None:
@@ -200,9 +201,13 @@ def continued(lesson: Lesson, edition: str) -> Lesson | None:
     """
     if lesson.accepts(edition):
         return lesson.as_of(edition)
-    earlier = [each for each in _released_editions(lesson.name) if each.accepts(edition)] if lesson.is_trusted else []
-    replaced = {each for later in earlier for each in (*later.replaces, *later.formerly.editions)}
-    return next((each.as_of(edition) for each in earlier if each.edition not in replaced), None)
+    earlier = (
+        [version for version in _released_editions(lesson.name) if version.accepts(edition)]
+        if lesson.is_trusted
+        else []
+    )
+    replaced = {old_edition for later in earlier for old_edition in (*later.replaces, *later.formerly.editions)}
+    return next((version.as_of(edition) for version in earlier if version.edition not in replaced), None)
 
 
 def by_release(lesson: Lesson) -> dict[str, Lesson]:

@@ -57,11 +57,13 @@ def _formerly(table: Table, pages: tuple[Page, ...]) -> Formerly:
     settings = table.texts("set")
     table.finish()
     specs = [page.setup.spec for page in pages if page.setup is not None]
-    services = {each.name for spec in specs for each in spec.services}
+    services = {service.name for spec in specs for service in spec.services}
     for number, spec in enumerate(specs):
-        absent = services - {each.name for each in spec.services}
+        absent = services - {service.name for service in spec.services}
         try:
-            specs[number] = varied(spec, [each for each in settings if each.partition(".")[0] not in absent], '"set"')
+            specs[number] = varied(
+                spec, [setting for setting in settings if setting.partition(".")[0] not in absent], '"set"'
+            )
         except BadInput as error:
             raise table.wrong("set", str(error)) from None
     return Formerly(editions, tuple(specs))
@@ -82,7 +84,7 @@ def _seeds(front: Table) -> tuple[int, ...]:
     if not front.has("seeds"):
         return tuple(range(own, own + SEEDS))
     others = front.values["seeds"]
-    are_numbers = isinstance(others, list) and all(type(each) is int and each in WHOLE for each in others)
+    are_numbers = isinstance(others, list) and all(type(seed) is int and seed in WHOLE for seed in others)
     if not are_numbers or len({own, *others}) != SEEDS:
         raise front.wrong("seeds", f'"seeds" must be {SEEDS - 1} different whole numbers other than "seed"')
     return tuple(dict.fromkeys((own, *others)))

@@ -132,7 +132,7 @@ class _Dialogue:
                 player.repeat()
             case ["commands" | "X"]:
                 self.in_words = not self.in_words
-                self.told = tuple(each for each in self.told if each.tone not in ("step", "code"))
+                self.told = tuple(passage for passage in self.told if passage.tone not in ("step", "code"))
             case ["page", number]:
                 player.turn_to(read_whole(number) - 1)
             case ["?", _, *_] | ["glossary", *_]:
@@ -180,7 +180,9 @@ class _Dialogue:
             self.player.step(line)
         else:
             done = self.player.command(line)
-            self.told = tuple(each for each in self.told if each.label != self.say("not-yet"))  # Each try is answered.
+            self.told = tuple(
+                passage for passage in self.told if passage.label != self.say("not-yet")
+            )  # Each try is answered.
             if done.request_id is not None:
                 self.requests[done.request_id] = done.text
                 self.print(done.text)
@@ -206,8 +208,8 @@ class _Dialogue:
 
     def _tell_events(self, known: int) -> None:
         session = self.player.scene.session
-        new = [each for each in self.log.lines if each.number > known and not is_routine(each)]
-        telling = [each for each in new if each.loud] if len(new) > MOST_EVENTS else new
+        new = [line for line in self.log.lines if line.number > known and not is_routine(line)]
+        telling = [line for line in new if line.loud] if len(new) > MOST_EVENTS else new
         if last := (telling or new)[-MOST_EVENTS:]:
             self.print(self.say("plain-events", len(last), len(new)))
             self.print("\n".join(text_lines(last, len(session.spec.services), rules=False)))
@@ -233,7 +235,7 @@ class _Dialogue:
             lines = ["", place, *map(spoken, body), "", *map(spoken, task)]
             lines += [self.say("plain-goal")] if player.stage is Stage.TRYING else []
         else:
-            lines = [spoken(each) for each in (*body, *task) if each not in self.told]
+            lines = [spoken(passage) for passage in (*body, *task) if passage not in self.told]
         self.visit = player.visits
         self.told = (*body, *task)
         if lines:

@@ -140,7 +140,7 @@ class LessonPlayer:
     @property
     def changes(self) -> list[str]:
         """The page's claims that do not hold, in words for its author."""
-        return [each for premise in self.page.premises for each in unmet(premise.condition, self.scene, self.say)]
+        return [reason for premise in self.page.premises for reason in unmet(premise.condition, self.scene, self.say)]
 
     @property
     def is_running(self) -> bool:
@@ -359,7 +359,7 @@ class LessonPlayer:
         nodes = (*session.world.names, *self.scene.names, *columns)
         step = parse_step(text, names=names_of(session.spec).and_nodes(nodes))
         if isinstance(step, Now | At | After | Every | Changes):
-            actions = (replace(each, command=bind(each.command, columns)) for each in step.actions)
+            actions = (replace(action, command=bind(action.command, columns)) for action in step.actions)
             step = replace(step, actions=tuple(actions))
         if not self._is_outside_script():
             self._open_goal()
@@ -476,7 +476,9 @@ class LessonPlayer:
     def _decided_by(self, page: int) -> dict[int, Predict | Quiz]:
         marks = self.attempt.marks
         return {
-            at: each for at, each in self._questions_of(page).items() if at in marks and marks[at].right is not None
+            at: question
+            for at, question in self._questions_of(page).items()
+            if at in marks and marks[at].right is not None
         }
 
     def _bets_on(self, page: int) -> list[Bet]:

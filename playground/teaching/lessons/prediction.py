@@ -48,8 +48,10 @@ def truths(asked: Predict | Quiz, scene: Scene) -> tuple[str, ...]:
     if asked.term is not None:
         return (rounded(scene.value(asked.term)),)
     conditions = {str(number): option.condition for number, option in enumerate(asked.options, 1)}
-    found = tuple(number for number, each in conditions.items() if each is not None and scene.holds(each))
-    return found or tuple(number for number, each in conditions.items() if each is None)
+    found = tuple(
+        number for number, condition in conditions.items() if condition is not None and scene.holds(condition)
+    )
+    return found or tuple(number for number, condition in conditions.items() if condition is None)
 
 
 def rounded(value: Value) -> str:
@@ -72,5 +74,5 @@ def answer_in(asked: Predict | Quiz, text: str) -> str | None:
         return text or None
     if (number := whole_in(text)) is not None and 0 <= number <= len(asked.options):
         return str(number) if number else NO_IDEA
-    found = [at for at, each in enumerate(asked.options, 1) if each.text.casefold().startswith(text.casefold())]
+    found = [at for at, option in enumerate(asked.options, 1) if option.text.casefold().startswith(text.casefold())]
     return str(found[0]) if len(found) == 1 else None

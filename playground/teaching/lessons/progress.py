@@ -101,7 +101,7 @@ class ProgressStore:
         """Replace what is known of a lesson."""
         score = attempt.score(lesson)
         standing = AttemptSummary(attempt.done, attempt.page + 1, len(lesson.pages), round(attempt.seconds), score)
-        texts = [msgspec.json.encode(each).decode() for each in (standing, attempt)]
+        texts = [msgspec.json.encode(record).decode() for record in (standing, attempt)]
         self.put(key, *texts)
         tell_page("progress", key=key, row=texts)
 
@@ -133,7 +133,7 @@ class Sitting:
         self._done: set[str] = set()
         if progress is not None:
             with self._spared():
-                self._done = {key for key, each in progress.standings().items() if each.done}
+                self._done = {key for key, summary in progress.standings().items() if summary.done}
                 self._resume(None if restart else progress.attempt(self.key))
         self._since = time.monotonic()
 
@@ -252,5 +252,5 @@ def as_csv(records: list[dict[str, object]]) -> str:
     text = io.StringIO()
     writer = csv.DictWriter(text, list(records[0]), lineterminator="\n")
     writer.writeheader()
-    writer.writerows({name: as_cell(value) for name, value in each.items()} for each in records)
+    writer.writerows({name: as_cell(value) for name, value in record.items()} for record in records)
     return text.getvalue().rstrip("\n")

@@ -26,7 +26,7 @@ class ReactionWatch:
 
     def __init__(self, session: Session) -> None:
         self._session = session
-        self._walks = [Walk(session, service=each.name) for each in session.spec.services]
+        self._walks = [Walk(session, service=service.name) for service in session.spec.services]
         self._acted_at = session.world.now
         self._unanswered_at = session.world.now
         self.wants_at = session.world.now + GRID

@@ -75,12 +75,12 @@ class RecordPlayer(LessonPlayer):
         for following in self.lesson.pages[self.number + 1 : self.number + 2]:
             if following.setup is None and not following.preparation and _breaks_claim(following, scene):
                 return True
-        questions = [each for each in self.lesson.answered_by(self.number).values() if each.options]
+        questions = [question for question in self.lesson.answered_by(self.number).values() if question.options]
         if not questions:
             return False
         meant = scene_at(self.lesson, self.number, replace(scene.setup, bug=""))  # The bug is planted already.
         meant.perform(self.page)
-        return any(truths(each, scene) != truths(each, meant) for each in questions)
+        return any(truths(question, scene) != truths(question, meant) for question in questions)
 
 
 def _breaks_claim(page: Page, scene: Scene) -> bool:

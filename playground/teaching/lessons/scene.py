@@ -157,7 +157,11 @@ class Scene:
         """The nodes behind each column of the sequence diagram that is named after a service."""
         nodes = self.session.world.names
         columns = self.conversation.columns(nodes) if self.conversation else []
-        return {each.name: tuple(map(Named, each.nodes)) for each in columns if each.nodes and each.name not in nodes}
+        return {
+            column.name: tuple(map(Named, column.nodes))
+            for column in columns
+            if column.nodes and column.name not in nodes
+        }
 
     def meets(self, goal: Goal) -> bool:
         """Whether everything holds that the goal needs, in whatever order it came about."""
@@ -165,7 +169,7 @@ class Scene:
 
     def dead_end_of(self, goal: Goal) -> DeadEnd | None:
         """A dead end of the goal whose condition holds now."""
-        return next((each for each in goal.dead_ends if self.holds(each.condition)), None)
+        return next((dead_end for dead_end in goal.dead_ends if self.holds(dead_end.condition)), None)
 
     def is_lost(self, goal: Goal) -> bool:
         """Whether the watched goal is out of reach for good. A spent budget is not enough: repairs are free."""
@@ -243,10 +247,10 @@ class Scene:
         if self.script is not None:
             self.script.advance()
             if self.script.next_at() is None:
-                self.failures = [each for each in self.script.checked_claims() if not each.held]
+                self.failures = [claim for claim in self.script.checked_claims() if not claim.held]
                 self.script = None
                 self._deadline = None if self._patience is None else self.now + self._patience
-        self.commands += [each.text for each in self.session.interventions[self._counted :]]
+        self.commands += [intervention.text for intervention in self.session.interventions[self._counted :]]
         self._chaos.advance()
         self._counted = len(self.session.interventions)
         if self.goal is not None:
@@ -314,7 +318,7 @@ class Scene:
             self.conversation = None
         before = self.conversation.selection if self.conversation else Selection()
         readings = tuple(Reading(column, it.text, partial(self.value, it.term)) for column, it in focus.beside)
-        drawn = {each.name: each.text for each in focus.drawn}
+        drawn = {arrow.name: arrow.text for arrow in focus.drawn}
         selection = Selection(drawn or before.drawn, readings or before.readings, focus.clocks or before.clocks)
         if focus.sequence is not None:
             self.conversation = Conversation(self.session.recording(), focus.sequence, focus.service, selection)
@@ -334,9 +338,9 @@ def scene_at(lesson: Lesson, page: int, setup: Setup | None = None, opener: Open
     """The cluster as the lesson expects it at the top of this page; with `setup`, that one after the same steps."""
     scene = Scene(setup or lesson.setup_of(page), opener)
     try:
-        for each in lesson.pages[lesson.opening(page) : page]:
-            scene.prepare(each)
-            scene.perform(each)
+        for earlier_page in lesson.pages[lesson.opening(page) : page]:
+            scene.prepare(earlier_page)
+            scene.perform(earlier_page)
         scene.prepare(lesson.pages[page])
     except BaseException:
         scene.close()
@@ -359,6 +363,6 @@ def faults_in(commands: Iterable[str]) -> int:
 def breach(goal: Goal, commands: list[str]) -> tuple[str, object] | None:
     """The rule of the goal that these resolved commands break, as the id of a sentence and what fills its gap."""
     for word in goal.forbidden:
-        if any(f" {word} " in f" {each} " for each in commands):
+        if any(f" {word} " in f" {command} " for command in commands):
             return "forbidden", word
     return ("over-budget", goal.faults) if goal.faults is not None and faults_in(commands) > goal.faults else None

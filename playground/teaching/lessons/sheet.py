@@ -91,7 +91,7 @@ def task_of(player: LessonPlayer, keys: Mapping[str, str] = NO_KEYS) -> tuple[Pa
 
 def _spaced(*groups: Iterable[Passage]) -> tuple[Passage, ...]:
     """The passages of all groups, with a gap between those that have any."""
-    return tuple(each for group in map(list, groups) if group for each in (GAP, *group))[1:]
+    return tuple(passage for group in map(list, groups) if group for passage in (GAP, *group))[1:]
 
 
 def in_english(passage: Passage, player: LessonPlayer) -> tuple[Passage, ...]:
@@ -109,14 +109,14 @@ def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Gro
     steps = [line.step for line in run.lines]
     anew = [step.name for step in steps if isinstance(step, Let)]
     nodes = {name: group for name, group in named(names or {}).items() if name not in anew}
-    told = captions(steps, [each.name for each in spec.services], nodes)
-    texts = [each.text for each in told if each.acts or _is_length_of_fault(steps, each.place)]
+    told = captions(steps, [service.name for service in spec.services], nodes)
+    texts = [caption.text for caption in told if caption.acts or _is_length_of_fault(steps, caption.place)]
     if language != ENGLISH:
         known = translated_captions(language)
-        if not all(each in known for each in texts):
+        if not all(text in known for text in texts):
             return [Passage("code", preview(run))]
-        texts = [known[each] for each in texts]
-    return [Passage("step", each, "-") for each in texts]
+        texts = [known[text] for text in texts]
+    return [Passage("step", text, "-") for text in texts]
 
 
 def _is_length_of_fault(steps: Sequence[Step], place: int) -> bool:
@@ -176,7 +176,7 @@ def verdict(bet: Bet, say: Phrases, near: str = "") -> Iterator[Passage]:
     `near` stands for an answer that is close, where that is not known yet.
     """
     asked = bet.asked
-    right = [option_of(bet.asked, each) for each in bet.truths]
+    right = [option_of(bet.asked, answer) for answer in bet.truths]
     label = say(f"{'predict' if isinstance(asked, Predict) else 'quiz'}-{'right' if bet.is_right else 'truth'}")
     yield Passage("muted", asked.text)
     if not bet.is_right and bet.given != NO_IDEA:
@@ -184,12 +184,12 @@ def verdict(bet: Bet, say: Phrases, near: str = "") -> Iterator[Passage]:
         yield Passage("bad", wrong.text, say("wrong"))
         if wrong.why:
             yield Passage("plain", wrong.why)
-    truth = " / ".join(each.text for each in right) or say("none")
+    truth = " / ".join(option.text for option in right) or say("none")
     if near or bet.is_close:
         truth = say("close-answer", near or bet.given, truth)
         label = say("close")
     yield Passage("good" if bet.is_right else "plain", truth, label)
-    yield from (Passage("plain", why) for why in (*(each.why for each in right), asked.why) if why)
+    yield from (Passage("plain", why) for why in (*(option.why for option in right), asked.why) if why)
 
 
 # ---------------------------------------------------------------- goals
@@ -235,7 +235,7 @@ def _own_solution(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     later = player.lesson.pages[player.number + 1 :]
     if later and later[0].setup is None and not player.is_shown:
         lines = code(player.as_typed(goal).solution).splitlines()
-        yield Passage("muted", player.say("own-solution", ", ".join(f"`{each}`" for each in lines)))
+        yield Passage("muted", player.say("own-solution", ", ".join(f"`{line}`" for line in lines)))
 
 
 def _hints(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
@@ -314,7 +314,7 @@ def free_play(player: LessonPlayer, sentences: Iterable[str]) -> Iterator[Passag
     """The caption outside the script: these sentences on the cluster, and the way back."""
     if player.goal is not None and player.scene.is_reached:
         yield Passage("good", player.goal.text, player.say("done"))
-    yield from (Passage("plain", each) for each in sentences)
+    yield from (Passage("plain", sentence) for sentence in sentences)
     yield Passage("muted", player.say("free-play"))
 
 
@@ -352,7 +352,7 @@ def readings(player: LessonPlayer) -> Iterator[Passage]:
     if focus.operations is not None:
         run = second_run(scene.session)
         operations = run.histories[focus.service] if focus.service else run.operations
-        chosen = [each for each in operations if focus.operations in ("", str(each.key))]
+        chosen = [operation for operation in operations if focus.operations in ("", str(operation.key))]
         yield Passage("drawing", _bars(chosen)) if chosen else Passage("muted", player.say("no-operations"))
     conditions = (option.condition for bet in player.decided for option in bet.asked.options)
     for check in dict.fromkeys((*focus.checks, *_broken_in(conditions, player))):
@@ -375,7 +375,7 @@ def diagram_of(player: LessonPlayer) -> Diagram:
 
 
 def _broken_in(conditions: Iterable[Condition | None], player: LessonPlayer) -> list[str]:
-    calls = dict.fromkeys(call for each in conditions if each is not None for call in calls_in(each))
+    calls = dict.fromkeys(call for condition in conditions if condition is not None for call in calls_in(condition))
     failing = (call for call in calls if call.function == "broken" and player.scene.holds(call))
     return [str(player.scene.value(call.arguments[0])) for call in failing]
 
@@ -389,28 +389,33 @@ def _check(name: str, player: LessonPlayer) -> Iterator[Passage]:
     first = result.violations[0]
     text = replace(first, at=None).in_words + ("" if first.at is None else f" (found at {first.at / 1e6:.3f} s)")
     yield from in_english(Passage("bad", text, player.say("check-fail", name)), player)
-    if operations := [each for each in first.evidence if isinstance(each, Operation)]:
+    if operations := [operation for operation in first.evidence if isinstance(operation, Operation)]:
         yield Passage("drawing", _bars(operations))
 
 
 @lru_cache(maxsize=1)
 def _results(session: Session, now: int, commands: int) -> dict[str, CheckResult]:
     """Checking is costly, and a page is drawn many times in one state. The numbers tell the states apart."""
-    return {each.name: each for each in second_run(session).checks()}
+    return {result.name: result for result in second_run(session).checks()}
 
 
 def _bars(operations: Sequence[Operation]) -> str:
     """The last operations as bars in the order of time, narrow enough for the lesson's column."""
-    spans = [(each.invoked_at or 0, None if each.outcome == "info" else each.ended_at, each) for each in operations]
+    spans = [
+        (operation.invoked_at or 0, None if operation.outcome == "info" else operation.ended_at, operation)
+        for operation in operations
+    ]
     spans = sorted(spans, key=lambda span: span[0])[-MOST_OPERATIONS:]
     instants = sorted({at for began, ended, _ in spans for at in (began, ended) if at is not None})
     scale = max(1, 2 * MOST_OPERATIONS // len(instants))
     width = scale * (len(instants) - 1) + 2
     lines = []
-    for began, ended, each in spans:
+    for began, ended, operation in spans:
         left = scale * instants.index(began)
         right = width - 1 if ended is None else scale * instants.index(ended)
         bar = f"{' ' * left}├{'─' * (right - left - 1)}{'┄' if ended is None else '┤'}"
-        verb, _, rest = words(each).partition(" ")
-        lines.append(f"{bar:{width}} {str(each.process).partition('/')[0]} {brief(f'{verb} {each.key} {rest}')}")
+        verb, _, rest = words(operation).partition(" ")
+        lines.append(
+            f"{bar:{width}} {str(operation.process).partition('/')[0]} {brief(f'{verb} {operation.key} {rest}')}"
+        )
     return "\n".join(lines)

@@ -102,7 +102,7 @@ def _details(entry: Entry, place: Place) -> list[Detail]:
     for word in words:
         if word not in DETAILS:
             raise place.wrong(entry.number, f'"{brief(word)}" cannot be hidden; {valid}')
-    return [each for each in DETAILS if each in words]
+    return [detail for detail in DETAILS if detail in words]
 
 
 def _key(entry: Entry, place: Place) -> str:
@@ -126,7 +126,7 @@ def _sketch(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
 
 def _replicas(entry: Entry, place: Place) -> dict[str, object]:
     key, *extras = entry.text.split() or [""]
-    if not key or any(each not in get_args(Extra) for each in extras):
+    if not key or any(extra not in get_args(Extra) for extra in extras):
         raise place.wrong(entry.number, f'replicas takes "off", or a key and any of {", ".join(get_args(Extra))}')
     return {"replicas": "" if entry.text == "off" else key, "extras": tuple(extras)}
 
@@ -134,9 +134,9 @@ def _replicas(entry: Entry, place: Place) -> dict[str, object]:
 def _columns(entry: Entry, place: Place) -> tuple[str, ...]:
     columns = tuple(dict.fromkeys(entry.text.replace(",", " ").split()))
     known = (*place.names.nodes, *place.names.services)
-    for each in columns:
-        if each not in known:
-            raise place.wrong(entry.number, no_such("node or service", each, known, known))
+    for column in columns:
+        if column not in known:
+            raise place.wrong(entry.number, no_such("node or service", column, known, known))
     if len(columns) == 1:
         raise place.wrong(entry.number, 'sequence takes at least two columns, as in "sequence c1 raft", or none')
     return columns
@@ -156,8 +156,8 @@ def _in_sequence(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
     drawn = [Drawn(name, words.strip()) for name in names.replace(",", " ").split()]
     if not drawn:
         raise place.wrong(entry.number, 'draw takes types of message or rules, as in "draw RequestVote: Vote for me."')
-    types = sorted({each.__name__ for each in RECORD_KINDS})
-    for name in (each.name for each in drawn):
+    types = sorted({kind.__name__ for kind in RECORD_KINDS})
+    for name in (arrow.name for arrow in drawn):
         if name[0].isupper() and name not in types:  # Rules and JSON messages are in lower case, and have no list.
             raise place.wrong(entry.number, f'unknown message type "{brief(name)}"{nearest(name, types)}')
     return {"drawn": (*shown.drawn, *drawn)}
@@ -177,7 +177,7 @@ def check_page(page: Page, place: Place) -> None:
     if key := page.focus.press:
         commands = PRESSABLE[key].commands
         if not first_command(page).startswith(commands):
-            verbs = " or ".join(f'"{each}"' for each in commands)
+            verbs = " or ".join(f'"{command}"' for command in commands)
             raise place.wrong(page.line, f'"press {key}" needs a run on its page whose first command is {verbs}')
 
 

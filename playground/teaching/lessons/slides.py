@@ -62,7 +62,7 @@ def slides_of(player: LessonPlayer, in_words: bool = True, keys: Mapping[str, st
     if player.stage is Stage.OVER:
         return [*verdicts, Slide("score", tuple(ending(player)))]
     if player.is_explaining:
-        return [each.followed_by(*readings(player)) for each in verdicts]
+        return [slide.followed_by(*readings(player)) for slide in verdicts]
     slides = [*paragraphs_of(player.page.text), *_task(player, in_words, keys)]
     if not (slides or verdicts):
         slides = [Slide("text", (Passage("muted", player.say("look")),))]
@@ -70,11 +70,11 @@ def slides_of(player: LessonPlayer, in_words: bool = True, keys: Mapping[str, st
         slides[0] = slides[0].followed_by(Passage("muted", player.lesson.notice))
     values = tuple(readings(player))
     if slides:
-        slides = [*verdicts, *(each.followed_by(*values) for each in slides)]
+        slides = [*verdicts, *(slide.followed_by(*values) for slide in slides)]
     else:
-        slides = [each.followed_by(*values) for each in verdicts]
+        slides = [slide.followed_by(*values) for slide in verdicts]
     commands = [] if in_words else what_runs(player, in_words=False)
-    return [each.followed_by(*commands) for each in slides]
+    return [slide.followed_by(*commands) for slide in slides]
 
 
 def _verdicts(player: LessonPlayer) -> Iterator[Slide]:
@@ -99,7 +99,7 @@ def _task(player: LessonPlayer, in_words: bool, keys: Mapping[str, str]) -> Iter
 def in_one_paragraph(run: list[Passage]) -> list[Passage]:
     """The heading of a run with its sentences, in fewer rows than a list. Commands stay as they are."""
     if run and run[-1].tone == "step":
-        return [Passage("muted", " ".join(each.text for each in run))]
+        return [Passage("muted", " ".join(passage.text for passage in run))]
     return run
 
 

@@ -126,10 +126,10 @@ def _meant(lines: Iterable[Written]) -> list[Written]:
 def read_steps(written: Iterable[Written], place: Place) -> tuple[tuple[Line, ...], Place]:
     """The steps, and a `Place` with the names that they give to nodes."""
     lines = []
-    for each in _meant(written):
-        step = parse_step(each.text, place.where, each.number, place.names)
+    for line in _meant(written):
+        step = parse_step(line.text, place.where, line.number, place.names)
         place = Place(place.where, place.names.and_nodes(introduced(step)))
-        lines.append(Line(each.number, step))
+        lines.append(Line(line.number, step))
     return tuple(lines), place
 
 
@@ -290,12 +290,12 @@ def _is_step(text: str) -> bool:
 def exercise(block: Block, skeleton: Block, reference: Block, trial: tuple[Line, ...], place: Place) -> Goal:
     """Parse the task in words, `file NAME.py`, `hint` and `need`. Every check of the cluster must hold too."""
     entries = entries_of(block, ("file", "need", "hint"))
-    file = next((each.text for each in entries if each.word == "file"), "")
+    file = next((entry.text for entry in entries if entry.word == "file"), "")
     if not re.fullmatch(r"\w{1,40}\.py", file, re.ASCII):
         raise place.wrong(block.line, 'a code names the file of the reader, without a folder, as in "file echo.py"')
-    checks = tuple(Need("", Negation(Call("broken", (Constant(each),)))) for each in place.names.checks)
+    checks = tuple(Need("", Negation(Call("broken", (Constant(check),)))) for check in place.names.checks)
     found = Goal("", checks, 0, (), trial, exercise=Exercise(file, f"{skeleton.source}\n", f"{reference.source}\n"))
-    return _filled(found, [each for each in entries if each.word != "file"], block, place)
+    return _filled(found, [entry for entry in entries if entry.word != "file"], block, place)
 
 
 def _filled(found: Goal, entries: list[Entry], block: Block, place: Place) -> Goal:
@@ -327,7 +327,7 @@ def _with(found: Goal, entry: Entry) -> Goal:
                 raise BadInput('"auto-time" stands alone on its line')
             return replace(found, allows_auto_time=True)
         case "forbid":
-            words = (each.strip('"') for each in re.findall(r'"[^"]+"|[^\s,]+', entry.text))
+            words = (word.strip('"') for word in re.findall(r'"[^"]+"|[^\s,]+', entry.text))
             return replace(found, forbidden=(*found.forbidden, *words))
         case _:
             return replace(found, text=f"{found.text} {entry.text}".strip())

@@ -31,7 +31,7 @@ def list_text(course: Course, standings: Mapping[str, AttemptSummary], notes: Se
         lines += _under_their_parts(course, rows)
     if notes:
         lines += ["", *notes]
-    upcoming = next_to_take(course, {key for key, each in standings.items() if each.done})
+    upcoming = next_to_take(course, {key for key, summary in standings.items() if summary.done})
     end = say("list-next", opening(course, upcoming.name)) if upcoming else say("list-end")
     return "\n".join([*lines, "", end]).lstrip("\n")
 
@@ -83,10 +83,10 @@ def table_text(records: list[dict[str, object]]) -> str:
         "shown": "{shown}",
         "seconds": "{seconds}",
     }
-    table = [list(forms), *([form.format(**each) for form in forms.values()] for each in records if each["page"])]
+    table = [list(forms), *([form.format(**record) for form in forms.values()] for record in records if record["page"])]
     widths = [max(map(len, column)) for column in zip(*table, strict=True)]
     lines = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in table] if table[1:] else []
-    return "\n".join([*lines, f"{sum(bool(each['done']) for each in records)} of {len(records)} lessons finished"])
+    return "\n".join([*lines, f"{sum(bool(record['done']) for record in records)} of {len(records)} lessons finished"])
 
 
 def text_of(lesson: Lesson) -> str:
@@ -107,7 +107,7 @@ def _walk(lesson: Lesson, number: int, say: Phrases) -> str:
         steps = steps_on(lesson, number)
     except BadInput:  # The text of a lesson can be read without the consent to run its programs.
         return ""
-    return "\n".join(f"{each.label} {each.text}".strip() for each in told(steps, say))
+    return "\n".join(f"{passage.label} {passage.text}".strip() for passage in told(steps, say))
 
 
 def _how_to_hand_in(lesson: Lesson, say: Phrases) -> list[str]:
@@ -137,6 +137,6 @@ def _parts(lesson: Lesson, index: int, say: Phrases) -> Iterator[str]:
     if isinstance(page.task, Goal):
         yield f"**{say('goal-number', list(lesson.goals).index(index) + 1)}**"
         yield f"**{say('your-turn')}** {page.task.text}"
-        yield from (each.text for each in needed(page.task, say))
-        listed = (*demands(page.task, say), *(each.text for each in rules(page.task, say)))
-        yield "\n".join(f"- {each}" for each in listed)
+        yield from (passage.text for passage in needed(page.task, say))
+        listed = (*demands(page.task, say), *(passage.text for passage in rules(page.task, say)))
+        yield "\n".join(f"- {requirement}" for requirement in listed)

@@ -34,7 +34,7 @@ def preview(run: Demonstration) -> str:
         if isinstance(step, ExpectFor):
             step = Wait(step.duration)
         elif actions := getattr(step, "actions", ()):
-            step = replace(step, actions=tuple(replace(each, refused=False) for each in actions))
+            step = replace(step, actions=tuple(replace(action, refused=False) for action in actions))
         steps.append(write_step(step))
     return "\n".join(steps)
 
@@ -52,9 +52,9 @@ def forms_in(solution: tuple[Line, ...]) -> tuple[str, ...]:
             forms.add(WAIT)  # A reader can watch for a condition. After the last command, time passes anyway.
         elif isinstance(step, Acting) and not isinstance(step, Now):
             verb = write_step(step).split()[0]
-            forms.add(next(each.form for each in STEPS if each.verb == verb))
-        if any(each.lasts for each in getattr(step, "actions", ())):
-            forms.add(next(each.form for each in STEPS if each.verb == "for"))
+            forms.add(next(step_form.form for step_form in STEPS if step_form.verb == verb))
+        if any(action.lasts for action in getattr(step, "actions", ())):
+            forms.add(next(step_form.form for step_form in STEPS if step_form.verb == "for"))
     return tuple(sorted(forms))
 
 
@@ -62,8 +62,8 @@ def _form_of(command: Command) -> str:
     """The form in the language's table that fits best, with only those options that the command has."""
     text = QUOTED.sub("TEXT", write(command))
     words = SERVICE.sub("", text).split()
-    candidates = (each for each in language().commands if each.verb == words[0])
-    form = max(candidates, key=lambda each: _fit(each, command, words)).form
+    candidates = (candidate for candidate in language().commands if candidate.verb == words[0])
+    form = max(candidates, key=lambda candidate: _fit(candidate, command, words)).form
     form = form.replace("[SERVICE:] ", "SERVICE: " if SERVICE.match(text) else "")
     if isinstance(command, Ask) and words[-2:-1] == ["on"] and "CLIENT" not in form:
         form += " on CLIENT"  # Every request takes it, although the table leaves it out of many.
@@ -75,7 +75,7 @@ def _form_of(command: Command) -> str:
 def _fit(form: Form, command: Command, words: list[str]) -> tuple[bool, bool, bool, int]:
     """How well a form describes a command with these words. What matters most comes first."""
     required = OPTIONAL.sub("", form.form.removeprefix("[SERVICE:] ")).split()
-    keywords = (each.split("|") for each in required if each.islower())
+    keywords = (token.split("|") for token in required if token.islower())
     return (
         _kind(parse(form.example)) is _kind(command),
         all(any(word in words for word in choice) for choice in keywords),
@@ -92,4 +92,6 @@ def _used(option: str, words: list[str]) -> str:
     """An optional part of a form, if the words have one of its keywords. One without a keyword stays optional."""
     if option.isupper():
         return f" [{option}]"
-    return "".join(f" {each}" for each in re.split(r"\|(?=--)", option) if each.split()[0] in words)
+    return "".join(
+        f" {alternative}" for alternative in re.split(r"\|(?=--)", option) if alternative.split()[0] in words
+    )

@@ -26,15 +26,15 @@ def walked_service(lesson: Lesson, number: int) -> str | None:
     if page.focus.followed:  # Released lessons may have other words there, which have always been ignored.
         return page.focus.followed if page.focus.followed in services else FIRST_REQUEST
     actions = (action for line in page.task.lines for action in getattr(line.step, "actions", ()))
-    if any(isinstance(each.command, Ask) for each in actions):
+    if any(isinstance(action.command, Ask) for action in actions):
         return FIRST_REQUEST
-    named = (each.focus.service for each in reversed(lesson.pages[lesson.opening(number) : number + 1]))
+    named = (page.focus.service for page in reversed(lesson.pages[lesson.opening(number) : number + 1]))
     return next(filter(None, named), services[0])
 
 
 def services_on(lesson: Lesson, number: int) -> list[str]:
     """The names of the services in this page's cluster."""
-    return [each.name for each in lesson.setup_of(number).spec.services]
+    return [service.name for service in lesson.setup_of(number).spec.services]
 
 
 def advance_and_walk(player: LessonPlayer) -> list[Step]:
@@ -70,7 +70,7 @@ def flaw_of_walk(lesson: Lesson, number: int) -> str:
     focus = lesson.pages[number].focus
     services = services_on(lesson, number)
     if focus.followed and focus.followed not in services:
-        valid = " or ".join(f'"follow {each}"' for each in services)
+        valid = " or ".join(f'"follow {service}"' for service in services)
         return f'"follow {focus.followed}" names no service; write {valid}, or "follow" alone'
     if focus.follows and walked_service(lesson, number) is None:
         return '"follow" needs a run on its page'

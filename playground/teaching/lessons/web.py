@@ -119,7 +119,7 @@ class _Author:
             clip = ""
             if isinstance(page.task, Demonstration):
                 clip = _drawn(conversation, scene) or _clip(scene, began, hidden, page.focus.service)
-            verdicts = "".join(each for bet in player.decided for each in self._verdicts(bet))
+            verdicts = "".join(verdict for bet in player.decided for verdict in self._verdicts(bet))
             yield f"<section>{verdicts}{steps}{clip}</section>"
 
     def _text(self) -> Iterator[str]:
@@ -199,9 +199,9 @@ class _Author:
 def _steps(run: Demonstration, steps: list[Passage], say: Phrases) -> str:
     """A run as a list of sentences, with its commands folded away below."""
     commands = _html([Passage("code", preview(run))])
-    if any(each.tone == "code" for each in steps):
+    if any(step.tone == "code" for step in steps):
         return commands
-    items = "".join(f"<li>{_inline(each.text)}</li>" for each in steps)
+    items = "".join(f"<li>{_inline(step.text)}</li>" for step in steps)
     return f"<ol>{items}</ol>{_folded(say('key-commands'), commands, 'terms')}"
 
 
@@ -220,7 +220,7 @@ def _clip(scene: Scene, since: int, hidden: frozenset[Detail], service: str = ""
     """
     if scene.now <= since:
         return ""
-    names = [each.name for each in scene.setup.spec.services]
+    names = [service_spec.name for service_spec in scene.setup.spec.services]
     asked = (ask.service for ask in reversed(scene.session.answers.requests.values()))
     number = names.index(service or next(asked, None) or names[0])
     player = embed(scene.session.recording(), since=since, hidden=hidden - SPOILERS, replicas=scene.replicas)

@@ -74,7 +74,7 @@ def unmet(condition: Condition, scene: Scene, say: Phrases, wanted: bool = True)
             relation = say(f"must{operator if wanted else OPPOSITE[operator]}", rounded(scene.value(right)))
             found = [say("but", _state(left, scene, say), relation)]
         case Call(function, arguments) if (id := f"{'no' if wanted else 'yes'}-{function}") in say:
-            found = [say(id, *(rounded(scene.value(each)) for each in arguments))]
+            found = [say(id, *(rounded(scene.value(argument)) for argument in arguments))]
         case _:
             found = [_state(condition, scene, say)]
     return list(dict.fromkeys(found)) or [say("untrue", write_condition(condition))]
@@ -114,8 +114,8 @@ def _unanswered(condition: Condition, scene: Scene) -> list[str]:
         case ValueComparison(_, left, right) | Sum(left, _, right):
             return _unanswered(left, scene) + _unanswered(right, scene)
         case Call(_, arguments) if scene.value(condition) is None:
-            words = [each.text for each in arguments if isinstance(each, Word)]
-            return words + [word for each in arguments for word in _unanswered(each, scene)]
+            words = [argument.text for argument in arguments if isinstance(argument, Word)]
+            return words + [word for argument in arguments for word in _unanswered(argument, scene)]
         case _:
             return []
 
@@ -123,7 +123,9 @@ def _unanswered(condition: Condition, scene: Scene) -> list[str]:
 def lacking(needs: tuple[Need, ...], scene: Scene, say: Phrases) -> list[str]:
     """What a goal still lacks: in the lesson's words where it has any."""
     missing = (need for need in needs if not scene.fulfils(need))
-    return [each for need in missing for each in ([need.text] if need.text else unmet(need.condition, scene, say))]
+    return [
+        sentence for need in missing for sentence in ([need.text] if need.text else unmet(need.condition, scene, say))
+    ]
 
 
 def why_lost(goal: Goal, scene: Scene, say: Phrases) -> str:

@@ -113,7 +113,7 @@ class Bench(Generic[M]):
 
     def last_note(self, *rules: Rule) -> Noted | None:
         """The latest note with the sentence of one of these rules."""
-        return next((each for each in reversed(self.notes) if each.words.rule in rules), None)
+        return next((note for note in reversed(self.notes) if note.words.rule in rules), None)
 
     # ------------------------------------------------------------ the network
 

@@ -55,7 +55,7 @@ class Standing(msgspec.Struct, frozen=True, kw_only=True):
         finishes the kind can be complete.
         """
         streak = self.streak + 1 if is_right else 0
-        remaining = tuple(each for each in self.remaining if each != pitfall)
+        remaining = tuple(other_pitfall for other_pitfall in self.remaining if other_pitfall != pitfall)
         if not is_right:
             remaining += (pitfall,)
         return Standing(

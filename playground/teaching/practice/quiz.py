@@ -104,15 +104,15 @@ class Quiz:
         due, just_missed = standing.upcoming
         if due in self.kind.pitfalls:
             return due
-        wanted = [each for each in standing.remaining if each != just_missed] or self.kind.pitfalls
+        wanted = [pitfall for pitfall in standing.remaining if pitfall != just_missed] or self.kind.pitfalls
         in_order = (self.kind.pitfall(self._seed, later) for later in count(number))
-        return next(each for each in in_order if each in wanted)
+        return next(pitfall for pitfall in in_order if pitfall in wanted)
 
     def _standing_of(self, kind: Kind) -> Standing:
         if (standing := self._standings.get(kind.name)) is None:
             return Standing(remaining=kind.pitfalls, in_a_row=kind.in_a_row)
         # A stored pitfall may be one that this release no longer has.
-        return replace(standing, remaining=tuple(each for each in standing.remaining if each in kind.pitfalls))
+        return replace(standing, remaining=tuple(pitfall for pitfall in standing.remaining if pitfall in kind.pitfalls))
 
     def _unfinished(self, kinds: Sequence[Kind]) -> tuple[Kind, ...]:
         return tuple(kind for kind in kinds if not self._standing_of(kind).is_finished)

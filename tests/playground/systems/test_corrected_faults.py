@@ -82,7 +82,7 @@ OLD_BEHAVIOUR = [
     ),
     (
         "semaphore-permits-disagree",
-        (f"{LOCK}._decide", "min((self.permits, *(each.permits for each in before)))", "self.permits"),
+        (f"{LOCK}._decide", "min((self.permits, *(contender.permits for contender in before)))", "self.permits"),
         "mutual-exclusion",
         "both sessions are alive",
     ),

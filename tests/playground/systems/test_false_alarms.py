@@ -24,7 +24,7 @@ FOLDER = Path(__file__).with_name("false_alarms")
 OLDER_BALLOT = "paxos.checks.rules:PaxosRules._first_chosen", "accepted_in >= ballot", "True"
 WITHOUT_EXEMPTION = {
     "raft-follower-of-a-deposed-leader": (
-        ("raft.checks.safety:RaftInvariants._overwrites", " if each <= term", ""),
+        ("raft.checks.safety:RaftInvariants._overwrites", " if commit_term <= term", ""),
         "committed-is-kept",
         "n2 held the committed entry 2",
     ),
@@ -106,7 +106,7 @@ WITHOUT_EXEMPTION = {
         "n5: the batch with v0",
     ),
     "broker-joining-follower-loses-its-log": (
-        ("broker.checks.invariants:BrokerInvariants._has_restarted_since", "0 <= each", "False and each"),
+        ("broker.checks.invariants:BrokerInvariants._has_restarted_since", "0 <= proposal", "False and proposal"),
         "lemmas",
         "n5 has only 0 of 1 records",
     ),
@@ -225,7 +225,7 @@ WITHOUT_EXEMPTION = {
         "70 bytes of values moved",
     ),
     "ring-siblings-fetched-twice": (
-        ("ring.checks.movement:LeastMoved._repeated", "knows(held.clock, each.dot) or ", ""),
+        ("ring.checks.movement:LeastMoved._repeated", "knows(held.clock, version.dot) or ", ""),
         "least-moved",
         "102 bytes of values moved",
     ),

@@ -43,7 +43,7 @@ def _own_file(name: str, suffix: str, usual: Collection[str], kind: str) -> Path
     """The teacher's file of this name; None if the name is among the `usual` ones. Raises BadInput."""
     from tui.screens.shelves import COURSE
 
-    own = {each.stem: each for each in COURSE.glob(f"*{suffix}")}
+    own = {path.stem: path for path in COURSE.glob(f"*{suffix}")}
     if name not in own and name not in usual:
         raise BadInput(f'unknown {kind} "{brief(name)}"{nearest(name, [*own, *usual])}')
     return own.get(name)
@@ -60,7 +60,7 @@ async def _show_lesson(address: Address, make_app: MakeApp) -> None:
     from playground.teaching.lessons.library import Course
     from playground.teaching.lessons.progress import ProgressStore, Sitting
 
-    own = _own_file(address.lesson, ".md", [each.stem for each in HOME.glob("*.md")], "lesson")
+    own = _own_file(address.lesson, ".md", [path.stem for path in HOME.glob("*.md")], "lesson")
     course = Course(str(own.parent) if own else None, address.lang)
     sitting = Sitting(course, address.lesson, ProgressStore(), address.restart)
     with prepared(lesson=sitting, make_app=make_app) as screen:

@@ -42,13 +42,15 @@ UNUSED = re.compile(
 
 def python_files(wheels: Iterable[Files], standard: bytes) -> Files:
     """Our packages, the wheels and the standard library, by their paths in the page."""
-    files = {APP + name: each for wheel in wheels for name, each in wheel.items() if not UNUSED.match(name)}
+    files = {APP + name: content for wheel in wheels for name, content in wheel.items() if not UNUSED.match(name)}
     for path in (path for name in OURS for path in (PACKAGES / name).rglob("*")):
         if path.is_file() and "__pycache__" not in path.parts and path.suffix not in (".so", ".pyd"):
             files[APP + path.relative_to(PACKAGES).as_posix()] = path.read_bytes()
     files[f"{APP}packed.py"] = Path(packed.__file__).read_bytes()
     with zipfile.ZipFile(io.BytesIO(standard)) as library:
-        files |= {STANDARD + each.filename: library.read(each) for each in library.infolist() if not each.is_dir()}
+        files |= {
+            STANDARD + member.filename: library.read(member) for member in library.infolist() if not member.is_dir()
+        }
     return files
 
 
@@ -66,7 +68,7 @@ def compiled(files: Files, runtime: Files, cache: Path) -> Files:
         run([program("node"), str(Path(__file__).with_name("compile.mjs")), folder], "compiling with Node.js")
         imported = msgspec.msgpack.decode((Path(folder) / "bytecode").read_bytes(), type=Files)
     code = {path: new or code[path] for path, new in imported.items() if path in files}
-    replace(str(cache), msgspec.msgpack.encode({keys[path]: each for path, each in code.items()}))
+    replace(str(cache), msgspec.msgpack.encode({keys[path]: bytecode for path, bytecode in code.items()}))
     return _with_bytecode(files, code)
 
 
@@ -89,16 +91,16 @@ def standard_zip(files: Files) -> bytes:
     """The standard library, as Pyodide loads it."""
     zipped = io.BytesIO()
     with zipfile.ZipFile(zipped, "w") as library:
-        for path in sorted(each for each in files if each.startswith(STANDARD)):
+        for path in sorted(filename for filename in files if filename.startswith(STANDARD)):
             library.writestr(zipfile.ZipInfo(path.removeprefix(STANDARD)), files[path], zipfile.ZIP_DEFLATED)
     return zipped.getvalue()
 
 
 def archive(files: Files) -> bytes:
     """All other files: a line of JSON with their paths and sizes, and then their contents. boot.js reads this."""
-    paths = sorted((each for each in files if not each.startswith(STANDARD)), key=lambda each: (each[-4:], each))
-    index = json.dumps([(each, len(files[each])) for each in paths])
-    return b"".join((index.encode(), b"\n", *(files[each] for each in paths)))
+    paths = sorted((path for path in files if not path.startswith(STANDARD)), key=lambda path: (path[-4:], path))
+    index = json.dumps([(path, len(files[path])) for path in paths])
+    return b"".join((index.encode(), b"\n", *(files[path] for path in paths)))
 
 
 def write_files(folder: Path, files: Files) -> None:

@@ -51,12 +51,12 @@ def write_site(folder: str, course: str | None = None) -> int:
     program("npm")
     cache = cache_folder() / "browser"
     packages = fetch(pinned(), cache)
-    npm = {each.name: files for each, files in packages.items() if each.registry == "npm"}
+    npm = {package.name: files for package, files in packages.items() if package.registry == "npm"}
     site = {path.name: path.read_bytes() for path in PAGE.iterdir()}
     for name, (place, *paths) in TAKEN.items():
         site |= {f"{place}/{_served_name(path)}": npm[name][path] for path in paths}
-    wheels = (files for each, files in packages.items() if each.registry == "pypi")
-    pyodide = next(each for each in packages if each.name == "pyodide")
+    wheels = (files for package, files in packages.items() if package.registry == "pypi")
+    pyodide = next(package for package in packages if package.name == "pyodide")
     sources = python_files(wheels, npm["pyodide"]["python_stdlib.zip"])
     python = compiled(sources, site, cache / f"bytecode-{pyodide.version}")
     site["python.bin"] = gzip.compress(site.pop("pyodide/pyodide.asm.wasm"), 6, mtime=0)
@@ -64,7 +64,7 @@ def write_site(folder: str, course: str | None = None) -> int:
     site["app.bin"] = gzip.compress(archive(python | own), 6, mtime=0)
     site["sizes.json"] = json.dumps({name: len(site[name]) for name in DOWNLOADS}).encode()
     site["picture.svg"] = animation([next(pictures())]).encode()
-    site["licences.txt"] = "\n\n".join(_licence(*each) for each in packages.items()).encode("utf-8-sig")
+    site["licences.txt"] = "\n\n".join(_licence(*entry) for entry in packages.items()).encode("utf-8-sig")
     write_files(Path(folder), site)
     return sum(map(len, site.values()))
 
@@ -79,7 +79,7 @@ def _refuse_other_folder(folder: str) -> None:
     index = Path(folder, "index.html")
     if not folder or path.is_file():
         raise BadInput(f'--static needs a folder, and "{visible(folder)}" is not one')
-    is_empty = all(each.name.startswith(".") for each in path.glob("*"))
+    is_empty = all(child.name.startswith(".") for child in path.glob("*"))
     if not is_empty and not (index.is_file() and MARK in index.read_bytes()):
         raise BadInput(f"{visible(folder)} has files that --static did not write; name a new or empty folder")
 
@@ -99,7 +99,7 @@ def course_files(folder: str) -> Files:
     """
     course = Course(folder)
     root = Path(folder)
-    lessons = [each for each in sorted(root.glob("*.md")) if read_text(each).startswith(EDGE)]
+    lessons = [file for file in sorted(root.glob("*.md")) if read_text(file).startswith(EDGE)]
     scenarios = sorted(root.glob("*.toml"))
     if not lessons and not scenarios:
         raise BadInput(f"{visible(folder)} has no lesson (.md with front matter) and no scenario (.toml)")
@@ -109,7 +109,7 @@ def course_files(folder: str) -> Files:
                 refuse_programs(page.setup.spec, visible(str(path)))
     for path in scenarios:
         refuse_programs(load(str(path)).spec, visible(str(path)))
-    names = {each.stem for each in lessons}
-    translations = [each for each in root.glob("*/*.toml") if each.stem in names]
+    names = {lesson.stem for lesson in lessons}
+    translations = [file for file in root.glob("*/*.toml") if file.stem in names]
     paths = (*lessons, *scenarios, *translations)
-    return {(COURSE / each.relative_to(root)).as_posix(): each.read_bytes() for each in paths}
+    return {(COURSE / file.relative_to(root)).as_posix(): file.read_bytes() for file in paths}

@@ -59,22 +59,24 @@ def run(command: Sequence[str], doing: str, failure: type[BadInput] = BadInput) 
     """Run a tool quietly. Raises `failure` with its complaint."""
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
     if done.returncode:
-        lines = [each for each in done.stderr.splitlines() if "error" in each.lower() and "complete log" not in each]
+        lines = [line for line in done.stderr.splitlines() if "error" in line.lower() and "complete log" not in line]
         raise failure(f"{doing} failed: {brief(' '.join(lines[-3:]) or f'exit code {done.returncode}', 400)}")
 
 
 def fetch(packages: Sequence[Package], cache: Path) -> dict[Package, Files]:
     """The files in each package. Only what the cache lacks is downloaded. Raises BadInput."""
     cache.mkdir(parents=True, exist_ok=True)
-    if missing := [each for each in packages if not _is_cached(each, cache)]:
+    if missing := [package for package in packages if not _is_cached(package, cache)]:
         with TemporaryDirectory() as folder:
             _download(missing, folder)
             for path in Path(folder).iterdir():
                 replace(str(cache / _hash(path)), path.read_bytes())
-    for each in missing:
-        if not _is_cached(each, cache):
-            raise BadInput(f"{each.name} {each.version} from your registry does not have the pinned hash {each.sha256}")
-    return {each: _unpacked(each, cache / each.sha256) for each in packages}
+    for package in missing:
+        if not _is_cached(package, cache):
+            raise BadInput(
+                f"{package.name} {package.version} from your registry does not have the pinned hash {package.sha256}"
+            )
+    return {package: _unpacked(package, cache / package.sha256) for package in packages}
 
 
 def _hash(path: Path) -> str:
@@ -87,10 +89,10 @@ def _is_cached(package: Package, cache: Path) -> bool:
 
 
 def _download(packages: Sequence[Package], folder: str) -> None:
-    if names := [f"{each.name}@{each.version}" for each in packages if each.registry == "npm"]:
+    if names := [f"{package.name}@{package.version}" for package in packages if package.registry == "npm"]:
         command = [program("npm"), "pack", "--ignore-scripts", "--pack-destination", folder, *names]
         run(command, "the download with npm", DownloadFailed)
-    if names := [f"{each.name}=={each.version}" for each in packages if each.registry == "pypi"]:
+    if names := [f"{package.name}=={package.version}" for package in packages if package.registry == "pypi"]:
         run([*_pip(), "download", "--dest", folder, *WHEELS, *names], "the download with pip", DownloadFailed)
 
 
@@ -106,6 +108,6 @@ def _pip() -> list[str]:
 def _unpacked(package: Package, path: Path) -> Files:
     if package.registry == "pypi":
         with zipfile.ZipFile(path) as wheel:
-            return {each.filename: wheel.read(each) for each in wheel.infolist() if not each.is_dir()}
+            return {member.filename: wheel.read(member) for member in wheel.infolist() if not member.is_dir()}
     with tarfile.open(path) as tar:
-        return {each.name.partition("/")[2]: file.read() for each in tar if (file := tar.extractfile(each))}
+        return {member.name.partition("/")[2]: file.read() for member in tar if (file := tar.extractfile(member))}

@@ -55,7 +55,7 @@ class PoolFrame(Struct, frozen=True):
 
 def pool_frame(moment: Moment, spec: ServiceSpec) -> PoolFrame:
     """Take the views of this service, and of the balancers and workers of the others."""
-    scores = tuple(_score(moment, each) for each in moment.aim.services if each.kind == spec.kind)
+    scores = tuple(_score(moment, service) for service in moment.aim.services if service.kind == spec.kind)
     return PoolFrame(spec.name, tuple(_queues(moment, spec)), scores, _policy(spec), _routers(moment, spec))
 
 
@@ -79,25 +79,25 @@ def _policy(spec: ServiceSpec) -> str:
 def _queues(moment: Moment, spec: ServiceSpec) -> Iterator[Queue]:
     """Only a balancer knows which workers are spare or unhealthy."""
     balancers = _balancer_views(moment, spec.name)
-    backends = [each for view in balancers for each in view.pool]
+    backends = [backend for view in balancers for backend in view.pool]
     routers = _routers(moment, spec)
     for node in (name for name in moment.servers if name not in routers):
         view = moment.view(node, spec.name)
         if view is None:
             yield Queue(node, Role.DOWN)
         elif isinstance(view, WorkerView):
-            opinions = [each.healthy for each in backends if each.name == node]
+            opinions = [backend.healthy for backend in backends if backend.name == node]
             role = Role.WORKER if any(opinions) or not balancers else Role.UNHEALTHY if opinions else Role.SPARE
             yield Queue(node, role, view.queue, view.served, view.slow, moment.world.node(node).paused)
 
 
 def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
     balancers = _balancer_views(moment, spec.name)
-    took = sorted(each for view in balancers for each in view.latencies)
+    took = sorted(latency for view in balancers for latency in view.latencies)
     if is_unserved(moment.world, spec.name):
         took = []  # The answers from before an outage would make it look fast.
-    p50, p99 = (f"{each / 1_000:.0f}" for each in (median(took), percentile(took, 99))) if took else ("-", "-")
-    uneven = imbalance([each.served + each.jobs for each in _queues(moment, spec) if each.role is Role.WORKER])
+    p50, p99 = (f"{latency / 1_000:.0f}" for latency in (median(took), percentile(took, 99))) if took else ("-", "-")
+    uneven = imbalance([queue.served + queue.jobs for queue in _queues(moment, spec) if queue.role is Role.WORKER])
     failed = str(sum(view.failed for view in balancers)) if balancers else "-"
     return spec.name, p50, p99, f"{uneven / 100:.2f}" if uneven and balancers else "-", failed, _policy(spec)
 
@@ -118,11 +118,11 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         scores = 0
     _balancers(canvas, scene, pool)
     room = max(1, canvas.height - 1 - scores)
-    longest = sorted(pool.queues, key=lambda each: -each.jobs)[: room if len(pool.queues) <= room else room - 1]
-    queues = [each for each in pool.queues if each in longest]
+    longest = sorted(pool.queues, key=lambda queue: -queue.jobs)[: room if len(pool.queues) <= room else room - 1]
+    queues = [queue for queue in pool.queues if queue in longest]
     pitch = max(1, min(2 if room < 4 * len(queues) else 3, room // max(1, len(pool.queues))))
-    most = max(SCALE, *(each.jobs for each in queues), 0)
-    names = max((len(each.node) for each in queues), default=0)
+    most = max(SCALE, *(queue.jobs for queue in queues), 0)
+    names = max((len(queue.node) for queue in queues), default=0)
     rows = dict.fromkeys(pool.balancers, 0)
     for place, queue in enumerate(queues):
         y = rows[queue.node] = (place + 1) * pitch
@@ -166,7 +166,7 @@ def _balancers(canvas: Canvas, scene: Scene, pool: PoolFrame) -> None:
         words = f"routes by {pool.policy}"
         canvas.fitted(x, 0, words if x + len(words) <= canvas.width else pool.policy, canvas.colors.text)
     else:
-        has_choice = sum(each.role is not Role.SPARE for each in pool.queues) > 1
+        has_choice = sum(queue.role is not Role.SPARE for queue in pool.queues) > 1
         words = POLICY_WORDS[_settings(scene.spec).policy] if has_choice else "forwards each request"
         if len(pool.balancers) == 1 and (limit := retry_limit(scene, pool.balancers[0])):
             words += f"; {limit}"

@@ -33,8 +33,8 @@ def inspect(view: Record) -> Inspection:
     """The partitions that a broker leads, and those that it follows."""
     if not isinstance(view, BrokerView) or not view.is_broker:
         return NOTHING
-    led = [str(each.partition) for each in view.replicas if each.role == "leader"]
-    followed = [str(each.partition) for each in view.replicas if each.role != "leader"]
+    led = [str(replica.partition) for replica in view.replicas if replica.role == "leader"]
+    followed = [str(replica.partition) for replica in view.replicas if replica.role != "leader"]
     return Inspection((("leads", " ".join(led) or "none"), ("follows", " ".join(followed) or "none")))
 
 

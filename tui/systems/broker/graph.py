@@ -34,7 +34,7 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
         return Member(name, "stopped" if canvas.is_up(name) else "down")
     broker = state.states[name]
     known = state.image.brokers.get(name)
-    led = [each.partition for each in state.partitions if each.leader == name and state.acts_as_leader(each)]
+    led = [record.partition for record in state.partitions if record.leader == name and state.acts_as_leader(record)]
     is_brief = len(led) <= 2 and len({key.topic for key in state.shard_leaders}) == 1
     which = " ".join(f"p{key.partition}" for key in led) if is_brief else f"{len(led)} of {len(state.partitions)}"
     member = Member(name, f"leads {which}" if led else "")
@@ -46,7 +46,7 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
         member = Member(name, "fenced" if known else "starting", ill=known is not None)
     elif known.is_shutting_down:
         member = Member(name, "draining", loud=True)
-    if any(each.node == name for each in state.leaders):
+    if any(leader.node == name for leader in state.leaders):
         caption = "old controller" if state.leader and name != state.leader else "controller"
         if name != state.leader and state.servers.runs(name):
             caption = "no quorum"

@@ -54,7 +54,7 @@ class _Entry(NamedTuple):
 
 def topic_fits(canvas: Canvas, partitions: Sequence[Partition], *, with_records: bool = True) -> bool:
     """Whether there is room for each partition. Several topics can be drawn only without their records."""
-    topics = {each.key.topic for each in partitions}
+    topics = {partition.key.topic for partition in partitions}
     if not topics or (len(topics) > 1 and with_records):
         return False
     return canvas.width >= NARROWEST and canvas.height > len(partitions) + BELOW
@@ -67,7 +67,7 @@ class TopicPicture:
         self._scene = scene
         self._state = state
         self._partitions = partitions
-        self._group, *self._others = sorted(groups_of(scene, state), key=lambda each: not each.name) or [NOBODY]
+        self._group, *self._others = sorted(groups_of(scene, state), key=lambda group: not group.name) or [NOBODY]
         below = BELOW if scene.shows("sessions") else 1
         pitch = min(4, (canvas.height - 1 - below) // len(partitions))
         first = 2 if canvas.height > 1 + pitch * len(partitions) + below else 1
@@ -166,7 +166,7 @@ class TopicPicture:
         position = self._group.positions.get(partition.key, 0)
         batches = self._state.batches(partition.key, partition.replicas[0])
         records = list(_entries(batches[-room.width :]))
-        while sum(cell_len(each.words) + 1 for each in records) > room.width:
+        while sum(cell_len(entry.words) + 1 for entry in records) > room.width:
             del records[0]
             room.text(0, 0, room.look.glyphs.ellipsis)
         x = 1 if records else room.text(1, 0, "empty", room.colors.faint)
@@ -214,8 +214,8 @@ class TopicPicture:
         """The consumers that no lane leads to."""
         canvas = self._canvas
         group = self._group
-        members = [each.name for each in group.readers]
-        busy = [_reader(group, each) for each in self._partitions]
+        members = [consumer.name for consumer in group.readers]
+        busy = [_reader(group, partition) for partition in self._partitions]
         views = clients_of(self._scene)
         consumers = [name for name, view in views.items() if view.consumer_state and view.group == group.name]
         idle = [name for name in consumers if name in members and name not in busy]
@@ -279,7 +279,7 @@ def in_words(batch: RecordBatch) -> Iterator[tuple[int, str]]:
 
 def record_words(key: object, value: object) -> str:
     """`Sue buys`."""
-    return clip(visible(" ".join(str(each) for each in (key, value) if each is not None)), LONGEST_RECORD)
+    return clip(visible(" ".join(str(field) for field in (key, value) if field is not None)), LONGEST_RECORD)
 
 
 def _reader(group: Group, partition: Partition) -> str:
@@ -288,4 +288,6 @@ def _reader(group: Group, partition: Partition) -> str:
         return reader.name
     if group.state is None or group.state.group.state in REBALANCING:
         return ""
-    return next((each.client for each in group.state.group.members.values() if partition.key in each.assignment), "")
+    return next(
+        (member.client for member in group.state.group.members.values() if partition.key in member.assignment), ""
+    )

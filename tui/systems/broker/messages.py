@@ -77,7 +77,7 @@ def broker_kind(message: Record) -> Kind:
         case kafka.ConsumerGroupHeartbeatRequest() | kafka.ConsumerGroupHeartbeatResponse() if message.is_routine:
             return Kind.BEAT
         case FetchResponse(partitions=partitions):
-            return Kind.RECORDS if any(each.batches for each in partitions) else Kind.PULL
+            return Kind.RECORDS if any(partition.batches for partition in partitions) else Kind.PULL
         case _:
             return KINDS[type(message)]
 
@@ -86,4 +86,4 @@ def refusal(response: Response) -> Error:
     """The first error in a response; NONE if there is none."""
     if response.error is not Error.NONE or not isinstance(response, ProduceResponse | FetchResponse):
         return response.error
-    return next((each.error for each in response.partitions if each.error is not Error.NONE), Error.NONE)
+    return next((partition.error for partition in response.partitions if partition.error is not Error.NONE), Error.NONE)

@@ -28,7 +28,9 @@ NARROWEST = 30
 
 def waiting_of(group: Group, lists_members: bool) -> list[tuple[Sequence[str], str]]:
     """The consumers that stand in no partition's row, with the reason. A list of members says that by itself."""
-    idle = [each.name for each in group.readers if not each.partitions and not (lists_members and each.plan)]
+    idle = [
+        consumer.name for consumer in group.readers if not consumer.partitions and not (lists_members and consumer.plan)
+    ]
     why = "joining: no partition yet" if group.is_rebalancing else "idle: no partition left"
     return [(names, words) for names, words in ((idle, why), (group.outsiders, "outside the group")) if names]
 
@@ -53,27 +55,27 @@ def _details(
 ) -> None:
     canvas = flow.canvas
     colors = canvas.colors
-    named = [each for each in groups if each.name]
+    named = [group for group in groups if group.name]
     for group in named[:1]:
         if scene.shows("statistics"):
             _group(flow.line(), group, is_starved=state.is_starved, has_gaps=state.has_stuck_shards)
         draw_members(flow, group, min(rows_of_members(scene, group, canvas.width), flow.rows_left))
     transactions = _transactions(state)  # Their markers take offsets, so the log's length would not count records.
-    acknowledged = sum(each.produced_records for each in clients_of(scene).values())
-    nodes = (each for name, each in state.world.nodes.items() if name in state.servers.clients)
-    is_whole = all(each.up and each.life == 1 for each in nodes)  # A client's count dies with it.
+    acknowledged = sum(client.produced_records for client in clients_of(scene).values())
+    nodes = (node for name, node in state.world.nodes.items() if name in state.servers.clients)
+    is_whole = all(node.up and node.life == 1 for node in nodes)  # A client's count dies with it.
     has_counts = acknowledged and is_whole and scene.shows("statistics")
-    if has_counts and not named and not transactions and all(each.is_led for each in partitions):
-        stored = sum(state.records_of(each.partition, each.leader) for each in state.partitions)
-        removed = sum(state.end_of(each.partition, each.leader) for each in state.partitions) - stored
+    if has_counts and not named and not transactions and all(partition.is_led for partition in partitions):
+        stored = sum(state.records_of(record.partition, record.leader) for record in state.partitions)
+        removed = sum(state.end_of(record.partition, record.leader) for record in state.partitions) - stored
         rest = f", {removed:,} removed" if removed else ""
         verb = "sent" if state.timeline.spec.client.acks == "0" else "acknowledged"
         flow.line().say(f"{acknowledged:,} {verb}, {stored:,} in the log{rest}", colors.text)
-    for each in [each for each in transactions if each.state in OPEN][:2]:
-        words = f"{OPEN[each.state]} in {counted(len(each.partitions), 'partition')}"
-        flow.line().facts([(f"transaction {visible(each.transactional_id)}:", words)])
+    for transaction in [candidate for candidate in transactions if candidate.state in OPEN][:2]:
+        words = f"{OPEN[transaction.state]} in {counted(len(transaction.partitions), 'partition')}"
+        flow.line().facts([(f"transaction {visible(transaction.transactional_id)}:", words)])
     for group in named[1:] if scene.shows("statistics") else ():
-        _group(flow.line(), group, sum(group.reader_of(each) is None for each in group.positions))
+        _group(flow.line(), group, sum(group.reader_of(partition) is None for partition in group.positions))
 
 
 def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False, has_gaps: bool = False) -> None:
@@ -107,9 +109,9 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False, 
 
 
 def _transactions(state: BrokerState) -> list[TransactionState]:
-    led = ((key, state.states.get(each.leader)) for key, each in state.image.partitions.items())
+    led = ((key, state.states.get(record.leader)) for key, record in state.image.partitions.items())
     parts = (broker.transactions.coordinated.get(key) for key, broker in led if broker is not None)
-    return [each.now for part in parts if part is not None for each in part.transactions.values()]
+    return [transaction.now for part in parts if part is not None for transaction in part.transactions.values()]
 
 
 def rows_of_members(scene: Scene, group: Group, width: int) -> int:
@@ -118,7 +120,11 @@ def rows_of_members(scene: Scene, group: Group, width: int) -> int:
 
 
 def _plans(group: Group) -> list[tuple[Reader, ConsumerMember]]:
-    return [(each, each.plan) for each in (*group.readers, *group.former) if each.plan is not None and group.state]
+    return [
+        (consumer, consumer.plan)
+        for consumer in (*group.readers, *group.former)
+        if consumer.plan is not None and group.state
+    ]
 
 
 def draw_members(flow: Flow, group: Group, rows: int) -> None:
@@ -126,9 +132,11 @@ def draw_members(flow: Flow, group: Group, rows: int) -> None:
     colors = flow.canvas.colors
     epoch = group.state.group.generation if group.state is not None else 0
     plans = _plans(group)
-    has_one_topic = len({each.partition.topic for _, plan in plans for each in (*plan.target, *plan.held)}) <= 1
+    has_one_topic = (
+        len({assignment.partition.topic for _, plan in plans for assignment in (*plan.target, *plan.held)}) <= 1
+    )
     if len(plans) > rows:
-        plans = sorted(plans, key=lambda each: each[1].has_reached(epoch))[: max(0, rows)]
+        plans = sorted(plans, key=lambda entry: entry[1].has_reached(epoch))[: max(0, rows)]
     table = [_cells(reader, plan, epoch, has_one_topic) for reader, plan in plans]
     widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)]
     if sum(widths[:-1]) - 2 > flow.canvas.width:  # The epoch matters least.
@@ -147,8 +155,8 @@ def draw_members(flow: Flow, group: Group, rows: int) -> None:
 
 def _cells(reader: Reader, plan: ConsumerMember, epoch: int, has_one_topic: bool) -> tuple[str, ...]:
     target = partitions_of(plan.target)
-    missing = [each for each in target if each not in reader.partitions]
-    surplus = [each for each in reader.partitions if each not in target]
+    missing = [partition for partition in target if partition not in reader.partitions]
+    surplus = [partition for partition in reader.partitions if partition not in target]
     if surplus:
         step = f"{'revoking' if plan.revoking else 'must revoke'} {_named(surplus, has_one_topic)}"
     elif missing:

@@ -83,17 +83,17 @@ class Partition(NamedTuple):
 
 def partitions_of(state: BrokerState, with_internal: bool, down: Collection[str] = ()) -> list[Partition]:
     """In the order of their creation, those of internal topics last. `down` is the scene's."""
-    records = [each for key, each in state.image.partitions.items() if with_internal or key.topic not in INTERNAL]
-    records.sort(key=lambda each: each.partition.topic in INTERNAL)
-    return [_partition(state, each, is_down=WHOLE in down or place(each.partition) in down) for each in records]
+    records = [record for key, record in state.image.partitions.items() if with_internal or key.topic not in INTERNAL]
+    records.sort(key=lambda record: record.partition.topic in INTERNAL)
+    return [_partition(state, record, is_down=WHOLE in down or place(record.partition) in down) for record in records]
 
 
 def _partition(state: BrokerState, record: PartitionRecord, is_down: bool) -> Partition:
     key = record.partition
     leader = record.leader
     servers = state.servers
-    copies = {name: each.replicas[key] for name, each in state.states.items() if key in each.replicas}
-    log = copies.get(leader) or max(copies.values(), key=lambda each: each.log.end_offset, default=None)
+    copies = {name: broker.replicas[key] for name, broker in state.states.items() if key in broker.replicas}
+    log = copies.get(leader) or max(copies.values(), key=lambda replica: replica.log.end_offset, default=None)
     if servers.runs(leader) and leader not in state.gone:
         present = servers.reached(leader, record.replicas)
     else:
@@ -132,7 +132,7 @@ def _is_stuck(state: BrokerState, record: PartitionRecord) -> bool:
 
 def _reason(state: BrokerState, record: PartitionRecord, cause: Cause) -> tuple[str, ...]:
     """A cause in the few words that a row has room for."""
-    missing = {each.node: each.state for each in cause.missing}
+    missing = {replica.node: replica.state for replica in cause.missing}
     leader = record.leader
     if leader not in state.states or leader in state.restarting:
         return NO_LEADER

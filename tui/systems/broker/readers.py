@@ -52,19 +52,23 @@ class Group(NamedTuple):
     def is_rebalancing(self) -> bool:
         """Whether the assignment is still open."""
         is_open = self.state is not None and self.state.group.state in REBALANCING
-        return is_open or any(each.is_joining for each in self.readers)
+        return is_open or any(consumer.is_joining for consumer in self.readers)
 
     def reader_of(self, partition: TopicPartition) -> Reader | None:
-        return next((each for each in self.readers if partition in each.partitions), None)
+        return next((consumer for consumer in self.readers if partition in consumer.partitions), None)
 
     def owner_of(self, partition: TopicPartition) -> Reader | None:
         """The consumer that reads the partition, or the former one that still holds it."""
-        return next((each for each in (*self.readers, *self.former) if partition in each.partitions), None)
+        return next((consumer for consumer in (*self.readers, *self.former) if partition in consumer.partitions), None)
 
     def heir_of(self, partition: TopicPartition) -> Reader | None:
         """The consumer that is meant to get the partition and does not read it yet."""
-        heirs = (each for each in self.readers if each.plan is not None and partition not in each.partitions)
-        return next((each for each in heirs if each.plan and partition in partitions_of(each.plan.target)), None)
+        heirs = (
+            consumer for consumer in self.readers if consumer.plan is not None and partition not in consumer.partitions
+        )
+        return next(
+            (consumer for consumer in heirs if consumer.plan and partition in partitions_of(consumer.plan.target)), None
+        )
 
 
 NOBODY = Group("", None, (), (), {}, {}, {})
@@ -81,7 +85,9 @@ def groups_of(scene: Scene, state: BrokerState) -> list[Group]:
     consumers = {name: view for name, view in clients_of(scene).items() if view.consumer_state}
     selected = [consumers[scene.selected].group] if scene.selected in consumers else []
     stored = state.uncoordinated()
-    names = dict.fromkeys((*selected, *sorted((*state.groups, *stored)), *(each.group for each in consumers.values())))
+    names = dict.fromkeys(
+        (*selected, *sorted((*state.groups, *stored)), *(consumer.group for consumer in consumers.values()))
+    )
     return [_group(scene, state, name, consumers, stored.get(name)) for name in names]
 
 
@@ -97,13 +103,17 @@ def _group(
     outsiders = []
     if (group := known.group if known else stored) is not None:
         members = group.members.values()
-        committed = {key: each.offset for key, each in group.offsets.items()}
-        lives = [Reader(_name_of(each, members), each.assignment, plan=each.consumer) for each in members]
-        counted = {each.name: each for each in lives}
+        committed = {key: commit.offset for key, commit in group.offsets.items()}
+        lives = [Reader(_name_of(member, members), member.assignment, plan=member.consumer) for member in members]
+        counted = {consumer.name: consumer for consumer in lives}
         former = tuple(it._replace(name=f"old {it.name}") for it in lives if it.plan and it is not counted[it.name])
         outsiders = [it if state.servers.runs(it) else f"{it} (paused)" for it in readers if it not in counted]
-        readers = {client: readers.get(client, each)._replace(plan=each.plan) for client, each in counted.items()}
-    consumed = (it for each in consumers if each in readers for it in consumers[each].consumed if it.position >= 0)
+        readers = {
+            client: readers.get(client, consumer)._replace(plan=consumer.plan) for client, consumer in counted.items()
+        }
+    consumed = (
+        it for client in consumers if client in readers for it in consumers[client].consumed if it.position >= 0
+    )
     positions = known.positions if known else committed | {it.partition: it.position for it in consumed}
     lags = {key: max(0, end - max(low, positions[key])) for key, (low, end) in state.ends.items() if key in positions}
     in_order = tuple(readers[client] for client in sorted(readers, key=lambda client: (len(client), client)))
@@ -111,7 +121,7 @@ def _group(
 
 
 def _reader(view: BrokerClientView) -> Reader:
-    return Reader(view.name, tuple(each.partition for each in view.consumed), is_joining(view))
+    return Reader(view.name, tuple(progress.partition for progress in view.consumed), is_joining(view))
 
 
 def is_joining(view: BrokerClientView) -> bool:
@@ -125,5 +135,5 @@ def _name_of(member: Member, members: Iterable[Member]) -> str:
     client, _, number = connection.rpartition("-")
     if not number.isdigit() or connection.startswith(f"{member.client}."):
         return member.client
-    is_shared = sum(each.client_id.rpartition("-")[0] == client for each in members) > 1
+    is_shared = sum(peer.client_id.rpartition("-")[0] == client for peer in members) > 1
     return clip(visible(client), LONGEST_CLIENT_ID) + (f"-{number}" if is_shared else "")

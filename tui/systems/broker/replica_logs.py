@@ -36,7 +36,7 @@ class Copy(NamedTuple):
 
     def batch_at(self, offset: int) -> RecordBatch | None:
         """The batch that has this record; None if it was deleted or compacted away."""
-        place = bisect_right(self.batches, offset, key=lambda each: each.base_offset)
+        place = bisect_right(self.batches, offset, key=lambda batch: batch.base_offset)
         batch = self.batches[place - 1] if place else None
         if batch is None or not batch.records or not self.start <= offset <= batch.last_offset:
             return None
@@ -44,8 +44,17 @@ class Copy(NamedTuple):
 
     def verdict(self, batch: RecordBatch) -> str:
         """The marker that ends this batch's transaction; empty while there is none."""
-        later = self.batches[bisect_right(self.batches, batch.base_offset, key=lambda each: each.base_offset) :]
-        return next((each.control for each in later if each.control and each.producer_id == batch.producer_id), "")
+        later = self.batches[
+            bisect_right(self.batches, batch.base_offset, key=lambda other_batch: other_batch.base_offset) :
+        ]
+        return next(
+            (
+                later_batch.control
+                for later_batch in later
+                if later_batch.control and later_batch.producer_id == batch.producer_id
+            ),
+            "",
+        )
 
 
 class Axis(NamedTuple):
@@ -78,7 +87,9 @@ def draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Parti
     copies = {name: _copy(state, partition, name) for name in names}
     followed = _followed_offset(scene, partition)
     note = NOTE if canvas.width > 50 else 12 if scene.followed is not None else 5
-    axis = _axis(canvas.width - note, max(map(len, names)) + 3, max(each.end for each in copies.values()), followed)
+    axis = _axis(
+        canvas.width - note, max(map(len, names)) + 3, max(replica.end for replica in copies.values()), followed
+    )
     canvas.text(0, 0, f"p{partition.key.partition}", canvas.colors.bright, bold=True)
     _ruler(canvas, axis, followed)
     safe = partition.log.high_watermark if partition.log is not None else 0
@@ -192,7 +203,9 @@ def _standing(
     record = partition.record
     colors = row.colors
     end = copies[name].end
-    behind = max(each.end for each in copies.values()) if record.leader not in copies else copies[record.leader].end
+    behind = (
+        max(replica.end for replica in copies.values()) if record.leader not in copies else copies[record.leader].end
+    )
     kept = end
     while (last := copies[name].batch_at(kept - 1)) and _is_stray(partition, copies, last, kept - 1):
         kept -= 1
@@ -215,7 +228,7 @@ def _standing(
         what = "eligible to lead" if name in record.eligible_leader_replicas else what
         words = (f"{what}{lacks}", what)
         color = colors.gold
-    row.fitted(1, 0, next((each for each in words if len(each) < row.width), f"{end:,}"), color)
+    row.fitted(1, 0, next((wording for wording in words if len(wording) < row.width), f"{end:,}"), color)
 
 
 def _places(canvas: Canvas, scene: Scene, partition: Partition, groups: Sequence[Group]) -> list[Marker]:

@@ -39,9 +39,9 @@ class Table:
     def __init__(self, scene: Scene, state: BrokerState, partitions: Sequence[Partition], group: Group) -> None:
         self._scene = scene
         self._group = group
-        self._rows = [Row(scene, state, each, group) for each in partitions]
+        self._rows = [Row(scene, state, partition, group) for partition in partitions]
         self._partitions = partitions
-        self._topics = list(dict.fromkeys(visible(each.key.topic) for each in partitions))
+        self._topics = list(dict.fromkeys(visible(partition.key.topic) for partition in partitions))
 
     def draw(self, canvas: Canvas, chosen: str) -> int:
         """Draw as many partitions as fit, the `chosen` one among them. Returns the rows used."""
@@ -95,7 +95,7 @@ class Table:
 
     def _draw_block(self, canvas: Canvas, rows: Sequence[Row], pitch: int, chosen: str) -> None:
         longest = LONGEST_TOPIC if canvas.width >= ROOMY else 7 if canvas.width >= NARROW else 3
-        labels = {each.key: each.label(len(self._topics) > 1, longest) for each in self._partitions}
+        labels = {partition.key: partition.label(len(self._topics) > 1, longest) for partition in self._partitions}
         columns = self._columns(canvas.width, max(map(len, labels.values())))
         _draw_heading(canvas, columns)
         for place, row in enumerate(rows):
@@ -105,7 +105,7 @@ class Table:
     def _columns(self, width: int, label: int) -> Columns:
         """They depend on no fault and no move, so that nothing shifts when one comes."""
         gap = 2 if width >= ROOMY else 1
-        records = [each.record for each in self._partitions]
+        records = [partition.record for partition in self._partitions]
         broker = max(len(name) for record in records for name in record.replicas)
         most_followers = max(len(record.replicas) - len(record.adding) for record in records) - 1
         leader = label + gap + (width >= ROOMY)
@@ -113,7 +113,7 @@ class Table:
         wire = followers + max(most_followers, 2) * (broker + 2) + 2 * (gap - 1) if most_followers else followers
         reader = width
         if self._group.name or self._group.readers:
-            consumer = max((len(each.name) for each in self._group.readers), default=2)
+            consumer = max((len(member.name) for member in self._group.readers), default=2)
             reader -= consumer + (2 if width >= NARROW else 0)
         if reader - wire <= LEAST_WIRE:
             wire = followers

@@ -111,7 +111,7 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
     if not partitions:
         Flow(canvas.part(0, height // 2, width, height)).say("No topic is known.")
         return
-    canvas.marks.items += [each.name for each in partitions]
+    canvas.marks.items += [partition.name for partition in partitions]
     groups = groups_of(scene, state)
     shown = _in_full(scene, partitions, is_detailed or len(partitions) <= FEW)
     room = _share_out(canvas, scene, len(partitions), groups, shown, is_detailed)
@@ -119,7 +119,7 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
     if room.table:
         listed = partitions
         if not scene.shows("status"):
-            listed = [each._replace(trouble=(), is_down=False, away=()) for each in partitions]
+            listed = [partition._replace(trouble=(), is_down=False, away=()) for partition in partitions]
         chosen = shown.name if shown and room.logs else scene.chosen
         table = Table(scene, state, listed, groups[0] if groups else NOBODY)
         y = table.draw(canvas.part(0, 0, width, room.table), chosen)
@@ -175,7 +175,9 @@ def _logs(
     least = rows_of_logs(shown)
     y = 0
     spare = canvas.height - least
-    partitions = [each for each in partitions if each.key.topic == shown.key.topic]  # The heading names one topic.
+    partitions = [
+        partition for partition in partitions if partition.key.topic == shown.key.topic
+    ]  # The heading names one topic.
     if canvas.width >= DETAILED and spare > 1 and scene.shows("commit") and scene.shows("notes"):
         _about(canvas, shown, partitions)
         y = 2 if spare > 4 else 1
@@ -192,13 +194,17 @@ def _in_full(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> 
     """The followed partition or the selected one. If the picture `needs_one` anyway, it prefers one in trouble."""
     if not scene.shows("logs"):
         return None
-    named = {each.name: each for each in partitions}
+    named = {partition.name: partition for partition in partitions}
     followed = scene.followed if scene.followed is not None and scene.followed.topic else None
     wanted = scene.chosen if followed is None else f"{followed.topic}/{followed.partition}"
     if wanted in named or not (needs_one or followed):
         return named.get(wanted)
-    ailing = [name for name, each in named.items() if len(each.record.in_sync_replicas) < len(each.record.replicas)]
-    troubled = [name for name, each in named.items() if each.trouble]
+    ailing = [
+        name
+        for name, partition in named.items()
+        if len(partition.record.in_sync_replicas) < len(partition.record.replicas)
+    ]
+    troubled = [name for name, partition in named.items() if partition.trouble]
     candidates = [name for name in troubled if not named[name].is_led] or troubled or ailing or [*named]
     if scene.memory.item not in candidates:
         scene.memory.item = candidates[0]
@@ -207,10 +213,10 @@ def _in_full(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> 
 
 def _about(canvas: Canvas, partition: Partition, of_topic: Sequence[Partition]) -> None:
     """A partition that moves has its old and its new replicas, so the topic may have no single number."""
-    fewest, *_, most = sorted(len(each.record.replicas) for each in (partition, *of_topic))
+    fewest, *_, most = sorted(len(sibling.record.replicas) for sibling in (partition, *of_topic))
     replicas = f"{f'{fewest} to ' if fewest < most else ''}{counted(most, 'replica')}"
     flow = Flow(canvas.part(0, 0, canvas.width, 1)).say(visible(partition.key.topic), canvas.colors.text, bold=True)
-    which = "" if all(each.needs == partition.needs for each in of_topic) else f" in p{partition.key.partition}"
+    which = "" if all(sibling.needs == partition.needs for sibling in of_topic) else f" in p{partition.key.partition}"
     rule = f"acks=all{which} needs {partition.needs} in sync"
     options = (f"has {replicas} per partition; {rule}", f"has {replicas}; {rule}", f"has {replicas}")
-    flow.say(next((each for each in options if flow.x + len(each) <= canvas.width), ""))
+    flow.say(next((option for option in options if flow.x + len(option) <= canvas.width), ""))

@@ -32,7 +32,7 @@ def place(partition: TopicPartition) -> str:
 
 def places(partitions: Iterable[TopicPartition]) -> str:
     """`orders/0 orders/1 and 3 more`."""
-    names = [place(each) for each in partitions]
+    names = [place(partition) for partition in partitions]
     more = f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else ""
     return " ".join(names[:MAX_NAMES]) + more
 
@@ -60,9 +60,9 @@ def brief_words(message: Record) -> str:
         case Response() if refusal(message) is not Error.NONE:
             return broker_words(message)
         case kafka.ProduceRequest(batches=batches):
-            return record_count(each.batch for each in batches)
-        case kafka.FetchResponse(partitions=partitions) if any(each.batches for each in partitions):
-            return record_count(batch for each in partitions for batch in each.batches)
+            return record_count(entry.batch for entry in batches)
+        case kafka.FetchResponse(partitions=partitions) if any(partition.batches for partition in partitions):
+            return record_count(batch for partition in partitions for batch in partition.batches)
         case kafka.OffsetCommitRequest(offsets=offsets):
             return f"commits {counted(len(offsets), 'offset')}"
         case kafka.WriteTxnMarkersRequest(committed=committed):
@@ -82,19 +82,21 @@ def _name(message: Record) -> str:
 def _data_words(message: Record) -> str:
     match message:
         case kafka.ProduceRequest(acks=acks, batches=batches):
-            where = places(each.partition for each in batches)
-            return f"{record_count(each.batch for each in batches)} to {where}, acks {'all' if acks < 0 else acks}"
+            where = places(entry.partition for entry in batches)
+            return f"{record_count(entry.batch for entry in batches)} to {where}, acks {'all' if acks < 0 else acks}"
         case kafka.ProduceResponse(partitions=partitions):
-            return "at " + " ".join(f"{place(each.partition)}:{each.base_offset}" for each in partitions[:MAX_NAMES])
+            return "at " + " ".join(
+                f"{place(response.partition)}:{response.base_offset}" for response in partitions[:MAX_NAMES]
+            )
         case kafka.FetchRequest(replica=replica, partitions=partitions):
-            reads = [f"{place(each.partition)}:{each.fetch_offset}" for each in partitions]
+            reads = [f"{place(fetch.partition)}:{fetch.fetch_offset}" for fetch in partitions]
             what = f"{reads[0]}" if len(reads) == 1 else counted(len(reads), "partition")
             return f"{'replica fetch' if replica else 'fetch'} {what}"
         case kafka.FetchResponse(partitions=partitions):
-            full = [each for each in partitions if each.batches]
-            where = places(each.partition for each in full)
+            full = [response for response in partitions if response.batches]
+            where = places(response.partition for response in full)
             return (
-                f"{record_count(batch for each in full for batch in each.batches)} of {where}"
+                f"{record_count(batch for response in full for batch in response.batches)} of {where}"
                 if full
                 else "nothing new"
             )
@@ -150,7 +152,7 @@ def _heartbeat_words(message: Record) -> str:
             return ""
 
 
-MESSAGES = {each: Label(broker_kind, broker_words) for each in KINDS}
+MESSAGES = {message_type: Label(broker_kind, broker_words) for message_type in KINDS}
 # A consumer's fetch is routine too, but it shows how records are read.
 MESSAGES[kafka.FetchRequest] = Label(broker_kind, broker_words, quiet=lambda fetch: bool(fetch.replica))
 
@@ -164,7 +166,7 @@ def outcome_words(outcome: Record) -> str:
         case Produced():
             return _produced(outcome)
         case ProducedEach(ends):
-            places = [each for each in ends if isinstance(each, Produced)]
+            places = [result for result in ends if isinstance(result, Produced)]
             return f"{len(places)} of {counted(len(ends), 'record')} written"
         case Transacted(produced, polled):
             what = ", ".join(map(_produced, produced[:MAX_RECORDS])) or "nothing written"
@@ -175,7 +177,7 @@ def outcome_words(outcome: Record) -> str:
             more = f" and {len(records) - MAX_RECORDS} more" if len(records) > MAX_RECORDS else ""
             return f"{counted(len(records), 'record')}: " + ", ".join(map(_consumed, records[:MAX_RECORDS])) + more
         case OffsetsCommitted(_, offsets):
-            where = " ".join(f"{place(each.partition)}:{each.offset}" for each in offsets)
+            where = " ".join(f"{place(position.partition)}:{position.offset}" for position in offsets)
             return f"committed {where}" if offsets else "nothing to commit"
         case _:
             return ""

@@ -64,23 +64,28 @@ def take_ensemble(scene: Scene) -> Ensemble:
     service = scene.spec.name
     leader = scene.timeline.leader
     machines = {name: scene.world.machine(name, service) for name in moment.servers}
-    trees = {name: each.state.tree for name, each in machines.items() if isinstance(each, KeeperMachine)}
+    trees = {name: machine.state.tree for name, machine in machines.items() if isinstance(machine, KeeperMachine)}
     views = {name: view for name in trees if isinstance(view := moment.view(name, service), KeeperView)}
     clients = [view for name in moment.aim.clients if isinstance(view := moment.view(name, service), KeeperClientView)]
     newest = max(trees, key=lambda name: (trees[name].last_zxid, name == leader), default="")
     watchers: dict[str, dict[str, None]] = {}
-    moved = {(each.name, name) for each in clients for name in views if each.server != name}
-    for watch in (each for name, view in views.items() for each in view.watches if (each.client, name) not in moved):
+    moved = {(client.name, name) for client in clients for name in views if client.server != name}
+    for watch in (
+        registration
+        for name, view in views.items()
+        for registration in view.watches
+        if (registration.client, name) not in moved
+    ):
         watchers.setdefault(watch.path, {})[watch.client] = None
     sessions = tuple(_sessions(scene, views, views.get(leader, views[newest]), clients)) if views else ()
-    unaware = [each.client for each in sessions if each.state == UNAWARE]
+    unaware = [session.client for session in sessions if session.state == UNAWARE]
     return Ensemble(
         views,
         trees,
         scene.selected if scene.selected in trees else newest,
         sessions,
         {path: tuple(sorted(names)) for path, names in watchers.items()},
-        _recipes([each for each in clients if each.name not in unaware]),
+        _recipes([client for client in clients if client.name not in unaware]),
         tuple(_queues(clients, unaware)),
     )
 
@@ -89,17 +94,17 @@ def _sessions(
     scene: Scene, views: Mapping[str, KeeperView], known: KeeperView, clients: Sequence[KeeperClientView]
 ) -> Iterator[Session]:
     """The open sessions, then the ended ones that a client still has."""
-    connected = {each.session_id: each.server for view in views.values() for each in view.connections}
+    connected = {connection.session_id: connection.server for view in views.values() for connection in view.connections}
     down = [name for name, node in scene.world.nodes.items() if not node.up]
-    own = {each.session_id: each for each in clients}
+    own = {client.session_id: client for client in clients}
     clock = scene.world.node(known.name).clock.read(scene.world.now)
-    for each in known.sessions:
-        left = max(0, each.expires_at - clock) / each.timeout if each.expires_at and each.timeout else None
-        client = own.get(each.session_id)
-        server = client.server if client else "" if each.client in down else connected.get(each.session_id, "")
-        unused = ABANDONED if any(other.name == each.client and other.session_id for other in clients) else ""
-        yield Session(each.client, server, left, each.ephemerals, unused if client is None else client.state)
-    living = {each.session_id for each in known.sessions}
+    for session in known.sessions:
+        left = max(0, session.expires_at - clock) / session.timeout if session.expires_at and session.timeout else None
+        client = own.get(session.session_id)
+        server = client.server if client else "" if session.client in down else connected.get(session.session_id, "")
+        unused = ABANDONED if any(other.name == session.client and other.session_id for other in clients) else ""
+        yield Session(session.client, server, left, session.ephemerals, unused if client is None else client.state)
+    living = {session.session_id for session in known.sessions}
     for number, client in own.items():
         if number and number not in living and client.state == "expired":
             yield Session(client.name, "", None, 0, client.state)
@@ -122,9 +127,9 @@ def _recipes(clients: Sequence[KeeperClientView]) -> dict[str, tuple[str, bool]]
 def _queues(clients: Sequence[KeeperClientView], unaware: Sequence[str]) -> Iterator[Queue]:
     found: dict[tuple[str, str], list[tuple[str, str, bool]]] = {}
     for client in clients:
-        for each in client.recipes:
-            number = each.znode[-10:] or "~"  # A client without a znode has no place yet, so it sorts last.
-            found.setdefault((each.path, each.recipe), []).append((number, client.name, each.state in HAS))
+        for view in client.recipes:
+            number = view.znode[-10:] or "~"  # A client without a znode has no place yet, so it sorts last.
+            found.setdefault((view.path, view.recipe), []).append((number, client.name, view.state in HAS))
     for (path, recipe), entries in sorted(found.items()):
         has, waiting = (tuple(name for _, name, own in sorted(entries) if own is wanted) for wanted in (True, False))
         yield Queue(recipe, path, has, waiting, tuple(name for name in (*has, *waiting) if name in unaware))

@@ -62,10 +62,12 @@ def _graph(canvas: Canvas, scene: Scene) -> Graph:
     ensemble = take_ensemble(scene)
     leading = leaders(canvas, scene.state, quorum="quorum" if scene.shows("table") else "majority")
     views = ensemble.views.values()
-    spokes = [Spoke(each.name, each.leader) for each in views if each.leader and each.leader in leading]
-    spokes += [Spoke(each.name, each.vote, True) for each in views if each.role == "looking" and each.vote]
-    connected = (each for each in ensemble.sessions if each.state == "connected" and each.server in ensemble.views)
-    spokes += [Spoke(each.client, each.server) for each in connected]
+    spokes = [Spoke(view.name, view.leader) for view in views if view.leader and view.leader in leading]
+    spokes += [Spoke(view.name, view.vote, True) for view in views if view.role == "looking" and view.vote]
+    connected = (
+        session for session in ensemble.sessions if session.state == "connected" and session.server in ensemble.views
+    )
+    spokes += [Spoke(session.client, session.server) for session in connected]
     members = [_member(canvas, scene, ensemble, leading, name) for name in scene.moment.servers]
     return Graph(members, spokes, _words, clients=_clients(canvas, ensemble), written=_written)
 
@@ -99,7 +101,7 @@ def _member(canvas: Canvas, scene: Scene, ensemble: Ensemble, leading: Mapping[s
 
 def _clients(canvas: Canvas, ensemble: Ensemble) -> list[Member]:
     """The clients that have a session, with its state."""
-    states = {each.client: each.state for each in ensemble.sessions if each.state != ABANDONED}
+    states = {session.client: session.state for session in ensemble.sessions if session.state != ABANDONED}
     shown = sorted((name for name in states if name in canvas.machines), key=lambda name: (len(name), name))
     return [Member(name, states[name].replace("_", "-"), ill=states[name] != "connected") for name in shown]
 
@@ -159,7 +161,7 @@ def _panel(canvas: Canvas, scene: Scene, ensemble: Ensemble) -> None:
 
 def _sessions(canvas: Canvas, sessions: tuple[Session, ...]) -> int:
     shown = sessions if len(sessions) <= canvas.height else sessions[: max(0, canvas.height - 1)]
-    names = min(12, max((len(each.client) for each in shown), default=0))
+    names = min(12, max((len(session.client) for session in shown), default=0))
     for y, session in enumerate(shown):
         x = canvas.text(0, y, "session ")
         canvas.name(x, y, clip(visible(session.client), names))

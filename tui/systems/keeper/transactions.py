@@ -25,11 +25,11 @@ TERMS = Terms("zxid", "epoch", "committed", "uncommitted")
 def logs_of(scene: Scene) -> Logs:
     """The logs, from disk if a server is down. Zxids have gaps between epochs, so an index is a zxid's rank."""
     machines = {name: scene.world.machine(name, scene.spec.name) for name in scene.moment.servers}
-    states = {name: each.state.zab.state for name, each in machines.items() if isinstance(each, KeeperMachine)}
+    states = {name: machine.state.zab.state for name, machine in machines.items() if isinstance(machine, KeeperMachine)}
     down = [name for name in machines if not scene.world.node(name).up]
     stored = {name: _on_disk(scene.world.node(name).disk.saved(scene.spec.name)) for name in down}
     stored |= {name: (state.log, state.last_committed) for name, state in states.items()}
-    txns = {each.zxid.number: each for log, _ in stored.values() for each in log.transactions}
+    txns = {transaction.zxid.number: transaction for log, _ in stored.values() for transaction in log.transactions}
     numbers = sorted(txns)
     leader = scene.timeline.leader
     # Only lessons, walks and a chosen znode speak of zxids. Elsewhere, the epoch in the cell is enough.
@@ -46,7 +46,7 @@ def logs_of(scene: Scene) -> Logs:
         def entry(index: int) -> Entry | None:
             if not 0 < index <= len(numbers) or not log.knows(zxid := txns[numbers[index - 1]].zxid):
                 return None
-            is_final = any(zxid <= each.last_committed and each.log.knows(zxid) for each in states.values())
+            is_final = any(zxid <= state.last_committed and state.log.knows(zxid) for state in states.values())
             is_orphan = leader in states and _has_skipped(states[leader].log, zxid)
             return Entry(zxid.epoch, is_final if states else None, txns[zxid.number].txn, is_orphan)
 

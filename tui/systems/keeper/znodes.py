@@ -50,16 +50,16 @@ def draw_tree(canvas: Canvas, ensemble: Ensemble, chosen: str, is_plain: bool = 
     branches = list(islice(_branches(tree, ROOT, ""), MOST_ZNODES))
     hidden = len(tree) - 1 - len(branches)
     branches += [Branch(path, "", None) for path in ensemble.watchers if tree.get(path) is None]
-    canvas.marks.items += [each.path for each in branches if each.znode is not None]
+    canvas.marks.items += [branch.path for branch in branches if branch.znode is not None]
     _heading(canvas, ensemble, tree)
     if is_plain and 2 * len(branches) < canvas.height:
-        branches = [each._replace(has_whole_path=True) for each in branches]
+        branches = [branch._replace(has_whole_path=True) for branch in branches]
         column = _column(canvas, branches)
         for number, branch in enumerate(branches):
             _row(canvas.part(0, 1 + 2 * number, canvas.width, 2), ensemble, branch, column, branch.path == chosen)
         return 1 + 2 * len(branches)
     room = canvas.height - 1 - (len(branches) + hidden >= canvas.height)
-    place = next((at for at, each in enumerate(branches) if each.path == chosen), 0)
+    place = next((at for at, branch in enumerate(branches) if branch.path == chosen), 0)
     first = max(0, min(place - room // 2, len(branches) - room))
     shown = branches[first : first + max(0, room)]
     column = _column(canvas, shown)
@@ -72,7 +72,7 @@ def draw_tree(canvas: Canvas, ensemble: Ensemble, chosen: str, is_plain: bool = 
 
 def _column(canvas: Canvas, shown: list[Branch]) -> int:
     """Where the words after the znodes' names begin."""
-    return min(max((len(each.lines + _title(each)) for each in shown), default=0) + 2, canvas.width * 3 // 5)
+    return min(max((len(branch.lines + _title(branch)) for branch in shown), default=0) + 2, canvas.width * 3 // 5)
 
 
 def _branches(tree: DataTree, path: str, above: str) -> Iterator[Branch]:
@@ -94,7 +94,7 @@ def _title(branch: Branch) -> str:
 def _heading(canvas: Canvas, ensemble: Ensemble, tree: DataTree) -> None:
     flow = Flow(canvas.part(0, 0, canvas.width, 1)).say("/", canvas.colors.text, bold=True)
     flow.say(f"the tree on {ensemble.shown}")
-    if tree.last_zxid < max(each.last_zxid for each in ensemble.trees.values()):
+    if tree.last_zxid < max(other_tree.last_zxid for other_tree in ensemble.trees.values()):
         flow.say("is behind", canvas.colors.gold)
     elif len(tree) == 1:
         flow.say("is empty")
@@ -162,5 +162,5 @@ def tell_stat(flow: Flow, scene: Scene, ensemble: Ensemble, path: str) -> None:
     canvas = flow.canvas
     flow.gap(2).line(2).say(f"{canvas.look.glyphs.chosen} {visible(path)}", canvas.colors.bright, bold=True)
     zxids = (("czxid", stat.czxid), ("mzxid", stat.mzxid), ("pzxid", stat.pzxid)) if scene.shows("zxids") else ()
-    flow.facts([("", znode.kind), ("version", str(stat.version)), *((name, zxid_words(each)) for name, each in zxids)])
-    flow.facts(("ACL", visible(f"{each.scheme}:{each.id}:{each.perms}")) for each in znode.acl if scene.shows("acls"))
+    flow.facts([("", znode.kind), ("version", str(stat.version)), *((name, zxid_words(zxid)) for name, zxid in zxids)])
+    flow.facts(("ACL", visible(f"{acl.scheme}:{acl.id}:{acl.perms}")) for acl in znode.acl if scene.shows("acls"))

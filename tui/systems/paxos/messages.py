@@ -95,6 +95,10 @@ def _other_words(message: Record) -> str:
 
 MESSAGES: dict[type[Record], Label] = {
     **replicated.MESSAGES,
-    **{each: Label(kind, paxos_words) for each, kind in KINDS.items() if each.__module__ == log.__name__},
+    **{
+        message_type: Label(kind, paxos_words)
+        for message_type, kind in KINDS.items()
+        if message_type.__module__ == log.__name__
+    },
     log.PrePromise: Label(pre_promise_kind, paxos_words),
 }

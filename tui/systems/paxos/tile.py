@@ -57,29 +57,33 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
     decided = {slot for state in states.values() if state.leading is not None for slot in state.leading.decided}
 
     writing = {name: _being_written(scene.world.node(name), service) if name in states else set() for name in stored}
-    surest = max(states.values(), key=lambda each: each.commit_index, default=None)
+    surest = max(states.values(), key=lambda state: state.commit_index, default=None)
 
     @cache
     def journal(name: str) -> list[Proposal]:
         """It still has what the acceptor has since replaced by the proposal of a higher ballot."""
         found = scene.world.node(name).disk.durable.journals.get((service, "log"))
-        return [each for each in found.records if isinstance(each, Proposal) and each.slot > committed] if found else []
+        return (
+            [record for record in found.records if isinstance(record, Proposal) and record.slot > committed]
+            if found
+            else []
+        )
 
     def has_quorum(state: State, slot: int, accepted: Mapping[str, Proposal]) -> bool:
         """A value is chosen for good once a quorum has had it on disk in one ballot, even if nobody knows that yet."""
         acceptors = [name for name in state.configuration_for(slot).acceptors if name in stored]
-        votes = {(name, each.ballot) for name in acceptors for each in journal(name) if each.slot == slot}
+        votes = {(name, record.ballot) for name in acceptors for record in journal(name) if record.slot == slot}
         votes |= {(name, accepted[name].ballot) for name in acceptors if name in accepted and slot not in writing[name]}
         return max(Counter(ballot for _, ballot in votes).values(), default=0) >= state.quorums_for(slot).phase_2
 
     def is_chosen(proposal: Proposal) -> bool | None:
         slot = proposal.slot
-        if any(slot <= each.base for each in stored.values()) or (surest is None and slot > committed):
+        if any(slot <= disk.base for disk in stored.values()) or (surest is None and slot > committed):
             return None
-        accepted = {name: each.accepted[slot] for name, each in stored.items() if slot in each.accepted}
+        accepted = {name: disk.accepted[slot] for name, disk in stored.items() if slot in disk.accepted}
         if surest and slot > committed and slot not in decided and not has_quorum(surest, slot, accepted):
             return False
-        return max(accepted.values(), key=lambda each: each.ballot).value == proposal.value
+        return max(accepted.values(), key=lambda vote: vote.ballot).value == proposal.value
 
     def copy_of(name: str, own: Stored) -> Log:
         known = states[name].commit_index if name in states else 0
@@ -96,7 +100,9 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
 
 
 def _being_written(node: Node, service: str) -> set[int]:
-    return {each.slot for write in unsynced(node, service) for each in write.records if isinstance(each, Proposal)}
+    return {
+        record.slot for write in unsynced(node, service) for record in write.records if isinstance(record, Proposal)
+    }
 
 
 def _in_memory(state: State) -> Stored:
@@ -106,7 +112,9 @@ def _in_memory(state: State) -> Stored:
 def _on_disk(node: Node, service: str) -> Stored:
     saved = node.disk.saved(service)
     base = next((cell.value.last_included_slot for cell in saved.cells if isinstance(cell.value, Snapshot)), 0)
-    accepted = {each.slot: each for journal in saved.journals for each in journal.records if isinstance(each, Proposal)}
+    accepted = {
+        record.slot: record for journal in saved.journals for record in journal.records if isinstance(record, Proposal)
+    }
     return Stored(base, max((base, *accepted)), accepted)
 
 
@@ -126,13 +134,15 @@ def _take(canvas: Canvas, scene: Scene) -> Consensus:
     leading = leaders(canvas, scene.state)
     runs = scene.state.servers.runs
     machines = {name: scene.world.machine(name, scene.spec.name) for name in scene.moment.servers}
-    states = {name: each.state for name, each in machines.items() if isinstance(each, PaxosMachine)}
-    campaigns = [_campaign(scene, each) for name, each in states.items() if _is_preparing(each) and runs(name)]
-    campaigns = [each for each in campaigns if scene.shows("pre-votes") or states[each.name].preparation is not None]
+    states = {name: machine.state for name, machine in machines.items() if isinstance(machine, PaxosMachine)}
+    campaigns = [_campaign(scene, server) for name, server in states.items() if _is_preparing(server) and runs(name)]
+    campaigns = [
+        campaign for campaign in campaigns if scene.shows("pre-votes") or states[campaign.name].preparation is not None
+    ]
     refusals = refusals_of(scene, campaigns, REASONS)
     members = [refusing(_member(canvas, scene, states, leading, name), refusals) for name in scene.moment.servers]
     spokes = [Spoke(name, state.leader) for name, state in states.items() if state.leader and state.leader in leading]
-    spokes += [Spoke(name, each.name, True) for each in campaigns for name in each.tally.granted]
+    spokes += [Spoke(name, campaign.name, True) for campaign in campaigns for name in campaign.tally.granted]
     return Consensus(
         states,
         Graph(members, spokes, _words),
@@ -154,7 +164,7 @@ def _tally(state: State) -> Tally:
     acceptors = state.configuration_for(slot).acceptors
     granted = state.granted if state.preparation is None else state.preparation.promised
     return Tally(
-        granted=tuple(each for each in granted if each in acceptors),
+        granted=tuple(voter for voter in granted if voter in acceptors),
         refused=(),
         voters=len(acceptors),
         needed=state.quorums_for(slot).phase_1,

@@ -29,7 +29,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     spokes = [Spoke(name, view.primary) for name, view in views.items() if view.primary in primaries]
     graph = Graph([_member(canvas, views, primaries, name) for name in scene.moment.servers], spokes, client_words)
     if not scene.shows("table"):
-        members = [_card(scene, views, each) for each in graph.members]
+        members = [_card(scene, views, member) for member in graph.members]
         draw_alone(canvas, scene, graph._replace(members=members, written=pair_written))
         return
 
@@ -81,7 +81,7 @@ def _store(row: Canvas, scene: Scene, views: Views, primaries: Mapping[str, Memb
 
     In a still picture, the keys on which the servers differ come next, so that lack of room does not hide them.
     """
-    stores = {each: {pair.key: visible(str(pair.value)) for pair in view.store.pairs} for each, view in views.items()}
+    stores = {node: {pair.key: visible(str(pair.value)) for pair in view.store.pairs} for node, view in views.items()}
     if name not in views:
         row.fitted(0, 0, "its data is unavailable" if row.width > 24 else "")
     followed = scene.followed.key if scene.followed is not None else ""
@@ -98,7 +98,7 @@ def _store(row: Canvas, scene: Scene, views: Views, primaries: Mapping[str, Memb
                 row.sign(x - 1, 0, "…", row.colors.dim, "more keys than there is room for")
             return
         if key in stores.get(name, {}):
-            differs = len({stores[each].get(key) for each in primaries}) > 1
+            differs = len({stores[primary].get(key) for primary in primaries}) > 1
             if differs:
                 row.explain("!", row.colors.vermilion, "a key on which two primaries disagree")
             color = row.colors.vermilion if differs else row.colors.bright if key == followed else row.colors.text
@@ -109,5 +109,5 @@ def _store(row: Canvas, scene: Scene, views: Views, primaries: Mapping[str, Memb
 
 def _tell(flow: Flow, view: PrimaryBackupView) -> None:
     flow.line(2).say(f"{view.name} is primary in epoch {view.epoch}.")
-    if given_up := [each.name for each in view.backups if each.given_up]:
+    if given_up := [backup.name for backup in view.backups if backup.given_up]:
         flow.say(f"It has dropped {', '.join(given_up)}.", flow.canvas.colors.gold)

@@ -25,7 +25,7 @@ def tile(canvas: Canvas, scene: Scene) -> None:
     spec = scene.spec
     servers = scene.spec.settings
     assert isinstance(servers, ServerSettings), "These are the system's settings."
-    clients = ((each, spec.client_settings(each)) for each in scene.moment.aim.clients)
+    clients = ((client, spec.client_settings(client)) for client in scene.moment.aim.clients)
     nodes = [name for name, own in clients if isinstance(own, ClientSettings) and own.program]
     if servers.consensus and isinstance(state := scene.state, ProgramState):
         draw_cluster(canvas, scene, scene.lately(canvas, lambda: cluster_of(scene, state, nodes)))

@@ -94,7 +94,7 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
         known = states[name].commit_index if name in states else 0
         old, progress = scene.timeline.lost_leader
         certain = progress if name == old and name not in states else known
-        writing = min((each.index for each in unsynced(scene.world.node(name), service)), default=own.last + 1)
+        writing = min((write.index for write in unsynced(scene.world.node(name), service)), default=own.last + 1)
 
         def entry(index: int) -> Entry | None:
             if (found := own.at(index)) is None:
@@ -133,16 +133,16 @@ def _on_disk(node: Node, service: str) -> Stored:
     """As the server's next life will read it."""
     saved = node.disk.saved(service)
     snapshot = next((cell.value for cell in saved.cells if isinstance(cell.value, messages.Snapshot)), None)
-    journal = next((each for each in saved.journals if each.name == "log" and each.records), None)
+    journal = next((candidate for candidate in saved.journals if candidate.name == "log" and candidate.records), None)
     if journal is not None:
-        return Stored(journal.first - 1, 0, tuple(takewhile(lambda each: type(each) is not Torn, journal.records)))
+        return Stored(journal.first - 1, 0, tuple(takewhile(lambda record: type(record) is not Torn, journal.records)))
     return Stored(snapshot.last_included_index, snapshot.last_included_term, ()) if snapshot else Stored(0, 0, ())
 
 
 def columns_of(scene: Scene, states: Mapping[str, State]) -> list[Column]:
     """Each server's commit index, and what the leader believes about it."""
     commits = {name: str(state.commit_index) for name, state in states.items()}
-    leading = next((states[each.node].leading for each in scene.state.leaders if each.node in states), None)
+    leading = next((states[leader.node].leading for leader in scene.state.leaders if leader.node in states), None)
     peers = leading.peers if leading is not None else ()
     matches = {name: str(peer.match_index) for name, peer in peers}
     nexts = {name: str(peer.next_index) for name, peer in peers}
@@ -160,8 +160,8 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
 def _take(canvas: Canvas, scene: Scene) -> Consensus:
     leading = leaders(canvas, scene.state, quorum="majority")
     machines = {name: scene.world.machine(name, scene.spec.name) for name in scene.moment.servers}
-    states = {name: each.state for name, each in machines.items() if isinstance(each, RaftMachine)}
-    campaigns = [_campaign(scene, each) for each in _campaigning(scene, states)]
+    states = {name: machine.state for name, machine in machines.items() if isinstance(machine, RaftMachine)}
+    campaigns = [_campaign(scene, state) for state in _campaigning(scene, states)]
     refusals = refusals_of(scene, campaigns, REASONS)
     members = [refusing(_member(canvas, scene, states, leading, name), refusals) for name in scene.moment.servers]
     return Consensus(
@@ -178,7 +178,7 @@ def _take(canvas: Canvas, scene: Scene) -> Consensus:
 def _campaigning(scene: Scene, states: Mapping[str, State]) -> list[State]:
     runs = scene.state.servers.runs
     roles = ("candidate", "pre_candidate") if scene.shows("pre-votes") else ("candidate",)
-    return [each for name, each in states.items() if each.role in roles and runs(name)]
+    return [state for name, state in states.items() if state.role in roles and runs(name)]
 
 
 def _tally(state: State) -> Tally:
@@ -226,7 +226,9 @@ def _is_removed(scene: Scene, states: Mapping[str, State], name: str) -> bool:
 
 def _leader(scene: Scene, member: Member, state: State) -> Member:
     """A new leader keeps the tally that it has won with for a moment."""
-    won_at = next((each.since for each in reversed(scene.timeline.leaderships) if each.node == state.name), 0)
+    won_at = next(
+        (leadership.since for leadership in reversed(scene.timeline.leaderships) if leadership.node == state.name), 0
+    )
     if member.ill or not (scene.is_news(won_at, LINGERS) or won_at == scene.world.now):
         return member
     tally = _tally(state)
@@ -246,7 +248,9 @@ def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member
     is_running = chosen.role == "candidate" or (chosen.role == "leader" and scene.world.node(name).booted_at < won_at)
     if state.leader is None and chosen.current_term == state.current_term and is_running:
         return voting(Member(name, timer=timer.fraction), f"votes for {chosen.name}", _tally(chosen))
-    if any(each.role == "pre_candidate" and each.votes.get(name) for each in _campaigning(scene, states)):
+    if any(
+        candidate.role == "pre_candidate" and candidate.votes.get(name) for candidate in _campaigning(scene, states)
+    ):
         return Member(name, timer=timer.fraction, remark="would vote", has_answered=True)
     return Member(name, timer=timer.fraction)
 
@@ -254,7 +258,7 @@ def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member
 def _spokes(states: Mapping[str, State], leading: Mapping[str, Member], campaigns: list[Campaign]) -> list[Spoke]:
     """Followers are tied to their leader while it leads, and voters to their candidate."""
     follows = [Spoke(name, state.leader) for name, state in states.items() if state.leader and state.leader in leading]
-    return [*follows, *(Spoke(name, each.name, True) for each in campaigns for name in each.tally.granted)]
+    return [*follows, *(Spoke(name, campaign.name, True) for campaign in campaigns for name in campaign.tally.granted)]
 
 
 def _words(scene: Scene, flight: Flight) -> str:

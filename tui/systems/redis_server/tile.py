@@ -41,7 +41,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     servers = scene.recent(_servers)
     believers = scene.lately(canvas, lambda: leaders(canvas, scene.state, "primary"))
     primaries = {name: member for name, member in believers.items() if name in servers}
-    spokes = [Spoke(name, each.view.primary) for name, each in servers.items() if each.view.primary in primaries]
+    spokes = [Spoke(name, server.view.primary) for name, server in servers.items() if server.view.primary in primaries]
     graph = Graph([_member(canvas, servers, primaries, name) for name in scene.moment.servers], spokes)
 
     def draw_writes(row: Canvas, name: str) -> None:
@@ -64,10 +64,10 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
 
 def _servers(moment: Moment, spec: ServiceSpec) -> Mapping[str, Server]:
     machines = {name: moment.world.machine(name, spec.name) for name in moment.servers}
-    running = {name: each for name, each in machines.items() if isinstance(each, RedisServer)}
-    states = {name: each.replication for name, each in running.items() if each.replication is not None}
+    running = {name: machine for name, machine in machines.items() if isinstance(machine, RedisServer)}
+    states = {name: server.replication for name, server in running.items() if server.replication is not None}
     # While the newest primary is down, nobody can say what it lacks.
-    known = ((each.configuration.epoch, each.configuration.primary, each.is_primary) for each in states.values())
+    known = ((state.configuration.epoch, state.configuration.primary, state.is_primary) for state in states.values())
     _, primary, is_up = max(known, default=(0, "", False))
     newest = states[primary] if is_up else None
     found = {}
@@ -97,13 +97,13 @@ def _member(canvas: Canvas, servers: Mapping[str, Server], primaries: Mapping[st
 def _writes(row: Canvas, writes: list[Write]) -> None:
     x = 0
     colors = row.colors
-    for each in writes:
-        text = each.text
+    for write in writes:
+        text = write.text
         color = colors.text
-        if each.is_doomed:
+        if write.is_doomed:
             text = f"{text} (not on new primary)"
             color = colors.vermilion
-        elif not each.is_synced:
+        elif not write.is_synced:
             text = f"{text} (not on disk)"
             color = colors.gold
         if x and x + len(text) > row.width:

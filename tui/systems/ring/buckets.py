@@ -23,15 +23,15 @@ def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: 
     pitch = max(1, min(3, room // count))
     height = 2 * len(rows)
     parts = max(1, min(-(-count // room), (canvas.height - 3) // height))
-    each = min(room, -(-count // parts))
+    per_part = min(room, -(-count // parts))
     canvas = canvas.part(0, (canvas.height - parts * height - 5) // 2, canvas.width, canvas.height)
-    shown = min(count, parts * each)
+    shown = min(count, parts * per_part)
     title = counted(count, "bucket") if shown == count else f"the first {shown} of {count:,} buckets"
     canvas.fitted(0, 0, title, canvas.colors.text, bold=True)
     marked = spread.new.range_of(spread.new.position(key.key)) if key is not None else -1
     for number in range(shown):
-        x = left + number % each * pitch
-        top = 1 + number // each * height
+        x = left + number % per_part * pitch
+        top = 1 + number // per_part * height
         if number == marked:
             canvas.sign(x + (pitch - 1) // 2, top, canvas.look.glyphs.chosen, canvas.colors.bright, "the key's bucket")
         for y, ring in enumerate(rows, top + 1):

@@ -42,13 +42,13 @@ class File(NamedTuple):
 def file_of(scene: Scene) -> File | None:
     """The file to show, if one was stored."""
     answers = scene.session.answers
-    asks = [each for each in list(answers.requests.values())[: -LATEST - 1 : -1] if each.service == scene.spec.name]
-    latest = next((each for each in asks if isinstance(each.request, PutFile | GetFile)), None)
+    asks = [call for call in list(answers.requests.values())[: -LATEST - 1 : -1] if call.service == scene.spec.name]
+    latest = next((call for call in asks if isinstance(call.request, PutFile | GetFile)), None)
     if latest is None or not isinstance(latest.request, PutFile | GetFile):
         return None
     name = latest.request.name
     client = latest.client or ""
-    put = next((each.request for each in asks if isinstance(each.request, PutFile) and each.request.name == name), None)
+    put = next((call.request for call in asks if isinstance(call.request, PutFile) and call.request.name == name), None)
     manifest = spool_of(scene.session).manifest(put.sha256) if put is not None else None
     if manifest is None:
         return None

@@ -64,9 +64,9 @@ def key_face(
     disks = {name: Cells(node, service) for name, node in nodes.items()}
     held = {name: disk.versions(key) for name, disk in disks.items()}
     hints = [(name, to, disk.hint(to, key)) for name, disk in disks.items() for to in nodes]
-    hints = [each for each in hints if each[2].siblings]
+    hints = [hint for hint in hints if hint[2].siblings]
     lww = settings.conflicts == "last_write_wins"
-    all_ = reduce(lambda a, b: join(a, b, lww), [*held.values(), *(each[2] for each in hints)], NOTHING)
+    all_ = reduce(lambda a, b: join(a, b, lww), [*held.values(), *(hint[2] for hint in hints)], NOTHING)
     running = [name for name, node in nodes.items() if service in node.machines and not node.paused]
 
     def copy(name: str) -> Copy:

@@ -13,7 +13,7 @@ from tui.systems.ring.spread import Spread
 from tui.systems.ring.values import DELETED_ON, LIVES_ON, Copy, KeyFace, Replica
 
 SIGNS = {Copy.WHOLE: "✓", Copy.DOWN: "✕", Copy.IDLE: "✕", Copy.BEHIND: "…", Copy.NOTHING: "…", Copy.STRAY: "→"}
-WORDS = {each: each.value for each in Copy} | {Copy.WHOLE: "", Copy.DOWN: "is down"}
+WORDS = {status: status.value for status in Copy} | {Copy.WHOLE: "", Copy.DOWN: "is down"}
 
 
 def key_in_full(scene: Scene, spread: Spread, needs_one: bool) -> KeyFace | None:
@@ -23,7 +23,7 @@ def key_in_full(scene: Scene, spread: Spread, needs_one: bool) -> KeyFace | None
         name = scene.memory.item = _example(scene, spread)
     if not name:
         return None
-    nodes = {each: scene.world.node(each) for each in scene.moment.servers}
+    nodes = {server: scene.world.node(server) for server in scene.moment.servers}
     now, coming = (spread.old, spread.new) if spread.is_moving else (spread.new, None)
     given = (name, nodes, scene.spec.name, spread.settings, now, coming)
     return scene.cached("key", (name, spread), lambda: key_face(*given))
@@ -41,22 +41,24 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
     colors = canvas.colors
     y = canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
-    replicas = list({(each.node, each.copy): each for each in face.replicas}.values())  # One sign for a node's hints.
+    replicas = list(
+        {(replica.node, replica.copy): replica for replica in face.replicas}.values()
+    )  # One sign for a node's hints.
     strays = [it for it in replicas if it.token is None and not _plus(face, it)]
-    replicas = [each for each in replicas if each not in strays]
-    room = canvas.width - x - sum(len(each.node) + 2 + len(_plus(face, each)) for each in replicas) + 1
+    replicas = [replica for replica in replicas if replica not in strays]
+    room = canvas.width - x - sum(len(replica.node) + 2 + len(_plus(face, replica)) for replica in replicas) + 1
     short_verb = "on " if face.verb == LIVES_ON else ""
     wordings: tuple[str, ...] = (f"{face.verb} ", short_verb, "")
     if has_walk and face.verb == LIVES_ON and not strays:
         wordings = ("walks clockwise to ", "walks to ", *wordings)
-    x = canvas.text(x, y, next(each for each in wordings if len(each) <= max(0, room)))
+    x = canvas.text(x, y, next(wording for wording in wordings if len(wording) <= max(0, room)))
     for replica in replicas:
         if x + len(replica.node) + 1 + len(_plus(face, replica)) > canvas.width:
             break
         x = canvas.text(x, y, _plus(face, replica), colors.gold)
         x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
     words = "but still on " if face.verb == DELETED_ON else "and "
-    for stray in (each for each in strays if each.copy is Copy.HINT or {*each.values} - {"deleted"}):
+    for stray in (replica for replica in strays if replica.copy is Copy.HINT or {*replica.values} - {"deleted"}):
         words = "hint " if stray.copy is Copy.HINT else words
         if x + len(words + stray.node) < canvas.width:
             x = _sign(canvas, canvas.name(canvas.text(x, y, words), y, stray.node), y, stray) + 1
@@ -87,7 +89,7 @@ def rows_of_key(face: KeyFace | None) -> int:
 def draw_key(canvas: Canvas, face: KeyFace) -> None:
     """A heading, and a row for each node that has the key, or should have it."""
     colors = canvas.colors
-    names = max((len(each.node) for each in face.replicas), default=0)
+    names = max((len(replica.node) for replica in face.replicas), default=0)
     title = f"{canvas.look.glyphs.chosen} {clip(visible(face.key), max(4, canvas.width - 14))} "
     words, color = (f"{face.siblings} siblings", colors.gold) if face.siblings > 1 else (face.verb, "")
     canvas.fitted(canvas.text(0, 0, title, colors.bright, bold=True), 0, words, color)

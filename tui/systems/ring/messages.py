@@ -172,7 +172,7 @@ def _ring_words(message: Record) -> str:
             return ""
 
 
-MESSAGES = {each: Label(ring_kind, ring_words) for each in KINDS}
+MESSAGES = {message_type: Label(ring_kind, ring_words) for message_type in KINDS}
 # A repair begins with a routine comparison, and is worth watching. The helpers' pings go on as long as a node is dead.
 MESSAGES |= dict.fromkeys((Compare, Differ), Label(ring_kind, ring_words, quiet=False))
 MESSAGES[PingRequest] = Label(ring_kind, ring_words, quiet=True)

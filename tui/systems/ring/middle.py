@@ -107,17 +107,17 @@ def _counts(scene: Scene, spread: Spread, is_crowded: bool) -> Wordings:
     keys = f"{count} {noun}"
     shortest = (keys,), (count, noun)
     held, extra = spread.copies()
-    each = min(spread.settings.n, len(spread.new.nodes))
-    is_whole = held == each * len(spread.keys) > each
+    replication_factor = min(spread.settings.n, len(spread.new.nodes))
+    is_whole = held == replication_factor * len(spread.keys) > replication_factor
     copies = copies_of(held)
     if any(name in spread.idle for name in spread.new.nodes):
-        return (keys, f"{held:,} of {copies_of(each * len(spread.keys))}", "on running nodes"), *shortest
+        return (keys, f"{held:,} of {copies_of(replication_factor * len(spread.keys))}", "on running nodes"), *shortest
     if scene.is_calm and not scene.topology.is_whole:  # The line counts the copies that are together.
         return shortest
     if extra:
         return (keys, copies, f"{extra:,} more to delete"), (copies, f"{extra:,} to delete"), *shortest
     if is_whole:
-        copies = f"{copies_of(each)} each"
+        copies = f"{copies_of(replication_factor)} each"
     if scene.is_calm:
         return (keys, copies), *shortest
     if is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.

@@ -93,7 +93,7 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
     assert isinstance(settings, RingSettings), f"{spec.name} is a ring store with the settings of another kind."
     timeline = Timeline.of(moment.world, spec.name)
     stores = {name: store_of(moment.world, spec.name, name) for name in moment.servers}
-    stored = {name: each.copies for name, each in stores.items()}
+    stored = {name: store.copies for name, store in stores.items()}
     hints = {}
     rings = {}
     requests = Counter[str]()
@@ -102,17 +102,20 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
         if isinstance(machine, RingMachine):
             rings[name] = machine.state.ring
             view = machine.view()
-            hints[name] = sum(each.count for each in view.hints)
+            hints[name] = sum(backlog.count for backlog in view.hints)
             error = 5 + (view.reads + view.writes) // COUNTERS  # By chance, retries and shared counters.
-            requests.update({each.key: each.requests for each in view.hottest if each.requests > 2 * error})
+            requests.update({hot_key.key: hot_key.requests for hot_key in view.hottest if hot_key.requests > 2 * error})
         else:
-            hints[name] = sum(each.startswith(HINT_CELL) for each in Cells(moment.world.node(name), spec.name).names())
+            hints[name] = sum(cell.startswith(HINT_CELL) for cell in Cells(moment.world.node(name), spec.name).names())
     saved = (Cells(moment.world.node(name), spec.name).get("ring") for name in moment.servers if not rings)
-    ring = newest(rings or {f"{each.epoch}": each for each in saved if isinstance(each, Ring)}, moment.aim.selected)
+    ring = newest(
+        rings or {f"{saved_ring.epoch}": saved_ring for saved_ring in saved if isinstance(saved_ring, Ring)},
+        moment.aim.selected,
+    )
     ring = ring or first_ring(spec.members or moment.aim.nodes, settings)
-    counted = (each for name, each in stored.items() if name in rings or name in ring.everyone)
+    counted = (keys for name, keys in stored.items() if name in rings or name in ring.everyone)
     deleted = deleted_keys(stores.values(), settings.conflicts == "last_write_wins")
-    names = frozenset(key for each in counted for key in islice(each, MOST_KEYS // len(stored))) - deleted
+    names = frozenset(key for keys in counted for key in islice(keys, MOST_KEYS // len(stored))) - deleted
     change = timeline.memory
     beats = None
     moves = dict[str, list[str]]()
@@ -123,7 +126,7 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
         beats = Beats(old, new, settings, change.movement)
         for key, node in change.movement.moves:
             moves.setdefault(key, []).append(node)
-    has_modulo = any(getattr(each.settings, "placement", "") == "modulo" for each in moment.aim.services)
+    has_modulo = any(getattr(service.settings, "placement", "") == "modulo" for service in moment.aim.services)
     keepers = (Cells(moment.world.node(name), spec.name) for name, count in hints.items() if count)
     cell_names = chain.from_iterable(cells.names() for cells in keepers)
     hinted = dict.fromkeys(name.split("/", 2)[2] for name in cell_names if name.startswith(HINT_CELL))
@@ -134,7 +137,7 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
         old=old,
         new=new,
         keys=_places(names, settings),
-        is_sample=any(len(each) > MOST_KEYS // len(stored) for each in stored.values()),
+        is_sample=any(len(keys) > MOST_KEYS // len(stored) for keys in stored.values()),
         beats=beats,
         moves=moves,
         has_rival=not has_modulo and old.nodes != new.nodes,

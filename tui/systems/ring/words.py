@@ -66,7 +66,7 @@ def command_words(command: RingCommand) -> str:
 
 def sibling_words(versions: Versions) -> tuple[str, ...]:
     """The values of the siblings, in the order of their dots."""
-    return tuple("deleted" if each.deleted else value_words(each.value) for each in versions.siblings)
+    return tuple("deleted" if sibling.deleted else value_words(sibling.value) for sibling in versions.siblings)
 
 
 def result_words(outcome: Record) -> str:

@@ -56,7 +56,9 @@ def _client(scene: Scene, name: str) -> Member:
         return Member(name, "down")
     if view.chosen is not None:
         return Member(name, f"is told {_value(view.chosen)}")
-    asked = (f"asks for {_value(each.command.value)}" for each in view.waiting if isinstance(each.command, Propose))
+    asked = (
+        f"asks for {_value(request.command.value)}" for request in view.waiting if isinstance(request.command, Propose)
+    )
     return Member(name, next(asked, "client"))
 
 

@@ -38,4 +38,4 @@ def synod_words(message: Record) -> str:
             return ""
 
 
-MESSAGES = {each: Label(kind, synod_words) for each, kind in KINDS.items()}
+MESSAGES = {message_type: Label(kind, synod_words) for message_type, kind in KINDS.items()}

@@ -46,9 +46,9 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     views = state.views
     refusals = refusals_of(scene, (), REASONS)
     promised = {name: REASONS[rules.P1A][0].format(promised=view.promised) for name, view in views.items()}
-    refusals = {name: each for name, each in refusals.items() if each.brief == promised.get(name)}
+    refusals = {name: rejection for name, rejection in refusals.items() if rejection.brief == promised.get(name)}
     members = [refusing(_member(canvas, views, name), refusals) for name in scene.moment.servers]
-    spokes = [Spoke(name, each.name, True) for each in members if each.tally for name in each.tally.granted]
+    spokes = [Spoke(name, member.name, True) for member in members if member.tally for name in member.tally.granted]
     graph = Graph(members, spokes, _words, has_mesh=True)
     servers = len(members)
 
@@ -73,7 +73,10 @@ def _member(canvas: Canvas, views: Mapping[str, SynodView], name: str) -> Member
         is_first = view.phase == "prepare"
         granted, needed = (view.promises, view.quorums.phase_1) if is_first else (view.accepts, view.quorums.phase_2)
         tally = Tally(
-            granted, tuple(each for each in view.refusals if each not in granted), len(view.acceptors), needed
+            granted,
+            tuple(acceptor for acceptor in view.refusals if acceptor not in granted),
+            len(view.acceptors),
+            needed,
         )
         member = candidate(
             canvas, name, f"{len(granted)}/{tally.voters} {'promises' if is_first else 'accepts'}", tally
@@ -144,7 +147,7 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
         if late := [view.name for view in views if view.chosen is None]:
             yield f"{listed(late)} {'does' if len(late) == 1 else 'do'} not know that it is chosen."
     yield from _proposals(views)
-    highest = max(state.acceptors.values(), key=lambda each: each.accepted)
+    highest = max(state.acceptors.values(), key=lambda acceptor: acceptor.accepted)
     if not chosen and highest.value is not None:
         yield f"A proposer must adopt {highest.value} if a promise reports it."
     promises = counted(state.quorums.phase_1, "promise")

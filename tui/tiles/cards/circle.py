@@ -33,9 +33,9 @@ def draw_circle(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     """Fill the canvas with the cards, which must fit."""
     canvas = canvas.part(0, (canvas.height - TALLEST) // 2, canvas.width, TALLEST)
     is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
-    clients = [as_shown(scene, each) for each in clients_shown(scene, graph, is_roomy)]
+    clients = [as_shown(scene, client) for client in clients_shown(scene, graph, is_roomy)]
     layout = _layout(canvas, scene, clients)
-    servers = cards_of(scene, [each for each in graph.members if each.name in layout.boxes])
+    servers = cards_of(scene, [member for member in graph.members if member.name in layout.boxes])
     taken = {(x, y) for x in layout.walls for y in range(canvas.height)}
     traffic = Traffic(scene, layout.ports, layout.walls, taken)
     links = BrokenLinks(scene, layout.ports)
@@ -69,7 +69,7 @@ CARDS = Painter(fits, draw_circle)
 
 
 def _layout(canvas: Canvas, scene: Scene, clients: Sequence[Member]) -> Layout:
-    names = tuple(each.name for each in clients)
+    names = tuple(client.name for client in clients)
     layout = lay_out(canvas.width, canvas.height, scene.topology, names, scene.moment.aim.is_staged)
     assert layout is not None, "The caller has asked whether the cards fit."
     return layout
@@ -91,7 +91,7 @@ def _point_at(canvas: Canvas, box: Box, name: str, taken: set[Cell]) -> None:
 
 def _draw_clients(canvas: Canvas, clients: Sequence[Member], layout: Layout, taken: set[Cell]) -> None:
     """Each client's name, above what it is doing or was told."""
-    shown = [each for each in clients if each.name in layout.boxes]
+    shown = [client for client in clients if client.name in layout.boxes]
     for client in shown:
         box = layout.boxes[client.name]
         own = canvas.part(*box)
@@ -114,7 +114,7 @@ def _draw_keys(
     canvas: Canvas, scene: Scene, layout: Layout, servers: Sequence[Member], key: str, taken: set[Cell]
 ) -> None:
     """Say in free corners what the bars are, and what a short badge means. A lesson explains the bars itself."""
-    if not scene.moment.aim.is_staged and any(each.timer is not None for each in servers):
+    if not scene.moment.aim.is_staged and any(server.timer is not None for server in servers):
         bar = canvas.look.glyphs.bar_full
         wordings = ((f"{bar * 2} election timer",), (f"{bar * 2} election", "   timer"), (bar * 5, "timer"))
         for lines in wordings:

@@ -99,12 +99,12 @@ def lay_out(width: int, height: int, topology: Topology, clients: Names = (), ma
 def _shapes(width: int) -> Iterator[Shape]:
     """A card takes about a third of the width, so that the middle stays free for messages."""
     most = max(NARROWEST, min(WIDTHS[0], width // 3 + 1))
-    widths = [each for each in dict.fromkeys((most, *WIDTHS)) if each <= most]
+    widths = [card_width for card_width in dict.fromkeys((most, *WIDTHS)) if card_width <= most]
     for height in range(TALLEST, 1, -1):
         for is_stacked in (False, True) if height < AIRY else (False,):
-            for each in widths:
-                if height < TALLEST or each >= LARGE:
-                    yield Shape(each, height, is_stacked)
+            for card_width in widths:
+                if height < TALLEST or card_width >= LARGE:
+                    yield Shape(card_width, height, is_stacked)
 
 
 def _arrangements(

@@ -24,14 +24,14 @@ class CardRows:
     def __init__(self, canvas: Canvas, scene: Scene, graph: Graph) -> None:
         self._canvas = canvas
         self._scene = scene
-        self._members = {each.name: each for each in cards_of(scene, graph.members)}
+        self._members = {member.name: member for member in cards_of(scene, graph.members)}
         members = self._members.values()
-        self._noun = next((each.badge_noun for each in members if each.badge), "")
+        self._noun = next((member.badge_noun for member in members if member.badge), "")
         self._has_heading = canvas.height > len(members) + len(scene.topology.sides) - 1
         self._lane = LANE if canvas.width > WIDE else 1
         self._left = int(scene.followed is not None)  # For the mark on a server that acts.
         self._terms_at = self._left + max(map(len, self._members)) + 3
-        self._state_at = self._terms_at + max(len(each.short_badge) + bool(each.badge) for each in members)
+        self._state_at = self._terms_at + max(len(member.short_badge) + bool(member.badge) for member in members)
         self._end = min(canvas.width, self._state_at + (13 if canvas.width > WIDE else 11))
 
     @property
@@ -67,7 +67,7 @@ class CardRows:
     def _draw_heading(self) -> None:
         canvas = self._canvas
         canvas.text(max(0, self._state_at - 1 - len(self._noun)), 0, self._noun)
-        has_timers = any(each.timer is not None for each in self._members.values())
+        has_timers = any(member.timer is not None for member in self._members.values())
         canvas.text(self._state_at, 0, "timer" if has_timers else "role")
 
     def _draw_row(self, y: int, member: Member) -> None:
@@ -92,7 +92,7 @@ class CardRows:
         if hidden:
             canvas.text(self._left, top, f"and {hidden} more")
             return top + 1
-        counting = [each for each in self._members.values() if each.tally]
+        counting = [member for member in self._members.values() if member.tally]
         for y, member in enumerate(counting, top):
             draw_voters(canvas.part(self._left, y, canvas.width, 1), member)
         return top + len(counting)

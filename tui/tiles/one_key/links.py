@@ -33,17 +33,17 @@ def draw_client_links(
 ) -> None:
     """A line from each client to the server that it has asked last, and the messages on it."""
     taken: set[Cell] = set()
-    asked = {each.client: state.observer.contacts.get(each.client) for each in state.requests}
+    asked = {request.client: state.observer.contacts.get(request.client) for request in state.requests}
     for client, server in product(clients, servers):
         if asked.get(client) == server and not scene.world.network.blocked(client, server):
             dotted(((clients[client], servers[server], canvas.colors.dim, 1.0),)).draw(canvas)
         broken = BrokenLinks(scene, {client: clients[client], server: servers[server]})
         broken.draw_lines(canvas)
         broken.draw_signs(canvas, taken, has_words=True)
-    for client in (each for each in scene.topology.stranded if each in clients):
+    for client in (node for node in scene.topology.stranded if node in clients):
         x, y = clients[client]
         canvas.centred(int(x), int(y), "╳ cut off", canvas.colors.vermilion)
-    flights = [each for each in scene.flights() if each.source in clients or each.target in clients]
+    flights = [flight for flight in scene.flights() if flight.source in clients or flight.target in clients]
     traffic = Traffic(replace(scene, flights=lambda: flights, is_calm=True), {**clients, **servers}, (), taken)
     traffic.draw_quotes(canvas)
     traffic.draw(canvas, None)
@@ -82,13 +82,13 @@ def _messages(canvas: Canvas, scene: Scene, state: KeyState) -> Iterator[Arc]:
     """The messages about the key, and those that the caption names."""
     world = scene.world
     speech = scene.session.system(scene.spec.name).speech
-    quotes = {each.number: each.quote for each in scene.flights() if each.quote}
-    for each in (*(packet for _, packet in world.in_flight()), *world.held):
-        if each.service != scene.spec.name or world.network.blocked(each.source, each.target):
+    quotes = {flight.number: flight.quote for flight in scene.flights() if flight.quote}
+    for arrival in (*(packet for _, packet in world.in_flight()), *world.held):
+        if arrival.service != scene.spec.name or world.network.blocked(arrival.source, arrival.target):
             continue
-        if each.number in quotes or state.observer.concerns(each.message):
-            words = quotes.get(each.number) or speech.phrase(each.message)
-            yield Arc(each.source, each.target, words, canvas.color_of(each.source))
+        if arrival.number in quotes or state.observer.concerns(arrival.message):
+            words = quotes.get(arrival.number) or speech.phrase(arrival.message)
+            yield Arc(arrival.source, arrival.target, words, canvas.color_of(arrival.source))
 
 
 def _draw_arc(lane: Canvas, arc: Arc, span: range, y: int, goes_right: bool) -> None:

@@ -117,7 +117,7 @@ def _draw_facts(canvas: Canvas, name: str, facts: Sequence[Fact], middle: int, b
     card = canvas.part(left, 0, right - left, canvas.height)
     colors = canvas.colors
     if len(facts) > card.height:
-        facts = [each for each in facts if each.is_value]
+        facts = [fact for fact in facts if fact.is_value]
     if len(facts) > card.height:
         facts = [*facts[: card.height - 1], Fact(f"+{len(facts) - card.height + 1} more")]
     for y, fact in enumerate(facts):

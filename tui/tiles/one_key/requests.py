@@ -42,7 +42,7 @@ def draw_timeline(canvas: Canvas, state: KeyState, clients: Sequence[str]) -> No
     """A row for each client, with a bar from each request to its answer. The order is true, and the lengths are not."""
     left = max(map(cell_len, clients)) + 2
     room = canvas.width - left - 1
-    requests = [each for each in state.requests if each.client in clients][-MOST_BARS:]
+    requests = [request for request in state.requests if request.client in clients][-MOST_BARS:]
     while len(requests) > 1 and max(end for _, end in spans_of(requests)) > room:
         del requests[0]
     if not requests:
@@ -58,8 +58,10 @@ def draw_timeline(canvas: Canvas, state: KeyState, clients: Sequence[str]) -> No
 
 def spans_of(requests: Sequence[Request]) -> list[tuple[int, int]]:
     """The first and the last column of each bar. Two bars overlap exactly if their requests did."""
-    events = [(float(each.began), place) for place, each in enumerate(requests)]
-    events += [(float("inf") if each.ended is None else each.ended, place) for place, each in enumerate(requests)]
+    events = [(float(request.began), place) for place, request in enumerate(requests)]
+    events += [
+        (float("inf") if request.ended is None else request.ended, place) for place, request in enumerate(requests)
+    ]
     begins: dict[int, int] = {}
     ends: dict[int, int] = {}
     x = 0

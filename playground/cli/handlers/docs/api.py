@@ -36,14 +36,14 @@ def _section(name: str, first_class: dict[object, str]) -> Iterator[str]:
 def _members(kind: type, first_class: dict[object, str]) -> Iterator[str]:
     """`first_class` collects where each member is described. Further classes that inherit it only name it."""
     if issubclass(kind, Enum):
-        yield f"- Values: {', '.join(f'`{each.name}`' for each in kind)}"
+        yield f"- Values: {', '.join(f'`{member.name}`' for member in kind)}"
         return
     fields = _fields(kind)
     if fields:
-        yield f"- Fields: {', '.join(f'`{each}`' for each in fields)}"
+        yield f"- Fields: {', '.join(f'`{field}`' for field in fields)}"
     # A base class that has no section of its own is described with its subclass.
-    bases = (each for each in kind.__mro__[1:] if each.__module__.startswith("playground."))
-    owners = (kind, *(each for each in bases if each.__name__ not in playground.__all__))
+    bases = (base for base in kind.__mro__[1:] if base.__module__.startswith("playground."))
+    owners = (kind, *(base for base in bases if base.__name__ not in playground.__all__))
     members = {name: getattr(kind, name) for owner in owners for name in vars(owner) if not name.startswith("_")}
     repeated: dict[str, list[str]] = {}
     for name, member in members.items():
@@ -71,7 +71,7 @@ def _fields(kind: type) -> tuple[str, ...]:
 def _signature(name: str, function: Callable[..., Any]) -> str:
     """How it is called, and the type of what the call, its `await` or its block gives."""
     found = inspect.signature(function)
-    parameters = [_unquoted(each) for each in found.parameters.values() if each.name != "self"]
+    parameters = [_unquoted(parameter) for parameter in found.parameters.values() if parameter.name != "self"]
     call = name + re.sub(r"<function .*? at 0x\w+>", "...", str(inspect.Signature(parameters)))
     result = found.return_annotation
     if result == "Block":

@@ -27,7 +27,7 @@ UNLISTED = ("service", "clients", "numbered")
 def with_imitations(name: str) -> Spec:
     """A named cluster, also with the imitations of real systems that it runs only on request."""
     spec = named_cluster(name, "the reference")
-    services = dict.fromkeys((*(each.name for each in spec.services), *IMITATIONS))
+    services = dict.fromkeys((*(service.name for service in spec.services), *IMITATIONS))
     return varied(spec, [f"services={write_list(list(services))}"])
 
 
@@ -37,11 +37,11 @@ def _clusters() -> list[Spec]:
 
 def rows(service: str) -> Iterator[Sequence[str]]:
     """The settings that some cluster changes, and those for which the real system has a name."""
-    services = [next(each for each in spec.services if each.name == service) for spec in _clusters()]
+    services = [next(candidate for candidate in spec.services if candidate.name == service) for spec in _clusters()]
     system = system_of(service)
     for prefix, records, usual in (
-        ("", [each.settings for each in services], system.machines.settings()),
-        (CLIENT, [each.client for each in services], system.machines.client_settings()),
+        ("", [service_spec.settings for service_spec in services], system.machines.settings()),
+        (CLIENT, [service_spec.client for service_spec in services], system.machines.client_settings()),
     ):
         for name in usual.__struct_fields__:
             default = real_default(service, prefix + name)

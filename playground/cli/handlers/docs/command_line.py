@@ -32,7 +32,7 @@ def command_line(table: Table) -> str:
     root = click.Context(app, info_name="playground")
     groups = list(app.grouped())
     rows = ((heading, ", ".join(f"[`{name}`](#playground-{name})" for name in names)) for heading, names in groups)
-    shared = _shared(each for _, commands in groups for each in commands.values())
+    shared = _shared(command for _, commands in groups for command in commands.values())
     parts = [table(("purpose", "commands"), rows), "## Shared options\n", _first_paragraph(RUN)]
     explained = shared | {"--profile": PROFILE}
     parts.append(_listed(explained[name] for name in sorted(explained)))
@@ -45,8 +45,8 @@ def command_line(table: Table) -> str:
 
 def _shared(commands: Iterable[click.Command]) -> dict[str, Row]:
     """By an option's name: its most frequent row. A command in which the name means something else keeps its own."""
-    counts = Counter(each for command in _with_subcommands(commands) for each in _options(command).items())
-    return dict(each for each, count in reversed(counts.most_common()) if count >= SHARED_BY)
+    counts = Counter(option for command in _with_subcommands(commands) for option in _options(command).items())
+    return dict(option for option, count in reversed(counts.most_common()) if count >= SHARED_BY)
 
 
 def _with_subcommands(commands: Iterable[click.Command]) -> Iterator[click.Command]:
@@ -57,13 +57,15 @@ def _with_subcommands(commands: Iterable[click.Command]) -> Iterator[click.Comma
 
 def _options(command: click.Command) -> dict[str, Row]:
     return {
-        each.opts[0]: _option(each) for each in command.params if isinstance(each, click.Option) and not each.hidden
+        param.opts[0]: _option(param)
+        for param in command.params
+        if isinstance(param, click.Option) and not param.hidden
     }
 
 
 def _section(context: click.Context, shared: Mapping[str, Row]) -> Iterator[str]:
     command = context.command
-    path = " ".join(reversed([each.info_name or "" for each in _lineage(context)]))
+    path = " ".join(reversed([ancestor.info_name or "" for ancestor in _lineage(context)]))
     yield f"### {path}\n"
     yield f"`{' '.join((path, *command.collect_usage_pieces(context)))}`\n"
     yield _first_paragraph(command.help or "")
@@ -73,8 +75,8 @@ def _section(context: click.Context, shared: Mapping[str, Row]) -> Iterator[str]
         yield _listed(_without_shared_text(row, shared.get(name)) for name, row in own.items())
     if others := [f"`{name}`" for name, row in options.items() if shared.get(name) == row]:
         yield f"[Also](#shared-options) {', '.join(others)}.\n"
-    for name, each in command.commands.items() if isinstance(command, click.Group) else ():
-        yield from _section(click.Context(each, context, name), shared)
+    for name, subcommand in command.commands.items() if isinstance(command, click.Group) else ():
+        yield from _section(click.Context(subcommand, context, name), shared)
 
 
 def _without_shared_text(row: Row, shared: Row | None) -> Row:

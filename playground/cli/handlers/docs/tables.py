@@ -91,8 +91,8 @@ def _form_row(described_form: Form | Question) -> tuple[str, str]:
 
 def _questions() -> str:
     """The table of questions. Those for figures are only named, because their own page defines them."""
-    figures = ", ".join(f"`{each.form}`" for each in QUESTIONS if each.name in BY_QUESTION)
-    others = language("function", (each for each in QUESTIONS if each.name not in BY_QUESTION))
+    figures = ", ".join(f"`{question.form}`" for question in QUESTIONS if question.name in BY_QUESTION)
+    others = language("function", (question for question in QUESTIONS if question.name not in BY_QUESTION))
     return f"These functions give the [metrics](figures.md) of the run so far: {figures}.\n\n{others}"
 
 
@@ -142,11 +142,11 @@ def named_clusters() -> str:
 def _rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str]]:
     kinds = get_type_hints(record, include_extras=True)
     texts = docstrings(record)
-    for each in msgspec.structs.fields(record):
-        kind = kinds[each.name]
-        default = _default(each.default, kind)
-        others = _values(ranges, each.name, kind, each.default)
-        yield f"`{each.name}`", f"{default} ({others})" if others else default, texts[each.name]
+    for field in msgspec.structs.fields(record):
+        kind = kinds[field.name]
+        default = _default(field.default, kind)
+        others = _values(ranges, field.name, kind, field.default)
+        yield f"`{field.name}`", f"{default} ({others})" if others else default, texts[field.name]
 
 
 def docstrings(record: type[Record]) -> Mapping[str, str]:
@@ -174,7 +174,7 @@ def _default(default: Any, kind: Any) -> str:
 def _values(ranges: Ranges, name: str, kind: Any, default: Any) -> str:
     """The other choices, or the bounds of the range if they are not the usual ones."""
     if get_origin(kind) is Literal:
-        return "or " + ", ".join(_default(each, kind) for each in get_args(kind) if each != default)
+        return "or " + ", ".join(_default(choice, kind) for choice in get_args(kind) if choice != default)
     if kind not in (int, float, Microseconds):
         return ""
     is_time = kind == Microseconds
@@ -220,9 +220,9 @@ def fault_kinds() -> str:
     for name in BUILT_IN:
         faults = system_of(name).fault_model.faults(service_of(name), (), ("c1",))
         own.setdefault(faults.kinds if faults is not None else (), []).append(name)
-    rows = [(f"`{each}`", KINDS[each].summary) for each in LISTED]
+    rows = [(f"`{kind}`", KINDS[kind].summary) for kind in LISTED]
     for kinds, systems in own.items():
-        rows += [(", ".join(f"`{each}`" for each in kinds), f"only for {', '.join(systems)}")] if kinds else []
+        rows += [(", ".join(f"`{kind}`" for kind in kinds), f"only for {', '.join(systems)}")] if kinds else []
     return table(("kind of fault", "effect"), rows)
 
 
@@ -250,8 +250,8 @@ def served(path: str) -> str:
 
 TABLES: Mapping[str, Callable[[], str]] = {
     "command line": lambda: command_line(table),
-    "commands": lambda: language("command", (each for each in COMMANDS if not each.form.startswith(REQUEST))),
-    "requests": lambda: language("request", (each for each in COMMANDS if each.form.startswith(REQUEST))),
+    "commands": lambda: language("command", (command for command in COMMANDS if not command.form.startswith(REQUEST))),
+    "requests": lambda: language("request", (command for command in COMMANDS if command.form.startswith(REQUEST))),
     "selectors": lambda: language("selector", SELECTORS),
     "steps": lambda: language("step", STEPS),
     "questions": _questions,
@@ -261,7 +261,9 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "terms": terms,
     "checks": checks,
     "kinds of faults": fault_kinds,
-    "profiles": lambda: table(("profile", "faults"), ((f"`{name}`", each.summary) for name, each in PROFILES.items())),
+    "profiles": lambda: table(
+        ("profile", "faults"), ((f"`{name}`", profile.summary) for name, profile in PROFILES.items())
+    ),
     "limits": limits_table,
     "Kafka requests": lambda: served("protocols.kafka.served"),
     "Kafka settings without effect": lambda: served("protocols.kafka.without_effect"),

@@ -52,7 +52,7 @@ def consistency(
 ) -> CheckResult:
     """The verdict. After the workload has ended, the latest read of each server counts as final."""
     workload = settings.workload
-    if not any(each.outcome in ("ok", "refused") for each in operations):
+    if not any(operation.outcome in ("ok", "refused") for operation in operations):
         return CheckResult(CONSISTENCY, "pass", "no request succeeded", saw_nothing=True)
     if workload == OWN:
         return _by_own_model(settings, operations, expired)
@@ -63,7 +63,7 @@ def consistency(
         return _lock(operations)
     events = [msgspec.json.decode(line) for line in write_lines(operations)]
     if workload in CONVERGENT:
-        finals = {each["node"]: each for each in events if each["type"] == "ok" and _is_late(each)}
+        finals = {event["node"]: event for event in events if event["type"] == "ok" and _is_late(event)}
         if not finals:
             return CheckResult(CONSISTENCY, "unknown", "no server responded to a final read")
         for each in finals.values():
@@ -72,7 +72,7 @@ def consistency(
         del each["key"]
     levels = settings.consistency.split("+") if workload.startswith("txn") else [None]
     try:
-        results = [check(events, workload, expired=expired, consistency=each) for each in levels]
+        results = [check(events, workload, expired=expired, consistency=level) for level in levels]
     except BadInput as error:  # Requests from the console can break a model's rules, such as that values are unique.
         return CheckResult(CONSISTENCY, "unknown", str(error))
     result = min(results, key=lambda each: WORST_FIRST.index(each.holds))
@@ -111,7 +111,7 @@ def violation(settings: MaelstromSettings, operations: Sequence[Operation]) -> F
 
 def _values_read(operations: Sequence[Operation]) -> Seen:
     """The reads of transactions that found a value. Weak isolation levels allow a server that stores nothing."""
-    done = [(each, json_of(each.result)) for each in operations if each.outcome == "ok"]
+    done = [(operation, json_of(operation.result)) for operation in operations if operation.outcome == "ok"]
     found = sum(f == "r" and value not in (None, []) for _, steps in done for f, _, value in steps)
     first_write: dict[Any, float] = {}
     for each, steps in done:
@@ -124,7 +124,7 @@ def _values_read(operations: Sequence[Operation]) -> Seen:
 
 def _writes(operations: Sequence[Operation]) -> Seen:
     """The transactions that have written. A server that aborts them all meets every isolation level."""
-    tried = [each for each in operations if any(f != "r" for f, _, _ in json_of(each.argument))]
+    tried = [operation for operation in operations if any(f != "r" for f, _, _ in json_of(operation.argument))]
     committed = sum(each.outcome == "ok" for each in tried)
     never = Remark(
         "no-write", "no transaction with a write ever succeeded", "check that the servers commit transactions"
@@ -151,14 +151,14 @@ def _is_late(event: Event) -> bool:
 def _lock(operations: Sequence[Operation]) -> CheckResult:
     """Holders follow each other in the order of their tokens, and a refusal needs a possible holder."""
     found: list[Finding] = []
-    releases = [each for each in operations if each.f == "release"]
+    releases = [operation for operation in operations if operation.f == "release"]
 
     def release_of(acquire: Operation, outcomes: tuple[str, ...]) -> Operation | None:
-        later = (each for each in releases if each.began > acquire.began and each.client == acquire.client)
+        later = (release for release in releases if release.began > acquire.began and release.client == acquire.client)
         return next((each for each in later if each.outcome in outcomes), None)
 
-    acquires = [each for each in operations if each.f == "acquire"]
-    grants = sorted((each for each in acquires if each.outcome == "ok"), key=lambda each: each.ended or 0)
+    acquires = [operation for operation in operations if operation.f == "acquire"]
+    grants = sorted((acquire for acquire in acquires if acquire.outcome == "ok"), key=lambda each: each.ended or 0)
     for one, other in pairwise(grants):
         release = release_of(one, ("ok", "info"))
         got = f"{other.client} acquired the lock"
@@ -168,8 +168,8 @@ def _lock(operations: Sequence[Operation]) -> CheckResult:
             sentence = f"{got} with token {other.result}, but token {one.result} had already been issued"
             found.append(Finding(sentence, other.ended_at, evidence=(one, other)))
     # An acquire whose outcome is unknown may take effect at any later time.
-    held = [(each.began, inf) for each in acquires if each.outcome == "info"]
-    held += [(each.began, getattr(release_of(each, ("ok",)), "ended", inf)) for each in grants]
+    held = [(acquire.began, inf) for acquire in acquires if acquire.outcome == "info"]
+    held += [(grant.began, getattr(release_of(grant, ("ok",)), "ended", inf)) for grant in grants]
     for each in acquires:
         if each.outcome == "refused" and not any(since < (each.ended or 0) and each.began < end for since, end in held):
             freed = [one for one in releases if one.outcome == "ok" and (one.ended or 0) < each.began][-1:]

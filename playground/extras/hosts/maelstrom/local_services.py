@@ -112,7 +112,9 @@ class Disk:
     """The writes of one life. It knows where journals begin and end, because the world's disk trusts its machines."""
 
     def __init__(self, saved: Saved) -> None:
-        self._bounds = {each.name: (each.first, each.first + len(each.records)) for each in saved.journals}
+        self._bounds = {
+            journal.name: (journal.first, journal.first + len(journal.records)) for journal in saved.journals
+        }
 
     def take(self, body: Raw) -> Effect:
         """Raises ValueError."""
@@ -143,6 +145,8 @@ def _raw(record: Record) -> Raw | None:
 
 def contents(saved: Saved) -> Body:
     """What is on a disk, as fields of `init`. An empty disk adds none, so that strict parsers see only Maelstrom's."""
-    cells = {each.name: _raw(each.value) for each in saved.cells}
-    journals = {each.name: {"first": each.first, "values": list(map(_raw, each.records))} for each in saved.journals}
+    cells = {cell.name: _raw(cell.value) for cell in saved.cells}
+    journals = {
+        journal.name: {"first": journal.first, "values": list(map(_raw, journal.records))} for journal in saved.journals
+    }
     return {name: found for name, found in (("saved", cells), ("journals", journals)) if found}

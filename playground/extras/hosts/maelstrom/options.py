@@ -184,7 +184,7 @@ def _with_server_latency(scenario: Scenario, text: str, is_program: bool) -> Sce
 
 def _duration(scenario: Scenario) -> int:
     """Raises BadInput if the scenario's steps do more than wait."""
-    steps = [each.step for each in scenario.lines]
+    steps = [line.step for line in scenario.lines]
     if len(steps) != 1 or not isinstance(steps[0], Wait):
         raise BadInput(f"--with time and faults need a scenario whose only step is to wait, unlike {scenario.name}")
     return steps[0].duration
@@ -207,7 +207,7 @@ def kinds_named(spec: Spec, faults: list[str]) -> tuple[str, ...]:
     """The kinds of faults that these words stand for. Raises BadInput."""
     possible = kinds_for(spec)
     words = {**FAULTS, "all": possible}
-    kinds = tuple(kind for each in faults for kind in words.get(each, (each,)))
+    kinds = tuple(kind for fault in faults for kind in words.get(fault, (fault,)))
     for kind in kinds:
         if kind not in possible:
             hint = nearest(kind, (*words, *possible)) or f"; valid faults: {', '.join((*words, *possible))}"

@@ -41,7 +41,7 @@ def servers(world: World, service: str) -> dict[str, Server]:
 def lives(world: World, service: str) -> list[Lives]:
     """The lives of all servers."""
     factories = (node.factories.get(service) for node in world.nodes.values())
-    return [each for each in factories if isinstance(each, Lives)]
+    return [factory for factory in factories if isinstance(factory, Lives)]
 
 
 def overload(world: World, service: str) -> str:
@@ -64,7 +64,7 @@ def excuse(world: World, service: str) -> str:
 def repeated_requests(world: World, service: str) -> list[str]:
     """A clause for each request that was delivered twice, in the order of the nodes."""
     machines = (world.machine(name, service) for name in world.names)
-    clients = (getattr(getattr(each, "client", each), "lives", None) for each in machines)
+    clients = (getattr(getattr(machine, "client", machine), "lives", None) for machine in machines)
     everyone: list[Lives | ClientLives] = [*lives(world, service), *(e for e in clients if isinstance(e, ClientLives))]
     return [clause for each in everyone for clause in each.delivery.repeated]
 
@@ -133,7 +133,7 @@ class Ledger:
 
 def staleness(operations: tuple[Operation, ...]) -> list[int]:
     """For each value added to a set: the time from its request to that of the last read without it (us), ascending."""
-    done = [each for each in operations if each.outcome == "ok"]
+    done = [operation for operation in operations if operation.outcome == "ok"]
     added = {encode(json_of(each.argument)): each.invoked_at or 0 for each in done if each.f != "read"}
     missed = dict(added)
     for read in (each for each in done if each.f == "read"):

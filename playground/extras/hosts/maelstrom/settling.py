@@ -80,7 +80,7 @@ def _lasting(world: World, service: str) -> int:
 def _own_clients(spec: Spec, service: str) -> dict[str, str]:
     """By server: the first client that stays with it."""
     nodes = spec.members(service)
-    settings = next(each for each in spec.services if each.name == service)
+    settings = next(service_spec for service_spec in spec.services if service_spec.name == service)
     pairs = zip(nodes, spec.clients, strict=False)
     return {
         node: client
@@ -138,7 +138,7 @@ class Settling:
         settings = self._ledger.settings
         timeout = lives(world, self._service)[0].setup.client.timeout
         for missing in self._wait(timeout if settings.availability else GRACE, "requests were still in progress"):
-            if not any(getattr(world.view(each, self._service), "outstanding", 0) for each in clients):
+            if not any(getattr(world.view(client, self._service), "outstanding", 0) for client in clients):
                 break
             yield missing
         if workload in (*CONVERGENT, "kafka"):
@@ -163,7 +163,7 @@ class Settling:
         elif workload == "kafka":
             yield from self._read_logs()
         elif workload == "lin-kv":
-            for key in list(dict.fromkeys(each.key for each in self._ledger.operations))[:MOST_KEYS] or [0]:
+            for key in list(dict.fromkeys(operation.key for operation in self._ledger.operations))[:MOST_KEYS] or [0]:
                 yield from self._probe(("read", key))
         elif workload == "lock" and settings.node:  # A lock may refuse a release by a client that does not hold it.
             yield from self._demand(Demand("acquire"), 'no "acquire" had been granted')
@@ -182,7 +182,7 @@ class Settling:
             while (outcome := self._session.outcome(each)) is None:
                 yield missing
             outcomes.append(outcome)
-        return [each for each in outcomes if _is_success(each)]
+        return [outcome for outcome in outcomes if _is_success(outcome)]
 
     def _send(self, verb: str, node: str, words: Words, client: str | None = None) -> int:
         """Returns the request's id."""

@@ -16,7 +16,7 @@ Settings = TypeVar("Settings", bound=Record)
 
 def hosted(spec: Spec) -> ServiceSpec:
     """The first service of this system. Raises BadInput if there is none."""
-    found = next((each for each in spec.services if each.kind == NAME), None)
+    found = next((service for service in spec.services if service.kind == NAME), None)
     if found is None:
         raise BadInput(f'running your own code requires a service of kind {NAME}, as in the scenario "{NAME}-echo"')
     return found
@@ -32,7 +32,9 @@ def with_settings(spec: Spec, **settings: Any) -> Spec:
     """The cluster with other settings for that service."""
     service = hosted(spec)
     own = replace(service, settings=replace(service.settings, **settings))
-    return replace(spec, services=tuple(own if each is service else each for each in spec.services))
+    return replace(
+        spec, services=tuple(own if service_spec is service else service_spec for service_spec in spec.services)
+    )
 
 
 def with_clients(service: ServiceSpec, server: str, duplicates: str) -> ServiceSpec:

@@ -81,7 +81,7 @@ class MaelstromLog(ServiceNotes):
     notes: ClassVar = {DIES: Sort.DOWN, LEADS: Sort.LEADER, RESIGNS: Sort.ELECTION}
 
     def sort_of(self, turn: Turn) -> Sort:
-        return Sort.CLIENT if any(type(each) is Answer for each in turn.effects) else Sort.NOTE
+        return Sort.CLIENT if any(type(effect) is Answer for effect in turn.effects) else Sort.NOTE
 
     def waits(self, turn: Turn, timer: SetTimer) -> None:
         """The names of a guest's timers say nothing about its role."""
@@ -128,8 +128,8 @@ class MaelstromCode(UserCode):
 
     def connect(self, world: World, service: ServiceSpec, spec: Spec) -> None:
         """Let all share what they have in common. A workload's factory has its client's as its first argument."""
-        factories = (world.node(each).factories[service.name] for each in spec.clients)
-        inner = (each.args[0] if isinstance(each, partial) and each.args else each for each in factories)
+        factories = (world.node(client).factories[service.name] for client in spec.clients)
+        inner = (factory.args[0] if isinstance(factory, partial) and factory.args else factory for factory in factories)
         clients = [each for each in inner if isinstance(each, ClientLives)]
         for each in clients:
             each.keys = clients[0].keys

@@ -70,13 +70,19 @@ def complete(table: Table, service: ServiceSpec, spec: Spec) -> Spec:
                 f'each "typed" entry must be a node and a line, like "{spec.nodes[0]}: set x 1", not "{brief(each)}"'
             )
             raise table.table(service.name).wrong("typed", sentence)
-    running = [each for each in spec.clients if getattr(service.client_settings(each), "program", "")]
-    if set(running) <= set(spec.gateways) or not any(system_of(each.kind).adapter for each in spec.services):
+    running = [client for client in spec.clients if getattr(service.client_settings(client), "program", "")]
+    if set(running) <= set(spec.gateways) or not any(
+        system_of(service_spec.kind).adapter for service_spec in spec.services
+    ):
         return spec
     if spec.clients[0] in running:
         spec = _with_admin(spec)
-    gateways = tuple(each for each in spec.clients if each in (*running, *spec.gateways))
-    return replace(spec, gateways=gateways, services=tuple(_for_real_clients(table, each) for each in spec.services))
+    gateways = tuple(client for client in spec.clients if client in (*running, *spec.gateways))
+    return replace(
+        spec,
+        gateways=gateways,
+        services=tuple(_for_real_clients(table, service_spec) for service_spec in spec.services),
+    )
 
 
 def _alias(text: str) -> tuple[str, str]:
@@ -88,10 +94,10 @@ def _with_admin(spec: Spec) -> Spec:
     """The first client carries out the scenario's commands, which a gateway cannot. So a new one takes that place."""
     name = next(each for number in range(1_000) if (each := f"{ADMIN}{number or ''}") not in spec.nodes + spec.clients)
     services = [
-        replace(each, special=(ClientSpec(name, replace(each.client, program="")), *each.special))
-        if isinstance(each.client, ClientSettings) and each.client.program
-        else each
-        for each in spec.services
+        replace(service, special=(ClientSpec(name, replace(service.client, program="")), *service.special))
+        if isinstance(service.client, ClientSettings) and service.client.program
+        else service
+        for service in spec.services
     ]
     return replace(spec, clients=(name, *spec.clients), services=tuple(services))
 
@@ -120,7 +126,7 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
         served={answering: name for port, (name, _) in ports.items() for answering in (port, *ALSO_AT.get(port, ()))},
         servers=spec.nodes,
         libraries=_libraries(service) if launch.arguments else (),
-        clients=tuple(each for service in spec.services for each in system_of(service.kind).client_libraries),
+        clients=tuple(library for service in spec.services for library in system_of(service.kind).client_libraries),
         command=_command(launch.arguments[0]) if launch.arguments else None,
         start=settings.start + launch.start + (_turn_of(launch.node, spec) if settings.one_host else 0),
         restart=settings.restart,
@@ -161,7 +167,7 @@ def _variables(node: str, spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> 
     """The addresses have the names that `playground serve` gives them."""
     found = {"PLAYGROUND_SIMULATED": "1", "PLAYGROUND_NODE": node, "PLAYGROUND_NODES": ",".join(spec.nodes)}
     for port, (service, adapter) in ports.items():
-        hosts = [f"{each}:{port}" for each in spec.nodes]
+        hosts = [f"{host}:{port}" for host in spec.nodes]
         found = adapter.environment(hosts) | found
         found[f"PLAYGROUND_{service.upper()}_HOSTS"] = ",".join(hosts)
     return [f"{name}={value}" for name, value in found.items()]
@@ -173,7 +179,7 @@ def _libraries(service: ServiceSpec) -> tuple[str, ...]:
     modules = [words[1] if words[0] == "-m" else words[0] for words in lines if is_module_or_command(words[0])]
     imported = (name for each in dict.fromkeys(scripts(service)) for name in libraries_of(str(each)))
     ours = [CURL_MODULE] if CURL in modules else []
-    return with_later_imports({*imported, *ours, *(each for each in modules if each in HARMLESS)})
+    return with_later_imports({*imported, *ours, *(module for module in modules if module in HARMLESS)})
 
 
 def _command(word: str) -> tuple[str, str, str] | None:

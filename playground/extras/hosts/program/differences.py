@@ -101,4 +101,4 @@ COLUMNS = ("in the simulation", "why")
 
 def rows() -> Iterator[tuple[str, str]]:
     """For the reference."""
-    return ((each.what, each.why) for each in DIFFERENCES)
+    return ((difference.what, difference.why) for difference in DIFFERENCES)

@@ -112,7 +112,7 @@ def _compacted(files: Files) -> list[Change]:
     named = [file for file in dict.fromkeys(files.names.values()) if file > 0]
     contents = (each for file in named for each in (Wrote(file, 0, bytes(files.contents[file])), Flushed(file)))
     subjects = (path if file == FOLDER else file for path, file in files.names.items())
-    inodes = (files.inodes[each] for each in subjects if each in files.inodes)
+    inodes = (files.inodes[subject] for subject in subjects if subject in files.inodes)
     return [*contents, *inodes, Renamed(tuple(files.names.items()))] if files.names else []
 
 

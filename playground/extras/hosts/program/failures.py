@@ -45,7 +45,7 @@ def place(frames: Iterable[Frame]) -> str:
 
     A library's thread has no such frame, so for that it is the innermost one of the library.
     """
-    outside = [each for each in frames if not is_ours(each[0])]
+    outside = [frame for frame in frames if not is_ours(frame[0])]
     if own := [each for each in outside if is_own(each[0])]:
         return f" ({os.path.basename(own[-1][0])}, line {own[-1][1]})"
     if installed := [each for each in outside if is_installed(each[0])] or outside:

@@ -462,7 +462,7 @@ class ProgramMachine(WallClock):
         if not hasattr(self, "_network"):  # Another service of the node is booting first.
             return ProgramView()
         transport = self._network.transport
-        ports = (*(f"tcp/{each}" for each in transport.backlogs), *(f"udp/{each}" for each in transport.mailboxes))
+        ports = (*(f"tcp/{port}" for port in transport.backlogs), *(f"udp/{port}" for port in transport.mailboxes))
         if not launch.arguments:
             return ProgramView(self._role, self._network.count, ports)
         crashes = self.activity.crashes

@@ -139,7 +139,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
         settings = replace(settings, on=tuple(_exception(table, each, nodes) for each in settings.on))
     settings = replace(settings, program=_located(table, "program", settings.program))
     lines = (settings.program, *(each.partition(": ")[2] for each in getattr(settings, "on", ())))
-    if table.source and any(is_module_or_command(start_line(each).words[0]) for each in lines if each):
+    if table.source and any(is_module_or_command(start_line(line).words[0]) for line in lines if line):
         beside = Path(table.where).parent / settings.path
         settings = replace(settings, path=beside.as_posix() if beside.is_dir() else settings.path)
     return settings
@@ -273,8 +273,8 @@ def scripts(service: ServiceSpec) -> Iterator[Path]:
     for words, path in ((start_line(line).words, path) for line, path in _lines(service)):
         if words and is_module_or_command(words[0]):
             names = (each.partition(":")[0] for each in words[1:])
-            bases = [Path(path, *each.split(".")) for each in names if MODULE.fullmatch(each)]
-            found = (file for each in bases for file in (each.with_suffix(".py"), each / "__main__.py"))
+            bases = [Path(path, *name.split(".")) for name in names if MODULE.fullmatch(name)]
+            found = (file for base in bases for file in (base.with_suffix(".py"), base / "__main__.py"))
             yield from filter(Path.is_file, found)
         elif words:
             yield Path(words[0].partition("::")[0])

@@ -25,8 +25,8 @@ S = TypeVar("S")
 def fingerprint(service: ServiceSpec) -> tuple[dict[str, str], dict[str, str]]:
     """A hash of each of the program's files, and the version of each library that it needs."""
     sources = own_sources(scripts(service))
-    hashes = {portable_line(each.path.as_posix(), is_path=True): _hash(each.content) for each in sources}
-    modules = {name for each in sources for name in each.libraries}
+    hashes = {portable_line(source.path.as_posix(), is_path=True): _hash(source.content) for source in sources}
+    modules = {name for source in sources for name in source.libraries}
     modules |= {word for line in programs(service) for word in start_line(line).words[:2]}
     by_module = metadata.packages_distributions()
     wanted = [name for module in sorted(modules) for name in by_module.get(module.partition(".")[0], ())]

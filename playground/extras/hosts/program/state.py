@@ -47,8 +47,8 @@ class ProgramState(ServiceState):
     def programs(self) -> dict[str, str]:
         """The role of each node that has a program."""
         spec = self.timeline.spec
-        on_servers = [each for each in self.servers.names if self.settings.words(each)]
-        on_clients = [each for each in self.servers.clients if getattr(spec.client_settings(each), "program", "")]
+        on_servers = [server for server in self.servers.names if self.settings.words(server)]
+        on_clients = [client for client in self.servers.clients if getattr(spec.client_settings(client), "program", "")]
         return {node: self.field(node, "role") for node in (*on_servers, *on_clients)}
 
     @cached_property
@@ -89,7 +89,7 @@ class ProgramState(ServiceState):
         return replace(status, sentence=f"{node} has said that it leads term {brief(term, 12)}{rest}")
 
     def _is_connected(self, node: str) -> bool:
-        others = [each for each in self.servers.names if self.servers.runs(each)]
+        others = [server for server in self.servers.names if self.servers.runs(server)]
         return not others or bool(self.servers.reached(node, others))
 
 

@@ -98,9 +98,9 @@ class Switchboard:
         self._world = world
         self._clients = spec.clients
         self._first_servers = spec.nodes
-        self._kinds = {each.name: each.kind for each in spec.services}
+        self._kinds = {service.name: service.kind for service in spec.services}
         self._ports = {name: port for port, (name, _) in served(spec).items()}
-        routed = (each for each in spec.services if each.name in self._ports and _adapter(each.kind).route)
+        routed = (service for service in spec.services if service.name in self._ports and _adapter(service.kind).route)
         self.needs_every_server = any(system_of(each.kind).fault_model.budget(each.settings) == 0 for each in routed)
         """Whether the one address of a service leads nowhere while a server is dead."""
         self._wires: dict[int, Wire] = {}
@@ -258,7 +258,7 @@ class Switchboard:
         """The program learns their names before a reply can mention them."""
         names = self._world.names
         service = wire.dial.service
-        found = addresses((each for each in names if each not in self._clients), ())
+        found = addresses((server for server in names if server not in self._clients), ())
         for each in names[wire.known_nodes :]:
             self._tell(wire.client, wire.dial.caller, ServerAdded(each, found[each]))
             self._tell(wire.client, service, SocketListens(each, self._ports[service]))

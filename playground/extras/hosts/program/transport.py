@@ -244,7 +244,10 @@ class Transport:
     @property
     def retry_at(self) -> int | None:
         """When `check_timeouts` has something to do."""
-        return min((each.retry_at for each in self.connections.values() if each.retry_at is not None), default=None)
+        return min(
+            (connection.retry_at for connection in self.connections.values() if connection.retry_at is not None),
+            default=None,
+        )
 
     def connect(self, port: int, peer: Endpoint) -> Connection:
         """Begin to open a connection."""

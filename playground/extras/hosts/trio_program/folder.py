@@ -37,7 +37,7 @@ class Folder:
         """The writes that bring the disk up to date."""
         paths = (each for each in sorted(self.path.rglob("*")) if each.is_file())
         before = self._files
-        self._files = {f"/{each.relative_to(self.path).as_posix()}": File(each.read_bytes()) for each in paths}
+        self._files = {f"/{file.relative_to(self.path).as_posix()}": File(file.read_bytes()) for file in paths}
         saves = (Save(name, file) for name, file in self._files.items() if before.get(name) != file)
         return [*saves, *(Erase(name) for name in before if name not in self._files)]
 

@@ -114,7 +114,7 @@ class Computer:
         if self._program is not None:
             effects += self._run(self._program, now + wall_offset)
         effects += transport.output(self._now)
-        self._outcomes.update(type(each.result) for each in effects if type(each) is Answer)
+        self._outcomes.update(type(effect.result) for effect in effects if type(effect) is Answer)
         return [*effects, *self._set(RETRANSMIT, transport.retry_at)]
 
     def _take(self, event: Event) -> list[Effect]:
@@ -145,7 +145,7 @@ class Computer:
             effects += self.interface.transport.output(self._now)  # This makes room for a task that is sending.
             if not process.can_continue:
                 break
-        answered = [each.request_id for each in effects if type(each) is Answer]
+        answered = [effect.request_id for effect in effects if type(effect) is Answer]
         self._asked = [each for each in self._asked if each not in answered]
         while process.has_ended and self._asked:
             effects.append(Answer(self._asked.pop(0), Unknown("the program has ended")))
@@ -164,7 +164,7 @@ class Computer:
     def view(self) -> ProgramView:
         transport = self.interface.transport
         program = self._program
-        ports = (*(f"tcp/{each}" for each in transport.backlogs), *(f"udp/{each}" for each in transport.mailboxes))
+        ports = (*(f"tcp/{port}" for port in transport.backlogs), *(f"udp/{port}" for port in transport.mailboxes))
         if program is None:
             return ProgramView("idle", len(transport.connections), ports)
         role = "failed" if program.failure else "ended" if program.process.has_ended else "running"

@@ -38,9 +38,9 @@ class Program:
         """What has ended it, if that was an exception or an exit code other than 0."""
         self._script = arguments[0]
         self._patience = patience
-        self._folder = Folder(saved) if any(FOLDER in each for each in arguments) else None
+        self._folder = Folder(saved) if any(FOLDER in argument for argument in arguments) else None
         if self._folder is not None:
-            arguments = [each.replace(FOLDER, str(self._folder.path)) for each in arguments]
+            arguments = [argument.replace(FOLDER, str(self._folder.path)) for argument in arguments]
         self._surroundings = Surroundings(self.process, arguments, seed)
         self._answers: list[Answer] = []
 
@@ -93,7 +93,7 @@ class Program:
     def _place(self, frames: Iterable[tuple[FrameType, int]]) -> str:
         """The last of the frames that is in the program's own code."""
         beside = self._surroundings.beside
-        own = [each for each in frames if str(each[0].f_globals.get("__name__")).partition(".")[0] in beside]
+        own = [entry for entry in frames if str(entry[0].f_globals.get("__name__")).partition(".")[0] in beside]
         return f" ({Path(own[-1][0].f_code.co_filename).name}, line {own[-1][1]})" if own else ""
 
     def has(self, command: type[Record]) -> bool:

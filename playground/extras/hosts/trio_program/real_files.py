@@ -42,11 +42,11 @@ class ProcessWithFolder(Process):
         return super().__getstate__() | {"_folder": None}
 
     def start(self, launch: Launch) -> fresh.Child:
-        if not any(FOLDER in each for each in launch.arguments):
+        if not any(FOLDER in argument for argument in launch.arguments):
             return super().start(launch)
         self._folder = folder = Folder(self._saved)
         weakref.finalize(self, folder.remove)
-        arguments = tuple(each.replace(FOLDER, str(folder.path)) for each in launch.arguments)
+        arguments = tuple(argument.replace(FOLDER, str(folder.path)) for argument in launch.arguments)
         child = super().start(launch._replace(arguments=arguments))
         folder.changes()  # The disk already has what a copy has just written again.
         return child
@@ -64,7 +64,7 @@ class ProcessWithFolder(Process):
 
 class MachineWithFolder(ProgramMachine):
     def _boot(self, saved: Saved, now: int) -> None:
-        self._cells = {each.name: each for each in saved.cells}
+        self._cells = {cell.name: cell for cell in saved.cells}
         super()._boot(saved, now)
 
     def _new_process(self, seed: str) -> Process:
@@ -122,9 +122,9 @@ def _imported_names(nodes: list[ast.AST]) -> dict[str, str]:
     found: dict[str, str] = {}
     for node in nodes:
         if isinstance(node, ast.Import):
-            found |= {each.asname: each.name for each in node.names if each.asname}
+            found |= {alias.asname: alias.name for alias in node.names if alias.asname}
         elif isinstance(node, ast.ImportFrom):
-            found |= {each.asname or each.name: f"{node.module}.{each.name}" for each in node.names}
+            found |= {alias.asname or alias.name: f"{node.module}.{alias.name}" for alias in node.names}
     return found
 
 

@@ -66,7 +66,9 @@ class TrioCode(program.ProgramCode):
             return spec
         warn(f'{cause} with runtime = "shared"; what a subprocess or a thread does may differ from run to run')
         shared = replace(service, settings=replace(service.settings, runtime="shared"))
-        return replace(spec, services=tuple(shared if each is service else each for each in spec.services))
+        return replace(
+            spec, services=tuple(shared if candidate is service else candidate for candidate in spec.services)
+        )
 
 
 SYSTEM = replace(program.SYSTEM, name="trio_program", machines=TrioMachines(), user_code=TrioCode())

@@ -165,11 +165,13 @@ class KafkaGateway(Gateway[KafkaConnection]):
         return self.operations.first_batches
 
     def view(self) -> BrokerClientView:
-        calls = (each.exchange.call for each in self.connections.values() if each.exchange is not None)
+        calls = (
+            connection.exchange.call for connection in self.connections.values() if connection.exchange is not None
+        )
         operations = self.operations
         return BrokerClientView(
             name=self.name, client_id=self.name, producer_id=-1, producer_epoch=-1, transaction="", buffered=0,
-            in_flight=sum(isinstance(each, data.Produce) for each in calls), group="", member_id="", generation=-1,
+            in_flight=sum(isinstance(call, data.Produce) for call in calls), group="", member_id="", generation=-1,
             consumer_state="", consumed=(), produced_records=operations.produced, consumed_records=operations.consumed,
             done=operations.done, failed=operations.failed, unknown=operations.unknown,
         )  # fmt: skip
@@ -222,7 +224,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
         messages = call.ask()
         self._report()
         if isinstance(call, data.Produce) and call.body.acks == 0:
-            self.effects += [Send(connection.server, _addressed(each, call, UNANSWERED)) for each in messages]
+            self.effects += [Send(connection.server, _addressed(message, call, UNANSWERED)) for message in messages]
             call.answer(())
             self._report()
             return
@@ -393,7 +395,7 @@ SETTINGS = {
 }
 """The timeouts are Kafka's own limits, because real clients do not divide theirs by ten."""
 
-_NAMED = {each.__name__: each for each in CALLS.values()}
+_NAMED = {call_type.__name__: call_type for call_type in CALLS.values()}
 VOCABULARY = Vocabulary(
     _NAMED,
     faults.ERRORS,

@@ -287,7 +287,7 @@ def _compacted(batch: ExternalBatch) -> bytes:
 
 def _simulated(batch: RecordBatch) -> bytes:
     """A transaction marker, or the records of a simulated client or a coordinator."""
-    times = [max(0, each.timestamp // MS) for each in batch.records]
+    times = [max(0, record.timestamp // MS) for record in batch.records]
     first = min(times, default=-1)
     last = max(times, default=-1)
     if batch.control:

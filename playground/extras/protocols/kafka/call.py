@@ -130,7 +130,11 @@ class Context(NamedTuple):
     def authorized(self, resource: str, is_asked: bool = True) -> Fields:
         """The field that says what the client may do with a topic, a group or the cluster, which is everything."""
         name, operations = AUTHORIZED[resource]
-        return {name: sum(1 << each for each in operations)} if is_asked and self.edition.tells_operations else {}
+        return (
+            {name: sum(1 << operation for operation in operations)}
+            if is_asked and self.edition.tells_operations
+            else {}
+        )
 
     def address(self, broker: str) -> Fields:
         """Where this client finds a broker."""

@@ -60,12 +60,12 @@ class ElectLeaders(Administration):
         return self.look_up() if self.body.topic_partitions is None else self._elections()
 
     def decide(self, cluster: DescribeClusterResponse) -> Sequence[Request]:
-        self.partitions = tuple(each.partition for topic in cluster.topics for each in topic.partitions)
+        self.partitions = tuple(metadata.partition for topic in cluster.topics for metadata in topic.partitions)
         return self._elections()
 
     def _elections(self) -> list[Request]:
         is_unclean = self.body.election_type == UNCLEAN
-        return [messages.ElectLeadersRequest(*BLANK, each, is_unclean) for each in self.partitions]
+        return [messages.ElectLeadersRequest(*BLANK, partition, is_unclean) for partition in self.partitions]
 
     def answer(self, responses: Sequence[Response]) -> Fields:
         if self.body.election_type not in (PREFERRED, UNCLEAN):
@@ -87,15 +87,20 @@ class AlterPartitionReassignments(Administration):
     def ask(self) -> Sequence[Request | Response]:
         self.moves = by_partition(self.body.topics, *USUAL)
         self.may_resize = getattr(self.body, "allow_replication_factor_change", True)
-        has_rates = any(FOLLOWER_RATE in each for each in self.context.memory.broker_settings.values())
+        has_rates = any(FOLLOWER_RATE in settings for settings in self.context.memory.broker_settings.values())
         if self.moves and (has_rates or self.context.edition.shares_broker_settings or not self.may_resize):
             return self.look_up()
         return self.decide(DescribeClusterResponse(*BLANK))
 
     def decide(self, cluster: DescribeClusterResponse) -> Sequence[Request | Response]:
-        sizes = {each.partition: len(each.replicas) for topic in cluster.topics for each in topic.partitions}
+        sizes = {
+            metadata.partition: len(metadata.replicas) for topic in cluster.topics for metadata in topic.partitions
+        }
         sizes |= {each.partition: len(each.replicas) - len(each.removing) for each in cluster.moving}
-        return [self._move(cluster, each, self.moves[each].replicas, sizes.get(each)) for each in self.moves]
+        return [
+            self._move(cluster, partition, self.moves[partition].replicas, sizes.get(partition))
+            for partition in self.moves
+        ]
 
     def _move(
         self, cluster: DescribeClusterResponse, partition: TopicPartition, replicas: list[int] | None, size: int | None

@@ -47,7 +47,7 @@ OF_GROUPS = ("consumer.heartbeat.interval.ms", "consumer.session.timeout.ms")
 
 def is_broker(context: Context, cluster: DescribeClusterResponse, name: str) -> bool:
     """Whether the name of a resource is the id of a running broker, or stands for all brokers."""
-    running = (each for each in cluster.brokers if each in context.brokers.ports)
+    running = (broker for broker in cluster.brokers if broker in context.brokers.ports)
     return name == ALL_BROKERS or name in (str(context.brokers.id_of(each)) for each in running)
 
 
@@ -66,8 +66,10 @@ class DescribeConfigs(Inquiry):
         return [DescribeSettingsRequest(*BLANK)]
 
     def answer(self, responses: Sequence[DescribeClusterResponse]) -> Fields:
-        resources = {(each.resource_type, each.resource_name): each for each in self.body.resources}
-        return {"results": [{**vars(each), **self._result(responses[0], each)} for each in resources.values()]}
+        resources = {(resource.resource_type, resource.resource_name): resource for resource in self.body.resources}
+        return {
+            "results": [{**vars(resource), **self._result(responses[0], resource)} for resource in resources.values()]
+        }
 
     def _result(self, cluster: DescribeClusterResponse, resource: SimpleNamespace) -> Fields:
         name = resource.resource_name
@@ -83,7 +85,7 @@ class DescribeConfigs(Inquiry):
         else:
             return outcome(Response(*BLANK, Error.INVALID_REQUEST, "only topics and running brokers have settings"))
         hidden: Fields = {} if self.body.include_synonyms else {"synonyms": ()}
-        return {"configs": [{**each, **hidden} for each in entries if not wanted or each["name"] in wanted]}
+        return {"configs": [{**config, **hidden} for config in entries if not wanted or config["name"] in wanted]}
 
     def entries(self, cluster: DescribeClusterResponse, kind: int, name: str) -> list[Fields] | None:
         """The settings of something other than a topic; None if it has none."""
@@ -91,7 +93,7 @@ class DescribeConfigs(Inquiry):
             return broker_settings.described(self.context, cluster, name)
         if kind == GROUP and name:
             texts = broker_settings.simulated(cluster, "")
-            return [entry(each, {BY_DEFAULT: texts[f"group.{each}"]}, read_only=True) for each in OF_GROUPS]
+            return [entry(setting, {BY_DEFAULT: texts[f"group.{setting}"]}, read_only=True) for setting in OF_GROUPS]
         return None
 
 
@@ -105,11 +107,11 @@ class IncrementalAlterConfigs(Administration):
         return self.look_up() if limited(self.body.resources) else ()
 
     def decide(self, cluster: DescribeClusterResponse) -> Sequence[Request | Response]:
-        return [self._alteration(cluster, each) for each in self.body.resources]
+        return [self._alteration(cluster, resource) for resource in self.body.resources]
 
     def _alteration(self, cluster: DescribeClusterResponse, resource: SimpleNamespace) -> Request | Response:
         topic = resource.resource_name
-        names = [each.name for each in resource.configs]
+        names = [config.name for config in resource.configs]
         if resource.resource_type != TOPIC:
             return self.alter_broker(cluster, resource)
         if len(dict.fromkeys(names)) < len(names):
@@ -148,17 +150,17 @@ class IncrementalAlterConfigs(Administration):
 
     def broker_values(self, configs: list[SimpleNamespace], before: Mapping[str, str]) -> dict[str, str | None]:
         """As `values`, for a broker."""
-        if any(each.config_operation not in (SET, DELETE) for each in configs):
+        if any(config.config_operation not in (SET, DELETE) for config in configs):
             raise ValueError("the settings of a broker can only be set or deleted")
-        return {each.name: (each.value or "") if each.config_operation == SET else None for each in configs}
+        return {config.name: (config.value or "") if config.config_operation == SET else None for config in configs}
 
     def values(self, configs: list[SimpleNamespace], before: Mapping[str, str]) -> dict[str, str | None]:
         """The new value of each setting that changes; None for its default. Raises ValueError."""
-        return {each.name: _changed(each, before) for each in configs}
+        return {config.name: _changed(config, before) for config in configs}
 
     def answer(self, responses: Sequence[Response]) -> Fields:
         results = zip(self.body.resources, responses, strict=True)
-        return {"responses": [{**vars(resource), **outcome(each)} for resource, each in results]}
+        return {"responses": [{**vars(resource), **outcome(response)} for resource, response in results]}
 
 
 def _changed(change: SimpleNamespace, before: Mapping[str, str]) -> str | None:
@@ -183,7 +185,7 @@ class AlterConfigs(IncrementalAlterConfigs):
     versions = (0, 2)
 
     def values(self, configs: list[SimpleNamespace], before: Mapping[str, str]) -> dict[str, str | None]:
-        return dict.fromkeys(before) | {each.name: each.value for each in configs}
+        return dict.fromkeys(before) | {config.name: config.value for config in configs}
 
     broker_values = values
 

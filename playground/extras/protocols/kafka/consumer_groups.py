@@ -78,7 +78,7 @@ def _empty_field(body: SimpleNamespace) -> str:
 
 def _owned(topics: list[SimpleNamespace]) -> Owned:
     """An id that the client has invented becomes one that no topic has."""
-    ids = ((topic_id_of(each.topic_id), each.partitions) for each in topics)
+    ids = ((topic_id_of(topic.topic_id), topic.partitions) for topic in topics)
     return tuple((it if 0 < it < LAST_TOPIC_ID else NO_TOPIC_ID, number) for it, numbers in ids for number in numbers)
 
 
@@ -100,11 +100,13 @@ class ConsumerGroupDescribe(Call[messages.DescribeGroupsResponse]):
     def ask(self) -> Sequence[Request | messages.DescribeGroupsResponse]:
         self.groups = tuple(dict.fromkeys(self.body.group_ids))
         invalid = messages.DescribeGroupsResponse(*BLANK, Error.INVALID_GROUP_ID)
-        return [messages.DescribeGroupsRequest(*BLANK, group_name(each)) if each else invalid for each in self.groups]
+        return [
+            messages.DescribeGroupsRequest(*BLANK, group_name(group)) if group else invalid for group in self.groups
+        ]
 
     def answer(self, responses: Sequence[messages.DescribeGroupsResponse]) -> Fields:
         results = zip(self.groups, responses, strict=True)
-        return {"groups": [{"group_id": name, **self._group(name, each)} for name, each in results]}
+        return {"groups": [{"group_id": name, **self._group(name, response)} for name, response in results]}
 
     def _group(self, name: str, response: messages.DescribeGroupsResponse) -> Fields:
         if response.error is not Error.NONE:
@@ -118,7 +120,7 @@ class ConsumerGroupDescribe(Call[messages.DescribeGroupsResponse]):
             "group_epoch": response.found.epoch,
             "assignment_epoch": response.found.assignment_epoch,
             "assignor_name": response.found.assignor,
-            "members": [_described(each) for each in response.found.members],
+            "members": [_described(member) for member in response.found.members],
             **self.context.authorized("group", self.body.include_authorized_operations),
         }
 

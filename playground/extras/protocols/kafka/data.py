@@ -89,8 +89,10 @@ class Produce(Call[ProduceResponse]):
                 self.answers[partition] = PartitionProduceResponse(partition, Error.NONE)
             except BadBatch as bad:
                 self.answers[partition] = PartitionProduceResponse(partition, bad.error)
-        self.sent = {each.partition: context.operations.attempt(context.client_id, each, body.acks) for each in batches}
-        self.is_repeatable = all(each.batch.producer_id >= 0 for each in batches)
+        self.sent = {
+            batch.partition: context.operations.attempt(context.client_id, batch, body.acks) for batch in batches
+        }
+        self.is_repeatable = all(entry.batch.producer_id >= 0 for entry in batches)
         self.longest_wait = microseconds(body.timeout)
         name = body.transactional_id or ""
         date = context.date if self.tells_date else 0
@@ -125,10 +127,10 @@ class Produce(Call[ProduceResponse]):
         return why_not_added(self.context, producer, knows_abortable=self.version >= 11)
 
     def own_errors(self) -> Iterable[Error]:
-        return (each.error for each in self.answers.values())
+        return (response.error for response in self.answers.values())
 
     def answer(self, responses: Sequence[ProduceResponse]) -> Fields:
-        self.answers |= {each.partition: each for response in responses for each in response.partitions}
+        self.answers |= {result.partition: result for response in responses for result in response.partitions}
         for partition, sending in self.sent.items():
             self.context.operations.answered(sending, self.answers[partition])
         self._follow_sequences()
@@ -143,7 +145,7 @@ class Produce(Call[ProduceResponse]):
             }
             for partition, each in self.answers.items()
         }
-        leaders = self.context.addresses([each.leader for each in self.answers.values() if each.error in MOVED])
+        leaders = self.context.addresses([result.leader for result in self.answers.values() if result.error in MOVED])
         return {"responses": by_topic(found, "name", "partition_responses", "index"), "node_endpoints": leaders}
 
     def _follow_sequences(self) -> None:
@@ -224,17 +226,17 @@ class Fetch(Call[FetchResponse]):
                 self.body.topics.append(topic)
             else:
                 refusal = {"error_code": Error.UNKNOWN_TOPIC_ID, "high_watermark": -1, "records": b""}
-                partitions = [{"partition_index": each.partition, **refusal} for each in topic.partitions]
+                partitions = [{"partition_index": entry.partition, **refusal} for entry in topic.partitions]
                 self.unknown.append({"topic_id": topic.topic_id, "partitions": partitions})
 
     def answer(self, responses: Sequence[FetchResponse]) -> Fields:
         (response,) = responses
         self.context.operations.fetched(self.context.client_id, self.request, response)
-        found = {each.partition: self._partition(each) for each in response.partitions}
+        found = {result.partition: self._partition(result) for result in response.partitions}
         topics = by_topic(found, "topic", "partitions", "partition_index")
         if self.topic_ids:
-            topics = [{**each, "topic_id": uuid_of(self.topic_ids[each["topic"]])} for each in topics]
-        leaders = self.context.addresses([each.leader for each in response.partitions if each.error in MOVED])
+            topics = [{**topic, "topic_id": uuid_of(self.topic_ids[topic["topic"]])} for topic in topics]
+        leaders = self.context.addresses([result.leader for result in response.partitions if result.error in MOVED])
         return {"error_code": response.error, "responses": topics + self.unknown, "node_endpoints": leaders}
 
     def _partition(self, fetched: FetchedPartition) -> Fields:
@@ -279,7 +281,9 @@ class ListOffsets(Call[ListOffsetsResponse]):
         return ExternalOffsetAsked(partition, time, asked.current_leader_epoch)
 
     def answer(self, responses: Sequence[ListOffsetsResponse]) -> Fields:
-        return {"topics": by_topic({each.partition: self._listed(each) for each in responses[0].partitions}, *USUAL)}
+        return {
+            "topics": by_topic({result.partition: self._listed(result) for result in responses[0].partitions}, *USUAL)
+        }
 
     def _listed(self, listed: OffsetListed) -> Fields:
         time = self.asked[listed.partition].timestamp
@@ -311,8 +315,12 @@ class OffsetForLeaderEpoch(Call[OffsetForLeaderEpochResponse]):
 
     def answer(self, responses: Sequence[OffsetForLeaderEpochResponse]) -> Fields:
         found = {
-            each.partition: {"error_code": each.error, "leader_epoch": each.leader_epoch, "end_offset": each.end_offset}
-            for each in responses[0].partitions
+            result.partition: {
+                "error_code": result.error,
+                "leader_epoch": result.leader_epoch,
+                "end_offset": result.end_offset,
+            }
+            for result in responses[0].partitions
         }
         return {"topics": by_topic(found, *self.names)}
 
@@ -337,7 +345,9 @@ class DeleteRecords(Call[Response]):
 
     def _ask_for_ends(self) -> Sequence[Request]:
         return [
-            ListOffsetsRequest(*BLANK, False, tuple(ExternalOffsetAsked(each, time, -1) for each in self.offsets))
+            ListOffsetsRequest(
+                *BLANK, False, tuple(ExternalOffsetAsked(partition, time, -1) for partition in self.offsets)
+            )
             for time in (EARLIEST, LATEST)
         ]
 
@@ -346,7 +356,7 @@ class DeleteRecords(Call[Response]):
             case ListOffsetsResponse(partitions=starts), ListOffsetsResponse(partitions=ends):
                 self.time_left -= self.reply_delay
                 self.reply_delay = 50_000
-                if self.time_left > 0 and any(each.error is Error.OFFSET_NOT_AVAILABLE for each in ends):
+                if self.time_left > 0 and any(end.error is Error.OFFSET_NOT_AVAILABLE for end in ends):
                     return self._ask_for_ends()
                 for start, end in zip(starts, ends, strict=True):
                     self._resolve(start, end)

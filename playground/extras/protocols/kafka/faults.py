@@ -76,7 +76,7 @@ def has_error(schema: Any) -> bool:
 
 
 def _has_own_error(schema: Any) -> bool:
-    return any(each in schema.__dataclass_fields__ for each in ERROR_FIELDS)
+    return any(field in schema.__dataclass_fields__ for field in ERROR_FIELDS)
 
 
 def refusal(call: Call[Any], schema: Any, error: str) -> Fields:
@@ -96,7 +96,7 @@ def _mirrored(schema: Any, asked: Any, code: ErrorCode, is_outermost: bool) -> d
     lists = [each for each in vars(asked).values() if isinstance(each, list)] if _is_structure(asked) else []
     parts = lists[0] if lists and not (is_outermost and _has_own_error(schema)) else []
     inside: dict[str, Any] = {
-        name: [_mirrored(inner, each, code, is_outermost) for each in parts]
+        name: [_mirrored(inner, part, code, is_outermost) for part in parts]
         for name, inner in _arrays(schema)
         if parts and has_error(inner)
     }
@@ -122,7 +122,7 @@ def subjects_of(call: Call[Any]) -> list[Hashable]:
         return [(kind, topic.name, each.index) for topic in body.topic_data for each in topic.partition_data]
     if kind == "Fetch":
         topics = ((topic.topic if call.version < 13 else topic.topic_id, topic.partitions) for topic in body.topics)
-        return [(kind, topic, each.partition) for topic, partitions in topics for each in partitions]
+        return [(kind, topic, entry.partition) for topic, partitions in topics for entry in partitions]
     return [kind]
 
 
@@ -132,8 +132,8 @@ def topics_of(call: Call[Any]) -> list[str]:
         return []
     parts = (call.body, *getattr(call.body, "groups", ()))
     names = call.context.memory.topic_names
-    lists = (getattr(each, field, None) for each in parts for field in ("topics", "topic_data", "v3_and_below_topics"))
-    topics = [vars(topic) for each in lists for topic in each or ()]
+    lists = (getattr(part, field, None) for part in parts for field in ("topics", "topic_data", "v3_and_below_topics"))
+    topics = [vars(topic) for topic_list in lists for topic in topic_list or ()]
     found = (it.get("name") or it.get("topic") or names.get(topic_id_of(it.get("topic_id")), "") for it in topics)
     return [*found, *getattr(call.body, "topic_names", ())]
 

@@ -35,7 +35,7 @@ class DescribeGroups(Call[DescribeGroupsResponse]):
 
     def ask(self) -> Sequence[Request]:
         self.groups = tuple(dict.fromkeys(self.body.groups))
-        return [messages.DescribeGroupsRequest(*BLANK, any_group_name(self.context, each)) for each in self.groups]
+        return [messages.DescribeGroupsRequest(*BLANK, any_group_name(self.context, group)) for group in self.groups]
 
     def answer(self, responses: Sequence[DescribeGroupsResponse]) -> Fields:
         return {"groups": [self._group(name, each) for name, each in zip(self.groups, responses, strict=True)]}
@@ -86,7 +86,11 @@ class ListGroups(Call[Response]):
         return [messages.DescribeGroupsRequest(*BLANK, name) for name, _ in self.groups if self.version >= 4]
 
     def answer(self, responses: Sequence[Response]) -> Fields:
-        described = [(each.state, _type_of(each)) for each in responses if isinstance(each, DescribeGroupsResponse)]
+        described = [
+            (response.state, _type_of(response))
+            for response in responses
+            if isinstance(response, DescribeGroupsResponse)
+        ]
         groups = [
             {"group_id": self._id_of(name), "protocol_type": kind, "group_state": state, "group_type": type_}
             for (name, kind), (state, type_) in zip(
@@ -117,11 +121,11 @@ class DeleteGroups(Call[GroupDeletionResponse]):
 
     def ask(self) -> Sequence[Request]:
         self.groups = tuple(dict.fromkeys(self.body.groups_names))
-        return [messages.DeleteGroupsRequest(*BLANK, any_group_name(self.context, each)) for each in self.groups]
+        return [messages.DeleteGroupsRequest(*BLANK, any_group_name(self.context, group)) for group in self.groups]
 
     def answer(self, responses: Sequence[GroupDeletionResponse]) -> Fields:
         results = zip(self.groups, responses, strict=True)
-        return {"results": [{"group_id": name, "error_code": each.error} for name, each in results]}
+        return {"results": [{"group_id": name, "error_code": response.error} for name, response in results]}
 
 
 class OffsetDelete(Call[GroupDeletionResponse]):
@@ -140,7 +144,7 @@ class OffsetDelete(Call[GroupDeletionResponse]):
         if response.error is not Error.NONE:
             return {"error_code": response.error}
         errors = dict.fromkeys(self.partitions, Error.NONE) | {
-            each.partition: each.error for each in response.partitions
+            result.partition: result.error for result in response.partitions
         }
         return {"topics": by_topic({partition: {"error_code": error} for partition, error in errors.items()}, *USUAL)}
 

@@ -136,10 +136,10 @@ class FindCoordinator(Call[messages.FindCoordinatorResponse]):
         self.keys = self.body.coordinator_keys if self.version >= 4 else [self.body.key]
         match self.body.key_type:
             case 0:
-                names = (any_group_name(self.context, each) for each in self.keys)
-                return [messages.FindCoordinatorRequest(*BLANK, each, GROUP) for each in names]
+                names = (any_group_name(self.context, key) for key in self.keys)
+                return [messages.FindCoordinatorRequest(*BLANK, name, GROUP) for name in names]
             case 1:
-                return [messages.FindCoordinatorRequest(*BLANK, each, TRANSACTION) for each in self.keys]
+                return [messages.FindCoordinatorRequest(*BLANK, key, TRANSACTION) for key in self.keys]
             case _:
                 return [messages.FindCoordinatorResponse(*BLANK, Error.INVALID_REQUEST) for _ in self.keys]
 
@@ -212,11 +212,11 @@ class JoinGroup(Call[messages.JoinGroupResponse]):
             self.context.memory.promise(self.body.group_id, member_id)
         members = [
             {
-                "member_id": each.member_id,
-                "group_instance_id": each.instance_id or None,
-                "metadata": write_subscription(each.subscription),
+                "member_id": member.member_id,
+                "group_instance_id": member.instance_id or None,
+                "metadata": write_subscription(member.subscription),
             }
-            for each in response.members
+            for member in response.members
         ]
         return {
             "error_code": response.error,
@@ -247,7 +247,7 @@ class SyncGroup(Call[messages.SyncGroupResponse]):
         """The message for the coordinator."""
         body = self.body
         member = body.member_id, body.group_instance_id or ""
-        assignments = tuple(_read_assignment(each.member_id, each.assignment) for each in body.assignments)
+        assignments = tuple(_read_assignment(entry.member_id, entry.assignment) for entry in body.assignments)
         return [messages.SyncGroupRequest(*BLANK, group_name(body.group_id), body.generation_id, *member, assignments)]
 
     def answer(self, responses: Sequence[messages.SyncGroupResponse]) -> Fields:
@@ -304,7 +304,7 @@ class LeaveGroup(Call[Response]):
             if self.version < 3 or each.error not in MEMBER_ERRORS:
                 return {"error_code": each.error}
         results = zip(self.body.members, responses, strict=True)
-        return {"members": [{**vars(member), "error_code": each.error} for member, each in results]}
+        return {"members": [{**vars(member), "error_code": response.error} for member, response in results]}
 
 
 # ---------------------------------------------------------------- offsets
@@ -348,7 +348,7 @@ class OffsetCommit(Call[messages.OffsetCommitResponse]):
     def answer(self, responses: Sequence[messages.OffsetCommitResponse]) -> Fields:
         (response,) = responses
         error = BEFORE_VERSION_9.get(response.error, response.error) if self.version < 9 else response.error
-        return commit_reply(self.body, error, [each.partition for each in response.partitions])
+        return commit_reply(self.body, error, [result.partition for result in response.partitions])
 
 
 class OffsetFetch(Call[messages.OffsetFetchResponse]):
@@ -365,8 +365,8 @@ class OffsetFetch(Call[messages.OffsetFetchResponse]):
 
     def ask(self) -> Sequence[Request]:
         parts = self.body.groups if self.version >= 8 else [self.body]
-        self.groups = {each.group_id: each.topics for each in parts}
-        self.members = {each.group_id: self.member(each) for each in parts}
+        self.groups = {group.group_id: group.topics for group in parts}
+        self.members = {group.group_id: self.member(group) for group in parts}
         self.errors = dict.fromkeys(self.groups, Error.NONE)
         self.found: dict[str, dict[TopicPartition, Fields]] = {group: {} for group in self.groups}
         self.asked = [
@@ -397,9 +397,9 @@ class OffsetFetch(Call[messages.OffsetFetchResponse]):
             if is_unstable and not partitions:
                 self.asked.append((group, (), False))  # To learn which partitions the group has.
             elif is_unstable and len(partitions) > 1:
-                self.asked += [(group, (each,), True) for each in partitions]
+                self.asked += [(group, (partition,), True) for partition in partitions]
             elif self.body.require_stable and not is_stable and response.error is Error.NONE:
-                self.asked += [(group, (each.partition,), True) for each in response.offsets]
+                self.asked += [(group, (offset.partition,), True) for offset in response.offsets]
             else:
                 self._take(group, partitions, response)
         return self._requests()
@@ -410,7 +410,7 @@ class OffsetFetch(Call[messages.OffsetFetchResponse]):
         nothing = {"committed_offset": -1, "metadata": "", "error_code": response.error}
         self.found[group] |= dict.fromkeys(partitions, nothing)
         if self.groups[group] is None or any(each.partition_indexes for each in self.groups[group]):
-            self.found[group] |= {each.partition: _committed(each) for each in response.offsets}
+            self.found[group] |= {offset.partition: _committed(offset) for offset in response.offsets}
 
     def answer(self, responses: Sequence[messages.OffsetFetchResponse]) -> Fields:
         groups = [

@@ -170,7 +170,7 @@ class Operations:
 
     def fetched(self, process: str, request: FetchRequest, response: FetchResponse) -> None:
         """Report the records that a consumer finds in a response. It may have moved its positions before any fetch."""
-        offsets = {each.partition: each.fetch_offset for each in request.partitions}
+        offsets = {fetch.partition: fetch.fetch_offset for fetch in request.partitions}
         self.fetched_topics.update(partition.topic for partition in offsets)
         records: list[Consumed] = []
         for each in response.partitions:
@@ -195,8 +195,8 @@ def _records(sent: PartitionBatch, acks: int) -> tuple[ProduceRecord, ...]:
     number = sent.partition.partition
     word = "all" if acks < 0 else str(acks)
     return tuple(
-        ProduceRecord(topic, each.key, each.value if isinstance(each.value, str) else None, number, word)
-        for each in sent.batch.records
+        ProduceRecord(topic, record.key, record.value if isinstance(record.value, str) else None, number, word)
+        for record in sent.batch.records
     )
 
 

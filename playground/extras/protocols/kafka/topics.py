@@ -52,7 +52,7 @@ def _topic(context: Context, name: str, known: TopicMetadata | None, up: list[st
             "is_internal": bool(known) and name in INTERNAL,
         }
     context.memory.note_topic(known.topic_id, name)
-    partitions = [_partition(context, each, up) for each in known.partitions]
+    partitions = [_partition(context, partition, up) for partition in known.partitions]
     return {
         "name": name,
         "topic_id": uuid_of(known.topic_id),
@@ -90,7 +90,7 @@ class Metadata(Call[MetadataResponse]):
         self.names = tuple(dict.fromkeys(each.name or "" for each in body.topics or () if not each.topic_id))
         named = tuple(name for name in self.names if body.allow_auto_topic_creation or name in INTERNAL)[:MOST_TOPICS]
         lists = (named,) if named in (self.names, ()) else (named, ())
-        requests: list[Request] = [MetadataRequest(*BLANK, each) for each in lists]
+        requests: list[Request] = [MetadataRequest(*BLANK, topics) for topics in lists]
         if self.ids or (self.wants_all and self.context.kafka_version != "2.3"):
             requests.append(DescribeClusterRequest(*BLANK))  # It lists the internal topics as well.
         return requests
@@ -101,16 +101,19 @@ class Metadata(Call[MetadataResponse]):
 
     def first_error(self, responses: Sequence[MetadataResponse]) -> Error | None:
         """Why a topic that the client has named, or one of its partitions, cannot be used; None if all can."""
-        known = {each.topic: each for response in responses for each in response.topics}
+        known = {metadata.topic: metadata for response in responses for metadata in response.topics}
         if any(name not in known for name in self.names):
             return Error.UNKNOWN_TOPIC_OR_PARTITION
         topics = [known[name] for name in self.names]
-        errors = (*(each.error for each in topics), *(each.error for topic in topics for each in topic.partitions))
-        return next((each for each in errors if each is not Error.NONE), None)
+        errors = (
+            *(topic.error for topic in topics),
+            *(partition.error for topic in topics for partition in topic.partitions),
+        )
+        return next((error for error in errors if error is not Error.NONE), None)
 
     def answer(self, responses: Sequence[MetadataResponse]) -> Fields:
         context = self.context
-        known = {each.topic: each for response in responses for each in response.topics}
+        known = {metadata.topic: metadata for response in responses for metadata in response.topics}
         up, controller = brokers_up(context, responses[-1])
         topics = [_topic(context, name, known.get(name), up) for name in (known if self.wants_all else self.names)]
         by_id = {uuid_of(each.topic_id): each for each in known.values()} if self.ids else {}
@@ -122,7 +125,7 @@ class Metadata(Call[MetadataResponse]):
             }
             topics.append(_topic(context, by_id[uuid].topic, by_id[uuid], up) if uuid in by_id else missing)
         if allowed := context.authorized("topic", self.body.include_topic_authorized_operations):
-            topics = [{**each, **allowed} for each in topics]
+            topics = [{**topic, **allowed} for topic in topics]
         return {
             **context.authorized("cluster", getattr(self.body, "include_cluster_authorized_operations", False)),
             "brokers": context.addresses(up),
@@ -140,10 +143,10 @@ class DescribeTopicPartitions(Inquiry):
 
     def answer(self, responses: Sequence[DescribeClusterResponse]) -> Fields:
         body = self.body
-        known = {each.topic: each for each in responses[0].topics}
+        known = {metadata.topic: metadata for metadata in responses[0].topics}
         up, _ = brokers_up(self.context, responses[0])
         first, start = (body.cursor.topic_name, max(0, body.cursor.partition_index)) if body.cursor else ("", 0)
-        names = sorted(name for name in dict.fromkeys(each.name for each in body.topics) or known if name >= first)
+        names = sorted(name for name in dict.fromkeys(topic.name for topic in body.topics) or known if name >= first)
         topics: list[Fields] = []
         room = max(1, min(body.response_partition_limit, MOST_DESCRIBED))
         for name in names:
@@ -182,7 +185,7 @@ class CreateTopics(ChangeOfTopics):
 
     def ask(self) -> Sequence[Request | Response]:
         self.body.topics = self.each_once(self.body.topics)
-        self.asked = [self.contradiction(each) or self._creation(each) for each in self.body.topics]
+        self.asked = [self.contradiction(topic) or self._creation(topic) for topic in self.body.topics]
         return self.asked
 
     def contradiction(self, topic: SimpleNamespace) -> AdministrationResponse | None:
@@ -204,7 +207,7 @@ class CreateTopics(ChangeOfTopics):
         return self.look_up() if self.version >= 5 else ()
 
     def _creation(self, topic: SimpleNamespace) -> Request | AdministrationResponse:
-        given = {each.partition_index: each.broker_ids for each in topic.assignments}
+        given = {assignment.partition_index: assignment.broker_ids for assignment in topic.assignments}
         name_of = self.context.brokers.name_of
         assignments = tuple(tuple(map(name_of, given.get(number, ()))) for number in range(len(topic.assignments)))
         count = topic.num_partitions
@@ -218,7 +221,7 @@ class CreateTopics(ChangeOfTopics):
         if factor != DEFAULT and factor < 1:
             return AdministrationResponse(*BLANK, Error.INVALID_REPLICATION_FACTOR, "a partition needs a replica")
         try:
-            config = self.context.edition.config_of((each.name, each.value) for each in topic.configs)
+            config = self.context.edition.config_of((setting.name, setting.value) for setting in topic.configs)
         except ValueError as error:
             return AdministrationResponse(*BLANK, Error.INVALID_CONFIG, str(error))
         self.ignored += ignored((setting.name, setting.value) for setting in topic.configs)
@@ -243,7 +246,9 @@ def _created(context: Context, asked: ExternalCreateTopicsRequest, cluster: Desc
     usual = dict(cluster.settings)
     factor = min(usual["default_replication_factor"], len(cluster.registered))
     return {
-        "topic_id": next((uuid_of(each.topic_id) for each in cluster.topics if each.topic == asked.topic), None),
+        "topic_id": next(
+            (uuid_of(metadata.topic_id) for metadata in cluster.topics if metadata.topic == asked.topic), None
+        ),
         "num_partitions": asked.partitions or usual["num_partitions"],
         "replication_factor": asked.replication_factor or factor,
         "configs": described(asked.config, cluster.defaults, context.edition.of_all_brokers),
@@ -258,7 +263,7 @@ class CreatePartitions(ChangeOfTopics):
 
     def ask(self) -> Sequence[Request | Response]:
         self.body.topics = self.each_once(self.body.topics)
-        return [NAMED_TWICE if each.name in self.twice else self._growth(each) for each in self.body.topics]
+        return [NAMED_TWICE if topic.name in self.twice else self._growth(topic) for topic in self.body.topics]
 
     def _growth(self, topic: SimpleNamespace) -> Request | Response:
         if not 1 <= topic.count <= PARTITIONS.most:
@@ -271,7 +276,7 @@ class CreatePartitions(ChangeOfTopics):
 
     def answer(self, responses: Sequence[Response]) -> Fields:
         results = zip(self.body.topics, responses, strict=True)
-        return {"results": [{"name": topic.name, **outcome(each)} for topic, each in results]}
+        return {"results": [{"name": topic.name, **outcome(response)} for topic, response in results]}
 
 
 class DeleteTopics(ChangeOfTopics):
@@ -284,11 +289,11 @@ class DeleteTopics(ChangeOfTopics):
     def ask(self) -> Sequence[Request | Response]:
         named = (SimpleNamespace(name=name, topic_id=None) for name in getattr(self.body, "topic_names", ()))
         self.topics = self.each_once([*named, *self.body.topics])
-        return self.look_up() if any(each.topic_id for each in self.topics) else self.decide(None)
+        return self.look_up() if any(topic.topic_id for topic in self.topics) else self.decide(None)
 
     def decide(self, cluster: DescribeClusterResponse | None) -> Sequence[Request | Response]:
-        names = {each.topic_id: each.topic for each in cluster.topics} if cluster else {}
-        return [NAMED_TWICE if each.name in self.twice else self._deletion(each, names) for each in self.topics]
+        names = {metadata.topic_id: metadata.topic for metadata in cluster.topics} if cluster else {}
+        return [NAMED_TWICE if topic.name in self.twice else self._deletion(topic, names) for topic in self.topics]
 
     @staticmethod
     def _deletion(topic: SimpleNamespace, names: dict[int, str]) -> Request | Response:
@@ -302,7 +307,7 @@ class DeleteTopics(ChangeOfTopics):
 
     def answer(self, responses: Sequence[Response]) -> Fields:
         results = zip(self.topics, responses, strict=True)
-        return {"responses": [{**vars(topic), **outcome(each)} for topic, each in results]}
+        return {"responses": [{**vars(topic), **outcome(response)} for topic, response in results]}
 
 
 CALLS = DescribeTopicPartitions, CreateTopics, CreatePartitions, DeleteTopics

@@ -80,10 +80,12 @@ class AddPartitionsToTxn(Call[Response]):
     def answer(self, responses: Sequence[Response]) -> Fields:
         (response,) = responses
         if isinstance(response, messages.DescribeClusterResponse):
-            known = {each.partition for topic in response.topics for each in topic.partitions}
-            unknown = [each for each in self.partitions if each not in known] or self.partitions
+            known = {metadata.partition for topic in response.topics for metadata in topic.partitions}
+            unknown = [partition for partition in self.partitions if partition not in known] or self.partitions
             errors = dict.fromkeys(unknown, Error.UNKNOWN_TOPIC_OR_PARTITION)
-            errors |= {each: Error.OPERATION_NOT_ATTEMPTED for each in self.partitions if each not in errors}
+            errors |= {
+                partition: Error.OPERATION_NOT_ATTEMPTED for partition in self.partitions if partition not in errors
+            }
         else:
             errors = dict.fromkeys(self.partitions, _error(response, self.version))
             if response.error is Error.NONE:
@@ -145,7 +147,7 @@ class TxnOffsetCommit(_OfProducer):
         (response,) = responses
         assert isinstance(response, messages.TxnOffsetCommitResponse), f"{response} does not answer a commit"
         error = Error.ILLEGAL_GENERATION if response.error is Error.GROUP_ID_NOT_FOUND else response.error
-        return commit_reply(self.body, error, [each.partition for each in response.partitions])
+        return commit_reply(self.body, error, [result.partition for result in response.partitions])
 
 
 class EndTxn(_OfProducer):

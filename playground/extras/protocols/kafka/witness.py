@@ -83,8 +83,8 @@ class KafkaWitness:
             self._note_retries(request, turn)
 
     def _note_retries(self, request: ProduceRequest, turn: Turn) -> None:
-        commands = (each.command for each in turn.effects if type(each) is Invoke)
-        batches = {(each.partition.topic, each.partition.partition): each for each in request.batches}
+        commands = (effect.command for effect in turn.effects if type(effect) is Invoke)
+        batches = {(batch.partition.topic, batch.partition.partition): batch for batch in request.batches}
         for command in commands:
             if isinstance(command, ExternalProduce) and command.retries:
                 sent = batches.get((command.records[0].topic, command.records[0].partition or 0))
@@ -102,8 +102,8 @@ class KafkaWitness:
             if (heartbeat := self._beating.pop(response.client_id, None)) is not None:
                 self._reconciled(heartbeat, response)
         elif isinstance(response, FetchResponse) and (request := self._fetches.pop(response.client_id, None)):
-            results = (each.result for each in turn.effects if type(each) is Answer)
-            self._fetched(request, response, next((each for each in results if isinstance(each, Polled)), None))
+            results = (effect.result for effect in turn.effects if type(effect) is Answer)
+            self._fetched(request, response, next((result for result in results if isinstance(result, Polled)), None))
 
     def _reconciled(self, request: ConsumerGroupHeartbeatRequest, response: ConsumerGroupHeartbeatResponse) -> None:
         """Each change of a member's assignment counts as one rebalance, as it does in Kafka's client."""
@@ -125,7 +125,7 @@ class KafkaWitness:
     def _fetched(self, request: FetchRequest, response: FetchResponse, polled: Polled | None) -> None:
         client = _client_of(request.client_id)
         counts = self._counts[client]
-        asked = {each.partition: each.fetch_offset for each in request.partitions}
+        asked = {fetch.partition: fetch.fetch_offset for fetch in request.partitions}
         readers = {each: reader for each in asked if (reader := self._reader(client, each))}
         for record in polled.records if polled else ():
             if reader := readers.get(record.partition):
@@ -150,6 +150,6 @@ class KafkaWitness:
         for partition, clients in self._retried.items():
             replica = lookup.leading_replica(world, self._service, partition)
             records = (record for batch in replica.log.batches for record in batch.records) if replica else ()
-            for record, copies in Counter(each for each in records if each in clients).items():
+            for record, copies in Counter(record for record in records if record in clients).items():
                 found[clients[record]]["duplicates"] += copies - 1
         return found

@@ -119,7 +119,7 @@ def _count_existing(*keys: bytes) -> Plan:
 
 def _set(key: bytes, value: bytes, *options: bytes) -> Plan:
     flags, until = expiry.read_options("set", options, (b"NX", b"XX", b"GET", b"KEEPTTL"))
-    access = Access.UPDATE if any(each != b"KEEPTTL" for each in flags) else Access.REPLACE if flags else Access.WRITE
+    access = Access.UPDATE if any(flag != b"KEEPTTL" for flag in flags) else Access.REPLACE if flags else Access.WRITE
     return on_key(key, access, _assigned, value, tuple(dict.fromkeys(flags)), until)
 
 

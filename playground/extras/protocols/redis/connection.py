@@ -52,7 +52,7 @@ class RedisConnection(Connection):
         return Refusal(f"EXECABORT {NO_TRANSACTIONS}") if verb == b"EXEC" else "OK"
 
     def _own(self, verb: bytes, arguments: list[bytes], now: int) -> Reply:
-        match verb, *(each.upper() for each in arguments):
+        match verb, *(argument.upper() for argument in arguments):
             case [b"PING"]:
                 return "PONG"
             case [b"PING" | b"ECHO", _]:
@@ -80,7 +80,7 @@ class RedisConnection(Connection):
         return self._about_server(verb, arguments, now)
 
     def _about_server(self, verb: bytes, arguments: list[bytes], now: int) -> Reply:
-        match verb, *(each.upper() for each in arguments):
+        match verb, *(argument.upper() for argument in arguments):
             case [b"CONFIG", b"GET", *_]:
                 return facts.configuration(arguments[1:], self._offer)
             case [b"COMMAND", *words]:

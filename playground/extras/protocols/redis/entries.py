@@ -56,7 +56,7 @@ class Siblings(Refusal):
         self.values = values
 
     def __str__(self) -> str:
-        listed = ", ".join(ascii(brief(each)) for each in self.values)
+        listed = ", ".join(ascii(brief(value)) for value in self.values)
         return f"SIBLINGS the key has {len(self.values)} concurrent values, which SET or DEL replaces: {listed}"
 
     def merged(self, epoch: int, now: int) -> tuple[Entry, Refusal | None]:

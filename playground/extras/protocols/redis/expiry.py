@@ -69,11 +69,11 @@ def read_options(command: str, words: Sequence[bytes], known: Collection[bytes])
 
 def expire(command: str, scale: Scale, key: bytes, word: bytes, *options: bytes) -> Plan:
     """EXPIRE and its relatives."""
-    flags = [each.upper() for each in options]
+    flags = [option.upper() for option in options]
     for option in options:
         if option.upper() not in (b"NX", b"XX", b"GT", b"LT"):
             raise Refusal(f"ERR Unsupported option {quoted(option)[1:-1]}")
-    if b"NX" in flags and any(each != b"NX" for each in flags):
+    if b"NX" in flags and any(flag != b"NX" for flag in flags):
         raise Refusal("ERR NX and XX, GT or LT options at the same time are not compatible")
     if b"GT" in flags and b"LT" in flags:
         raise Refusal("ERR GT and LT options at the same time are not compatible")
@@ -88,7 +88,7 @@ def _expired(expiry: Expiry, flags: Sequence[bytes], old: Entry, now: int) -> Ch
         b"GT": old.deadline is not None and new > old.deadline,
         b"LT": old.deadline is None or new < old.deadline,
     }
-    if old == ABSENT or not all(holds[each] for each in flags):
+    if old == ABSENT or not all(holds[flag] for flag in flags):
         return old, 0
     return _until(new, old, now), 1
 

@@ -91,7 +91,7 @@ def configuration(names: list[bytes], offer: Offer = _LATEST) -> Reply:
     if not 0 < len(names) <= MOST_NAMES:
         raise Refusal("ERR wrong number of arguments for 'config|get' command")
     found: list[bytes] = []
-    for pattern in (patterns.checked(each.lower()) for each in names):
+    for pattern in (patterns.checked(name.lower()) for name in names):
         matching = [each for each in offer.configuration if patterns.matches(pattern, each)]
         if not matching:
             known = b", ".join(offer.configuration).decode()

@@ -299,7 +299,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         (old, _) = self._found(read)
         new, replies = self._applied(tasks, old)
         then = partial(self._was_changed, place, tasks, tries, replies)
-        if all(isinstance(each, Refusal) for each in replies) or (store.swap is not None and new == old):
+        if all(isinstance(reply, Refusal) for reply in replies) or (store.swap is not None and new == old):
             self._end_change(place, tasks, replies)
         elif store.swap is None:
             self._ask(place, store.write(place.key, self._stored(new)), then)
@@ -327,7 +327,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         result = Failed(f"other writes came first, {tries} times") if result == Ok(False) else result
         # To a client that only reads, the deletion of an expired key is no change that might have been made.
         for_reads = Failed(result.reason) if isinstance(result, Unknown) else result
-        refusals = (_refusal(for_reads if each.step.access is Access.READ else result) for each in tasks)
+        refusals = (_refusal(for_reads if task.step.access is Access.READ else result) for task in tasks)
         self._end_change(place, tasks, [refusal or each for refusal, each in zip(refusals, replies, strict=True)])
 
     def _end_change(self, place: Place, tasks: list[Task], replies: list[Reply]) -> None:

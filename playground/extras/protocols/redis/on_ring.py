@@ -13,7 +13,7 @@ from playground.systems.ring.checks.reading import plain
 
 def found(result: Record) -> kv.Value:
     assert isinstance(result, Found), f"A read of the ring ended with {result}."
-    values = list(dict.fromkeys(kv.text_of(plain(each)) for each in result.values))
+    values = list(dict.fromkeys(kv.text_of(plain(value)) for value in result.values))
     if len(values) > 1:
         raise Siblings(values)
     return values[0] if values else None

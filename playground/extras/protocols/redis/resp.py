@@ -71,7 +71,7 @@ class RequestReader:
         while len(self._words) < self._count:
             if not self._take_word():
                 return None
-        words = [bytes(self._buffer[each]) for each in self._words]
+        words = [bytes(self._buffer[span]) for span in self._words]
         del self._buffer[: self._at]
         self._at = 0
         self._words = []

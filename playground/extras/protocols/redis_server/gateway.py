@@ -97,7 +97,7 @@ class RedisServerGateway(Gateway[ClientConnection]):
         return self._sockets.transport
 
     def view(self) -> RedisClientView:
-        waiting = sum(len(each.asked) for each in self.connections.values())
+        waiting = sum(len(connection.asked) for connection in self.connections.values())
         return RedisClientView(server=self._server, done=self._done, waiting=waiting)
 
     def handle(self, event: Event, now: int) -> list[Effect]:

@@ -29,7 +29,7 @@ def require_libraries() -> None:
     """Raises BadInput."""
     if IN_BROWSER:
         raise BadInput("redis-server runs in a process of its own, and a browser has no processes")
-    if missing := next((each for each in LIBRARIES if find_spec(each) is None), None):
+    if missing := next((library for library in LIBRARIES if find_spec(library) is None), None):
         raise BadInput(f"redis-server needs the package {missing}; {how_to_install('redis')}")
     installed = next((package.version for package in distributions(name="fakeredis")), "an unknown version")
     if installed != FAKEREDIS:

@@ -222,11 +222,13 @@ class RedisServer(WallClock):
         state = self._state
         orders = self._orders
         self._orders = []
-        closed = [each.connection for each in orders if type(each) is Close]
+        closed = [order.connection for order in orders if type(order) is Close]
         if self._engine is None and len(orders) > len(closed):
             self._engine = EngineProcess(self._name, self._settings, self._seed, self.epoch + self._booted_at)
         if self._engine is not None:
-            replicas = {each: state.acknowledged[each] for each in state.others if each in state.acknowledged}
+            replicas = {
+                replica: state.acknowledged[replica] for replica in state.others if replica in state.acknowledged
+            }
             role = Role(state.configuration.primary, state.is_primary, state.has_enough_replicas(now), replicas)
             is_news = role != self._role and (self._blocked or not self._role or role.primary != self._role.primary)
             if (news := self._unloaded()) or orders or is_due or is_news:

@@ -59,7 +59,7 @@ class RedisState(ServiceState):
     def status(self) -> Status:
         servers = self.servers
         primary = self.leader
-        if len(primaries := [each.node for each in self.leaders if each.works]) > 1:
+        if len(primaries := [leader.node for leader in self.leaders if leader.works]) > 1:
             sentence = f"{listed(sorted(primaries), 3)} each act as primary; {primary} has the newest epoch."
             return Status(Health.DEGRADED, "two primaries", sentence)
         orphans = [name for name in self.replications if servers.runs(name) and not servers.hears(name, primary)]

@@ -47,7 +47,7 @@ class RedisNarrator(Narrator):
             return
         name = turn.node
         if cites(turn, rules.PROMOTE):
-            rivals = [each.node for each in state.leaders if each.works and each.node != name]
+            rivals = [leader.node for leader in state.leaders if leader.works and leader.node != name]
             rest = f" {they(rivals, 'does', 'do')} not know that yet." if rivals else ""
             health = Health.DEGRADED if rivals else Health.OK
             self.say(f"The replicas promote {name} to primary.{rest}", (name, *rivals), health, is_outcome=True)

@@ -53,7 +53,7 @@ class RedisMachines(Machines):
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         is_server = isinstance(factory, partial) and factory.func is RedisServer
-        loads_slowly = any(getattr(each.settings, "runtime_edition", 1) > 1 for each in spec.services)
+        loads_slowly = any(getattr(candidate.settings, "runtime_edition", 1) > 1 for candidate in spec.services)
         options = {"seed": f"{seed} {service.name}", "loads_slowly": loads_slowly}
         return partial(factory, **options) if is_server else factory
 

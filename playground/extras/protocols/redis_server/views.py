@@ -35,4 +35,4 @@ class RedisClientView(Record, frozen=True):
 def described(entry: Entry, most_words: int = 4) -> str:
     """The beginning of an entry's first command, as in `SET lock c1 NX`."""
     words = [each[:LONGEST_WORD].decode("ascii", "replace") for each in entry.commands[0].words[:most_words]]
-    return " ".join(brief(each, LONGEST_WORD - 4) if each.isprintable() else "..." for each in words)
+    return " ".join(brief(word, LONGEST_WORD - 4) if word.isprintable() else "..." for word in words)

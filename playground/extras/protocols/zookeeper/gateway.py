@@ -90,7 +90,7 @@ class KeeperGateway(Gateway[KeeperConnection]):
 
     def view(self) -> KeeperClientView:
         """All its clients as one."""
-        served = [each for each in self.connections.values() if each.timeout]
+        served = [connection for connection in self.connections.values() if connection.timeout]
         servers = " ".join(sorted({each.server for each in served}))
         return KeeperClientView(
             self.name, "connected" if served else "closed", 0, servers, 0, ZERO, self.now,
@@ -264,7 +264,7 @@ ADAPTER = Adapter(
     timed=(MOVES_ON, BARRIERS, FENCING),
     settings={"max_session_timeout": 40_000_000, "read_only_mode": True, "system_znodes": True},
     vocabulary=Vocabulary(
-        dict.fromkeys(KINDS.values()), [each.name for each in protocol.CODES if each is not Error.OK]
+        dict.fromkeys(KINDS.values()), [error.name for error in protocol.CODES if error is not Error.OK]
     ),
     variables={"ZOOKEEPER_HOSTS": "{addresses}"},
     first_edition={"acl_checked_first": False},

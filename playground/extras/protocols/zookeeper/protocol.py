@@ -126,7 +126,7 @@ def read_watches(code: int, read: Reader) -> messages.SetWatches:
     zxid = zxid_of(read.long())
     kinds = WATCH_KINDS[: 3 if code == Op.SET_WATCHES else None]
     watches = (messages.SetWatch(kind, path) for kind in kinds for path in read.vector(read.text))
-    return messages.SetWatches(zxid, tuple(each for each in watches if not why_not(each.path)))
+    return messages.SetWatches(zxid, tuple(watch for watch in watches if not why_not(watch.path)))
 
 
 def read_request(xid: int, code: int, read: Reader) -> Request:

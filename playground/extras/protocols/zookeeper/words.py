@@ -33,7 +33,9 @@ def _server(status: Status, clients: str = "") -> str:
 
 
 def _connections(status: Status) -> str:
-    lines = (f" /{peer}[1](sid={each:#x},to={timeout // MS})\n" for peer, each, timeout in status.connections)
+    lines = (
+        f" /{peer}[1](sid={session_id:#x},to={timeout // MS})\n" for peer, session_id, timeout in status.connections
+    )
     return "".join(lines) + "\n"
 
 

@@ -164,7 +164,7 @@ def command_clause(command: Command, naming: Naming) -> str:
 
 
 def _partition(groups: tuple[Group, ...], naming: Naming) -> str:
-    sides = ["everyone else" if each == (Some(Choice.EVERYONE),) else naming.group(each) for each in groups]
+    sides = ["everyone else" if group == (Some(Choice.EVERYONE),) else naming.group(group) for group in groups]
     names = [who for group in groups for who in dict.fromkeys(group) if isinstance(who, Named)]
     if len(set(names)) < len(names):
         return f"keep only the links within these groups: {'; '.join(sides)}"
@@ -174,8 +174,8 @@ def _partition(groups: tuple[Group, ...], naming: Naming) -> str:
 
 
 def _described(command: OnNodes | OnLinks | OnMessage, arguments: tuple[Argument, ...], **subject: str) -> str:
-    amount = next((each for each in arguments if isinstance(each, int | float)), 0)
-    latency = next((each for each in arguments if isinstance(each, Latency)), None)
+    amount = next((argument for argument in arguments if isinstance(argument, int | float)), 0)
+    latency = next((argument for argument in arguments if isinstance(argument, Latency)), None)
     template = description_of(command).instruction(*arguments)
     return template.format(
         *arguments,
@@ -257,4 +257,4 @@ def _split(written: str) -> tuple[list[str], list[str]]:
             plain = word[1:-1] if re.fullmatch(r'"[\w./-]+"', word) else word
             (flags[-1] if flags else words).append(brief(plain, LONGEST_WORD))
     told = (FLAGS.get(name, f"{name.replace('-', ' ')} {{}}").format(" ".join(rest)) for name, *rest in flags)
-    return words, [each.rstrip().removesuffix("s") if each.startswith("1 ") else each.rstrip() for each in told]
+    return words, [phrase.rstrip().removesuffix("s") if phrase.startswith("1 ") else phrase.rstrip() for phrase in told]

@@ -145,9 +145,9 @@ def condition_clause(condition: Condition, naming: Naming) -> str:
     """`raft has a leader and n3 is down`."""
     match condition:
         case Both(parts):
-            return listed(list(dict.fromkeys(condition_clause(each, naming) for each in parts)))
+            return listed(list(dict.fromkeys(condition_clause(part, naming) for part in parts)))
         case Either(parts):
-            return " or ".join(condition_clause(each, naming) for each in parts)
+            return " or ".join(condition_clause(part, naming) for part in parts)
         case Negation(Call() as call):
             return _fact(call, naming, holds=False)
         case Negation(inner):
@@ -162,9 +162,11 @@ def condition_clause(condition: Condition, naming: Naming) -> str:
 
 def _parts(call: Call, naming: Naming) -> tuple[list[str], str]:
     """The arguments in words without the service, and the service."""
-    names = [each.text for each in call.arguments if isinstance(each, Word) and each.text in naming.services]
-    others = [each for each in call.arguments if not (isinstance(each, Word) and each.text in names)]
-    return [_noun(each, naming) for each in others], next(iter(names), "")
+    names = [
+        argument.text for argument in call.arguments if isinstance(argument, Word) and argument.text in naming.services
+    ]
+    others = [argument for argument in call.arguments if not (isinstance(argument, Word) and argument.text in names)]
+    return [_noun(argument, naming) for argument in others], next(iter(names), "")
 
 
 def _filled(template: str, call: Call, naming: Naming, number: str = "") -> str:
@@ -247,8 +249,8 @@ def _noun(term: Term, naming: Naming) -> str:
 def _question(call: Call, naming: Naming) -> Question | None:
     """Of the questions with this name, the one that takes these arguments."""
     arguments, _ = _parts(call, naming)
-    namesakes = (each for each in language().questions if each.name == call.function)
-    return min(namesakes, key=lambda each: bool(each.only and {*arguments} - {*each.only}), default=None)
+    namesakes = (question for question in language().questions if question.name == call.function)
+    return min(namesakes, key=lambda question: bool(question.only and {*arguments} - {*question.only}), default=None)
 
 
 def _by_help(call: Call, naming: Naming) -> str:

@@ -67,9 +67,17 @@ class Naming:
 
     def group(self, group: Group) -> str:
         """`n1, n2 and the leader`. A node that also has a name from `let` is listed once."""
-        meant = {self.who(each).split()[0] for each in group if isinstance(each, Named) and each.name in self.meanings}
-        once = (each for each in group if not (isinstance(each, Named) and each.name in meant - self.meanings.keys()))
-        return listed([self.who(each) for each in once], MOST_NAMES)
+        meant = {
+            self.who(selector).split()[0]
+            for selector in group
+            if isinstance(selector, Named) and selector.name in self.meanings
+        }
+        once = (
+            selector
+            for selector in group
+            if not (isinstance(selector, Named) and selector.name in meant - self.meanings.keys())
+        )
+        return listed([self.who(selector) for selector in once], MOST_NAMES)
 
     def role(self, role: str, service: str) -> str:
         """`the leader of raft`, `a follower`."""

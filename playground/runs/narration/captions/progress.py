@@ -23,7 +23,7 @@ def captions_so_far(
 ) -> list[Caption]:
     """As of the session's moment, which may be earlier than the script's. `foreseen` has nodes of names yet to come."""
     ended = [at for at in script.ended_at if at <= session.world.now]
-    lets = [(place, each.step.name) for place, each in enumerate(lines) if isinstance(each.step, Let)]
+    lets = [(place, line.step.name) for place, line in enumerate(lines) if isinstance(line.step, Let)]
     given = named(dict(script.names))
     names = [name for _, name in lets]
     nodes = {
@@ -33,10 +33,12 @@ def captions_so_far(
     }
     instants = set(ended)
     resolved = {
-        (each.at, each.typed): each.text for each in session.interventions if each.typed and each.at in instants
+        (command.at, command.typed): command.text
+        for command in session.interventions
+        if command.typed and command.at in instants
     }
     done = []
-    failed = {each.line for each in script.claims if not each.held}
+    failed = {claim.line for claim in script.claims if not claim.held}
     skipped = set()
     for place, (at, line) in enumerate(zip(ended, lines, strict=False)):
         actions = line.step.actions if isinstance(line.step, Now | At | After) else ()
@@ -44,15 +46,15 @@ def captions_so_far(
             done.append((place, text))
         if len(actions) == 1 and line.number in failed and not actions[0].refused:
             skipped.add(place)
-    told = _captions(lines, tuple(each.name for each in session.spec.services), tuple(nodes.items()), tuple(done))
-    return [each._replace(is_skipped=True) if each.place in skipped else each for each in told]
+    told = _captions(lines, tuple(service.name for service in session.spec.services), tuple(nodes.items()), tuple(done))
+    return [caption._replace(is_skipped=True) if caption.place in skipped else caption for caption in told]
 
 
 def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
     """The sentence for a step that did not come true. It has a time, since it may have come true by the end."""
-    naming = Naming([each.name for each in script.session.spec.services])
+    naming = Naming([service.name for service in script.session.spec.services])
     naming.meanings = {name: listed(nodes) for name, nodes in named(dict(script.names)).items()}
-    place = next((place for place, each in enumerate(lines) if claim.line and each.number == claim.line), None)
+    place = next((place for place, line in enumerate(lines) if claim.line and line.number == claim.line), None)
     when = f"At {claim.at / 1e6:.2f} s"
     match None if place is None else lines[place].step:
         case WaitUntil(condition) | Expect(condition) | ExpectFor(condition):
@@ -60,7 +62,9 @@ def unmet_caption(claim: Claim, lines: tuple[Line, ...], script: Script) -> str:
         case Let(_, who):
             return f"{when}, the scenario could not find {naming.who(who)}."
         case _:
-            told = (each.text for each in captions_so_far(lines, script, script.session, {}) if each.place == place)
+            told = (
+                caption.text for caption in captions_so_far(lines, script, script.session, {}) if caption.place == place
+            )
             return f"This step did not go as expected: {next(told, claim.text)}"
 
 
@@ -73,4 +77,4 @@ def _captions(
 ) -> list[Caption]:
     """The screen asks for every frame."""
     known = {name: group for name, group in nodes if group}
-    return captions([each.step for each in lines], services, known, {place: parse(text) for place, text in done})
+    return captions([line.step for line in lines], services, known, {place: parse(text) for place, text in done})

@@ -64,11 +64,11 @@ def captions(
     names: dict[str, _Name] = {}
     found: list[Caption] = []
     for place, step in enumerate(steps):
-        number = 1 + sum(each.acts for each in found)
-        for each in names.values():
-            each.has_aged |= isinstance(step, At | After | Wait | WaitUntil | ExpectFor)
+        number = 1 + sum(caption.acts for caption in found)
+        for binding in names.values():
+            binding.has_aged |= isinstance(step, At | After | Wait | WaitUntil | ExpectFor)
         naming.meanings = {name: listed(group) for name, group in nodes.items() if name != IT}
-        naming.meanings |= {name: each.words(nodes.get(name, ()), number) for name, each in names.items()}
+        naming.meanings |= {name: binding.words(nodes.get(name, ()), number) for name, binding in names.items()}
         if isinstance(step, Let):
             names[step.name] = _Name(step.name, naming.who(step.who), isinstance(step.who, InRole), number)
         played = _as_done(step, done.get(place), naming)
@@ -85,12 +85,12 @@ def captions(
             words = _finished(clause, actions[0].command if actions else None)
             found.append(Caption(place, words, isinstance(step, Acting)))
         text = write_step(step) if actions else ""
-        used = [each for name, each in names.items() if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text)]
-        is_alone = not used[1:] and not any(concerned(each.command)[1:] for each in actions)
+        used = [binding for name, binding in names.items() if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text)]
+        is_alone = not used[1:] and not any(concerned(action.command)[1:] for action in actions)
         for name in used:
             if is_alone and not name.used_in:  # "The machine of step 3" must be the only one there.
                 name.used_in = number
-            name.is_struck |= any(_ends_a_role(each.command) for each in actions)
+            name.is_struck |= any(_ends_a_role(action.command) for action in actions)
     return found
 
 

@@ -41,7 +41,7 @@ class NoteReaction(Reaction):
                 self.trail.gather_note(turn.node, note, until=lambda: True)
 
     def _kind(self, note: Note) -> Hashable:
-        return note.rule or "".join(each for each in note.text if not each.isdigit())
+        return note.rule or "".join(char for char in note.text if not char.isdigit())
 
     def unfinished(self) -> str:
         """Nothing says when such a service has finished, so it has once it writes no new kind of note."""
@@ -177,7 +177,7 @@ class ActionFollower(BaseFollower):
             self._end()
 
     def _quiet_since(self) -> int:
-        return max([self._acted_at, *(each.at for each in self.steps[-1:])])
+        return max([self._acted_at, *(step.at for step in self.steps[-1:])])
 
     def _rest(self, unfinished: str) -> None:
         self._trail.tell_once(unfinished, unfinished, tone="waiting")

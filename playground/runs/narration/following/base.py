@@ -190,12 +190,12 @@ class BaseFollower:
         servers = [name for name in world.names if name not in clients] if faults else []
         exits = self._exits
         self._exits = []
-        faults = [each for each in faults if each not in exits]
+        faults = [fault for fault in faults if fault not in exits]
         if faults:
             self._notice_faults(faults)
         for line in action_lines(world.now, faults, servers):
             self._trail.tell(fired(line, self._trigger).text, *line.nodes, tone="waiting")
-        for node in (each.node for each in exits if type(each) is Kill):
+        for node in (fault.node for fault in exits if type(fault) is Kill):
             self._trail.tell(f"{node} has shut down.", node, tone="waiting")
         while self._effects:
             self._tell(self._effects.pop(0))
@@ -274,7 +274,7 @@ class BaseFollower:
             is_write=tracer.is_write,
             steps=told,
             latest=latest,
-            remarks=tuple(_fitting(each, tracer.label) for each in remarks),
+            remarks=tuple(_fitting(remark, tracer.label) for remark in remarks),
             carriers=self.carriers(next_step_at),
             holders=tracer.holders(),
             is_over=self.is_over and is_whole,

@@ -52,7 +52,7 @@ class MessageTracer(Tracer):
                     targets.setdefault(self._name(effect.message), []).append(effect.target)
             elif type(effect) is SetTimer and node == self.trail.client:
                 self._timers.add(effect.name)
-        writes = any(isinstance(each, WRITES) for each in turn.effects)
+        writes = any(isinstance(effect, WRITES) for effect in turn.effects)
         actions = ["writes to its disk"] if writes else []
         actions += [f"sends {name} to {listed(list(dict.fromkeys(names)))}" for name, names in targets.items()]
         if writes and not self.trail.can_write(node):
@@ -217,7 +217,7 @@ class Follower(BaseFollower):
                     disks = "disks lie" if liars[1:] else "disk lies"
                     tone = "waiting"
                     meaning = f"A power loss can still take it from {listed(liars, 5)}, whose {disks}."
-            elif not any(each.tone == "bad" for each in trail.steps):
+            elif not any(step.tone == "bad" for step in trail.steps):
                 tone = "waiting" if self._tracer.is_doubtful else "good"
             is_blind = self._tracer.is_write and answer == ONLY_SENT
             news = "takes the write for sent" if is_blind else f"gets its answer{after}: {answer}"
@@ -244,8 +244,8 @@ class Follower(BaseFollower):
         trail = self._trail
         tracer = self._tracer
         own = Remark(trail.client, f"{tracer.label}: {self._answer.text}".removeprefix(": "), self._answer.tone)
-        remarks = [own, *(each for each in tracer.remarks() if each.node != trail.client)]
-        if self.is_lost and remarks[1:] and all(each.tone == "good" for each in remarks[1:]):
+        remarks = [own, *(remark for remark in tracer.remarks() if remark.node != trail.client)]
+        if self.is_lost and remarks[1:] and all(remark.tone == "good" for remark in remarks[1:]):
             del remarks[0]  # It may have come back since the story ended.
         is_promising = not (self.is_over or self.is_resting or self._answer.tone == "bad")
         return replace(

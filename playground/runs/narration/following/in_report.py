@@ -30,15 +30,15 @@ def walks_in(original: Session, recording: Recording, followed: Sequence[Followe
     session = Session(recording.spec, recording.seed)
     session.kept = original.kept
     monitor = Monitor(session.world, session.spec, watching(session, None))
-    given = [each for each in followed if each.number < len(recording.interventions)]
-    for each, later in zip(given, (*given[1:], None), strict=False):
-        play_again(session, recording.first(each.number), each.at)
-        walks = [Walk(session, service=service, monitor=monitor) for service in _services(session, each)]
+    given = [command for command in followed if command.number < len(recording.interventions)]
+    for command, later in zip(given, (*given[1:], None), strict=False):
+        play_again(session, recording.first(command.number), command.at)
+        walks = [Walk(session, service=service, monitor=monitor) for service in _services(session, command)]
         part = recording if later is None else recording.first(later.number)
         end = recording.until if later is None else later.at
-        replay(session, part, walks, min(each.until, end), stops_at_end=False)
+        replay(session, part, walks, min(command.until, end), stops_at_end=False)
         replay(session, part, walks, end)
-        yield from (_block(walk, each, monitor) for walk in walks if walk.follower is not None)
+        yield from (_block(walk, command, monitor) for walk in walks if walk.follower is not None)
         for walk in walks:
             walk.close()
 
@@ -50,7 +50,7 @@ def _services(session: Session, followed: FollowedCommand) -> list[str]:
         return [""]
     if named := service_named(command):
         return [named]
-    return [each.name for each in session.spec.services]
+    return [service.name for service in session.spec.services]
 
 
 def _block(walk: Walk, followed: FollowedCommand, monitor: Monitor) -> WalkBlock:

@@ -44,7 +44,7 @@ def action_lines(at: int, done: Sequence[Fault], servers: Sequence[str]) -> list
             groups[-1].append(fault)
         else:
             groups.append([fault])
-    return [action_line(at, each, servers) for each in groups]
+    return [action_line(at, group, servers) for group in groups]
 
 
 def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
@@ -56,12 +56,12 @@ def _worded(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
     first = done[0]
     tone = Health.OK if fault_line(first)[0] in (Sort.UP, Sort.HEALED) else Health.DEGRADED
     if isinstance(first, LinkFault):
-        ways = [(each.source, each.target) for each in done if isinstance(each, LinkFault)]
+        ways = [(fault.source, fault.target) for fault in done if isinstance(fault, LinkFault)]
         text = _cut(ways, servers) if isinstance(first, faults.Cut) else _link_sentence(first, _links(ways, servers))
         return Line(at, "", text, (), tone)
     if isinstance(first, faults.Partition):
         return Line(at, "", _partition(first.groups, servers), (), tone)
-    nodes = tuple(dict.fromkeys(node for each in done if (node := getattr(each, "node", ""))))
+    nodes = tuple(dict.fromkeys(node for fault in done if (node := getattr(fault, "node", ""))))
     if isinstance(first, faults.When):
         return Line(at, "", f"Set a fault for the moment when {first.node} {first.trigger} {first.what}.", nodes, tone)
     names = listed(nodes, 6)
@@ -76,19 +76,19 @@ def _sentence(fault: Fault, **subject: str) -> str:
 
 
 def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
-    names = [name for each in groups for name in each]
-    if any({*each} == {*names} for each in groups):
+    names = [name for group in groups for name in group]
+    if any({*group} == {*names} for group in groups):
         return "No links were cut because all the named nodes are in one group."
     if len(groups) != 2:
         parts = "groups" if len(names) == len(set(names)) else "overlapping groups"
         unnamed = [name for name in servers if name not in names]
-        sides = "; ".join(_side(each, servers) for each in groups)
+        sides = "; ".join(_side(group, servers) for group in groups)
         sides += f". Not affected: {_side(unnamed, servers)}" if unnamed else ""
         return f"Cut the links between {len(groups)} {parts}: {sides}."
     few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))
     if bridges := [name for name in few if name in many]:
         one, other = ([name for name in group if name not in bridges] for group in (few, many))
-        one_side, other_side, bridge = (_side(each, servers) for each in (one, other, bridges))
+        one_side, other_side, bridge = (_side(side, servers) for side in (one, other, bridges))
         return f"Cut {one_side} off from {other_side}, with {bridge} as a bridge between them."
     is_whole = all(name in few or name in many for name in servers)
     clients = [name for name in many if name not in servers]
@@ -134,7 +134,7 @@ def _links(ways: Sequence[tuple[str, str]], servers: Sequence[str]) -> str:
     """`the link between n1 and n4`, `the links from n1 to n2 and n3`, `12 links`."""
     known = dict.fromkeys(ways)
     if sides := _sides(ways):
-        one, other = (_side(each, servers) for each in sides)
+        one, other = (_side(side, servers) for side in sides)
         return f"the link between {one} and {other}" if len(known) == 2 else f"the links that join {one} to {other}"
     sources, targets = (list(dict.fromkeys(way[end] for way in known)) for end in (0, 1))
     if len(known) == len(sources) * len(targets):

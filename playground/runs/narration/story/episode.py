@@ -67,7 +67,9 @@ class Episode:
         if self.since is None:
             return
         have_recovered = all(service.has_recovered for service in self._services)
-        if self.until is not None and (not have_recovered or any(each.account.has_grown for each in self._services)):
+        if self.until is not None and (
+            not have_recovered or any(service.account.has_grown for service in self._services)
+        ):
             self.until = None
             for service in self._services:
                 service.account.reopen()

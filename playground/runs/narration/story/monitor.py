@@ -62,17 +62,19 @@ class Monitor:
         self._faults: list[Fault] = []
         self._trigger: When | None = None
         """The faults of the story's last line, and what has fired them."""
-        by_name = {each.name: watcher for each, watcher in zip(spec.services, watchers, strict=False)}
+        by_name = {service.name: watcher for service, watcher in zip(spec.services, watchers, strict=False)}
         self.services = {
-            each.name: ServiceMonitor(self, Timeline.of(world, each.name), spec.work(each.name), by_name.get(each.name))
-            for each in spec.services
+            service.name: ServiceMonitor(
+                self, Timeline.of(world, service.name), spec.work(service.name), by_name.get(service.name)
+            )
+            for service in spec.services
         }
         self.episode: Episode = Episode(world, tuple(self.services.values()))
         self.attach()
 
     def attach(self) -> None:
         """Become the world's last observer, so as to tell of losses in the turn in which a watcher finds them."""
-        for observer in (self._notice, *(each.observe for each in self.services.values())):
+        for observer in (self._notice, *(monitor.observe for monitor in self.services.values())):
             self._world.remove_observer(observer)
         self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._end_command))
         for name, service in self.services.items():
@@ -82,9 +84,11 @@ class Monitor:
         """Also note the crashes, recovery and moves that an overview needs. After unpickling, call this again."""
         if self.halts is None:
             self.halts = Halts(session)
-            self.recovery = {name: RecoveryWork(session, name, each.meter) for name, each in self.services.items()}
-            for name, each in self.services.items():
-                self.balance[name] = BalanceMeter(session, name, each.meter, partial(removed_nodes, session))
+            self.recovery = {
+                name: RecoveryWork(session, name, monitor.meter) for name, monitor in self.services.items()
+            }
+            for name, monitor in self.services.items():
+                self.balance[name] = BalanceMeter(session, name, monitor.meter, partial(removed_nodes, session))
         elif not self.halts.is_attached:
             self.halts.attach()
             for work in self.recovery.values():

@@ -487,22 +487,22 @@ def _with_outage(status: Status, outage: Outage, noun: str) -> Status:
 
 def is_unserved(world: World, service: str) -> bool:
     """Whether the service is down, or has served nobody since an outage began, even if the clients have given up."""
-    owners = (getattr(each, "__self__", None) for each in world.observers)
+    owners = (getattr(observer, "__self__", None) for observer in world.observers)
     return any(
-        each.status().health is Health.DOWN or each.meter.outages.full.unfinished(world.now)
-        for each in owners
-        if isinstance(each, ServiceMonitor) and each.timeline.servers.service == service
+        owner.status().health is Health.DOWN or owner.meter.outages.full.unfinished(world.now)
+        for owner in owners
+        if isinstance(owner, ServiceMonitor) and owner.timeline.servers.service == service
     )
 
 
 def _are_cut_off(state: ServiceState, clients: Sequence[str]) -> bool:
     needed = [state.leader] if state.leader and not state.has_shards else state.servers.names
-    return not any(state.servers.reached(each, needed) for each in clients)
+    return not any(state.servers.reached(client, needed) for client in clients)
 
 
 def _cut_off(state: ServiceState, clients: Sequence[str]) -> str:
     """If only the answers are lost, the requests are carried out, and the sentence must not deny that."""
     if state.has_shards or not state.leader:
         return f"{they(clients, 'is', 'are')} cut off from every running server."
-    verb = "hear" if all(state.servers.hears(state.leader, each) for each in clients) else "reach"
+    verb = "hear" if all(state.servers.hears(state.leader, client) for client in clients) else "reach"
     return f"{state.leader} leads, but {listed(clients)} cannot {verb} it."

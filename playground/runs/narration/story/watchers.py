@@ -13,7 +13,7 @@ def watching(session: Session, watchers: list[Watcher] | None) -> list[Watcher]:
     world = session.world
     spec = session.spec
     watchers = watchers or [
-        system_of(each.kind).checking.watcher_in(world, each, spec.clients) for each in spec.services
+        system_of(service.kind).checking.watcher_in(world, service, spec.clients) for service in spec.services
     ]
     for service, watcher in zip(spec.services, watchers, strict=True):
         world.add_observer(Watch(watcher.observe, None if hasattr(watcher, "sees_all") else service.name))

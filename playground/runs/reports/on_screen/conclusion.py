@@ -112,7 +112,9 @@ def _replayed(ending: Ending) -> tuple[Run, RunResult]:
     expect = replace(scenario.expect, may_fail=allowed_to_fail(scenario))
     run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
     run.replay(recording.interventions, recording.until)
-    run.script.claims += [Claim(line=0, text="", at=recording.until, held=False, detail=each) for each in ending.unmet]
+    run.script.claims += [
+        Claim(line=0, text="", at=recording.until, held=False, detail=detail) for detail in ending.unmet
+    ]
     # Servers that are played from a transcript cannot go on after its end, and would be blamed for that.
     can_settle = not any(getattr(service.settings, "transcript", "") for service in recording.spec.services)
     if can_settle:

@@ -57,7 +57,9 @@ class Ending(NamedTuple):
         if origin is None:
             return cls(scenario, recording)
         failed = {check.name: check.detail for check in origin.checks if check.held is False}
-        expect = replace(scenario.expect, fails=tuple(each.name for each in origin.checks if each.expected == "fail"))
+        expect = replace(
+            scenario.expect, fails=tuple(check.name for check in origin.checks if check.expected == "fail")
+        )
         if origin.settles_from is not None and origin.settles_from < len(recording.interventions):
             last_step = recording.interventions[origin.settles_from].at
             took = recording.until - last_step

@@ -41,14 +41,18 @@ from playground.session.language.values import (
 DESCRIPTIONS = (*PROCESSES, *DISKS, *NETWORK, *MOMENTS)
 """In the order in which help shows them."""
 BY_RULE = {
-    f"{each.name}_{each.subject}".lower().replace("-", "_").replace(" ", "_"): each
-    for each in DESCRIPTIONS
-    if each.grammar
+    f"{description.name}_{description.subject}".lower().replace("-", "_").replace(" ", "_"): description
+    for description in DESCRIPTIONS
+    if description.grammar
 }
 """The descriptions that have a grammar, by the alias that it gets in the parser."""
-_BY_NAME = {(each.subject, each.name): each for each in BY_RULE.values()}
-_WORDINGS = {type(each.samples[0]): each.wording for each in DESCRIPTIONS if each.wording}
-_ON_LINKS = {each.name: each.touch for each in DESCRIPTIONS if each.subject == "links" and each.touch}
+_BY_NAME = {(description.subject, description.name): description for description in BY_RULE.values()}
+_WORDINGS = {type(description.samples[0]): description.wording for description in DESCRIPTIONS if description.wording}
+_ON_LINKS = {
+    description.name: description.touch
+    for description in DESCRIPTIONS
+    if description.subject == "links" and description.touch
+}
 LOSSY = tuple(name for name, touch in _ON_LINKS.items() if touch.harm is Harm.LOSES)
 """The commands that make links lose a share of their packets."""
 CHANCES = tuple(name for name, touch in _ON_LINKS.items() if touch.is_by_chance)
@@ -76,7 +80,7 @@ def faults_of(command: Command) -> tuple[Fault, ...]:
             return tuple(_made(command, name, *arguments) for name in _names(nodes))
         case OnLinks(_, sources, targets, both, arguments, message):
             found = (_made(command, *link, *arguments) for link in _links(sources, targets, both))
-            return tuple(faults.OfKind(message, each) if message else each for each in found)
+            return tuple(faults.OfKind(message, fault) if message else fault for fault in found)
         case OnMessage(_, number, times):
             return (_made(command, number, *times),)
         case OnPoint(who, trigger, what, fault, always):

@@ -101,7 +101,7 @@ class Description(NamedTuple):
     def subject(self) -> Literal["nodes", "links", "MESSAGE", ""]:
         """What its grammar applies it to; empty if it has none."""
         words = self.grammar.split()
-        return next((each for each in _SUBJECTS if each in words), "")
+        return next((subject for subject in _SUBJECTS if subject in words), "")
 
     @property
     def touch(self) -> Touch | None:

@@ -74,7 +74,9 @@ class BalancerChecker:
         for name in world.names:
             self._accounts[name].timers = {timer for owner, timer in world.node(name).timers if owner == service}
             if isinstance(machine := world.machine(name, service), Balancer):
-                self._accounts[name].answers = {each: int(each not in machine.pending) for each in machine.seen}
+                self._accounts[name].answers = {
+                    request_id: int(request_id not in machine.pending) for request_id in machine.seen
+                }
 
     def observe(self, observation: Observation) -> None:
         if not isinstance(observation, Turn) or observation.service != self._service:
@@ -142,7 +144,7 @@ class BalancerChecker:
     def _pool(self, turn: Turn, account: Account) -> None:
         match turn.event:
             case Received(client, Request(request, Pool(workers))) if request in self._pools:
-                if not any(isinstance(each, Save) for each in turn.effects):
+                if not any(isinstance(effect, Save) for effect in turn.effects):
                     return
                 if self._pools[request] < account.pools.get(client, 0):
                     sentence = f"{turn.node} went back to the pool {', '.join(workers)}, which {client} had replaced"
@@ -152,7 +154,7 @@ class BalancerChecker:
     def _try(self, node: str, account: Account, request: str, worker: str) -> None:
         machine = self._world.machine(node, self._service)
         if account.workers.get(request) == worker and isinstance(machine, Balancer):
-            others = [each.name for each in machine.view().pool if each.healthy and each.name != worker]
+            others = [backend.name for backend in machine.view().pool if backend.healthy and backend.name != worker]
             if others:
                 sentence = f"{node} sent request {request} to {worker} again, though {others[0]} was in rotation"
                 self.findings.add(RETRIES_ROTATE, sentence, (node, worker))

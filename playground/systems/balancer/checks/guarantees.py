@@ -145,7 +145,7 @@ class GuaranteeChecker:
             elif type(message) is Response:
                 self._responds(turn, front, machine, message)
         if type(event) is Started or (type(event) is TimerFired and event.name == "probe"):
-            is_set = any(type(each) is SetTimer and each.name == "probe" for each in turn.effects)
+            is_set = any(type(effect) is SetTimer and effect.name == "probe" for effect in turn.effects)
             if machine.settings.health_checks and not is_set:
                 self._fail(POOL_HOLDS, turn, "has stopped probing its workers")
 
@@ -199,7 +199,7 @@ class GuaranteeChecker:
         elif settings.retry_budget and front.retries * RETRY_COST > RESERVE + front.requests * settings.retry_budget:
             what = f"makes {front.retries} retries for {counted(front.requests, 'request')}"
             self._fail(LIMITS_HOLD, turn, f"{what}, which exceeds `retry_budget`")
-        elif +machine.outstanding != Counter(each.workers[-1] for each in front.tries.values()):
+        elif +machine.outstanding != Counter(attempts.workers[-1] for attempts in front.tries.values()):
             self._fail(LIMITS_HOLD, turn, "has a wrong count of the unanswered jobs of some worker")
 
     def _responds(self, turn: Turn, front: Front, machine: Balancer, response: Response) -> None:
@@ -230,12 +230,12 @@ class GuaranteeChecker:
                 self._ends(turn, call, effect)
 
     def _asks(self, turn: Turn, number: int, calls: dict[int, Call]) -> None:
-        sends = [each for each in turn.effects if type(each) is Send]
+        sends = [effect for effect in turn.effects if type(effect) is Send]
         if not sends or not isinstance(request := sends[0].message, Request):
             return
         if request.id in self._arrived and not self._amnesia.happened:
             self._fail(TRUE_ANSWERS, turn, f"reuses the id {request.id}, so a balancer may ignore it as a duplicate")
-        if not any(type(each) is SetTimer and each.name == request.id for each in turn.effects):
+        if not any(type(effect) is SetTimer and effect.name == request.id for effect in turn.effects):
             self._fail(TRUE_ANSWERS, turn, f"sets no timeout for request {request.id}, so it may wait for ever")
         self._responses[request.id] = {}
         if isinstance(request.command, Pool):
@@ -248,5 +248,5 @@ class GuaranteeChecker:
         if not isinstance(answer.result, Ok | Failed):
             return
         outcome, statuses = ("done", ("ok",)) if isinstance(answer.result, Ok) else ("failed", REFUSALS)
-        if name := next((each for each in call.balancers if heard.get(each) not in statuses), None):
+        if name := next((balancer for balancer in call.balancers if heard.get(balancer) not in statuses), None):
             self._fail(TRUE_ANSWERS, turn, f"reports request {call.request} as {outcome}, but {name} did not say so")

@@ -33,7 +33,7 @@ def _counted(what: str, inquiry: Inquiry, subject: str) -> int | None:
 
 def _healthy(inquiry: Inquiry, node: str) -> bool:
     balancers = views(inquiry.world, _service(inquiry, inquiry.node(node)), BalancerView).values()
-    return any(each.name == node and each.healthy for view in balancers for each in view.pool)
+    return any(backend.name == node and backend.healthy for view in balancers for backend in view.pool)
 
 
 ANSWERS: dict[str, Answer] = {

@@ -36,9 +36,13 @@ class Appends:
 
     def produced(self, turn: Turn, state: State, request: ProduceRequest) -> None:
         """Check a turn in which a broker has received batches."""
-        written = [each.journal for each in turn.effects if type(each) is Append]
-        replicas = (state.leading(each.partition) for each in request.batches)
-        appended = {each.partition: each.log for each in replicas if each is not None and each.log.journal in written}
+        written = [effect.journal for effect in turn.effects if type(effect) is Append]
+        replicas = (state.leading(batch.partition) for batch in request.batches)
+        appended = {
+            replica.partition: replica.log
+            for replica in replicas
+            if replica is not None and replica.log.journal in written
+        }
         if state.now <= state.settings.producer_id_expiration and state.settings.truncation == "leader_epoch":
             for partition, log in appended.items():
                 if wrong := _out_of_order(log, is_lenient(state, log.batches[-1])):
@@ -55,7 +59,7 @@ class Appends:
             requests = self.awaited[source][1]
             # Of two copies of a request, one may be appended and the other rightly refused.
             is_copy = number in requests
-            requests[number] = [] if is_copy else [each for each in in_flight.batches if each.partition in appended]
+            requests[number] = [] if is_copy else [batch for batch in in_flight.batches if batch.partition in appended]
 
     def client_turn(self, node: str) -> None:
         """Check a turn of a client in `awaited`. It must know that a batch may be written, if it was."""
@@ -76,20 +80,22 @@ def _out_of_order(log: PartitionLog, may_begin_anywhere: bool) -> str:
         return ""
     reached = batch.base_offset
     expected = 0
-    for each in islice(reversed(log.batches), 1, LOOK_BACK):
-        if each.next_offset != reached:
+    for earlier_batch in islice(reversed(log.batches), 1, LOOK_BACK):
+        if earlier_batch.next_offset != reached:
             return ""
-        reached = each.base_offset
-        if each.producer_id != batch.producer_id:
+        reached = earlier_batch.base_offset
+        if earlier_batch.producer_id != batch.producer_id:
             continue
-        if each.producer_epoch > batch.producer_epoch:
-            return f"with producer epoch {batch.producer_epoch}, after a batch with epoch {each.producer_epoch}"
-        if each.producer_epoch < batch.producer_epoch:
+        if earlier_batch.producer_epoch > batch.producer_epoch:
+            return (
+                f"with producer epoch {batch.producer_epoch}, after a batch with epoch {earlier_batch.producer_epoch}"
+            )
+        if earlier_batch.producer_epoch < batch.producer_epoch:
             reached = log.start_offset
             break
-        if not each.control and each.base_sequence >= 0:
+        if not earlier_batch.control and earlier_batch.base_sequence >= 0:
             reached = 0
-            expected = each.last_sequence + 1
+            expected = earlier_batch.last_sequence + 1
             break
     is_free = not expected and (log.start_offset > 0 or may_begin_anywhere)
     is_wrong = not reached and not is_free and batch.base_sequence != expected % SEQUENCES

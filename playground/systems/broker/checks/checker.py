@@ -117,15 +117,16 @@ class BrokerChecker:
         for client in self._clients:
             gateway = world.machine(client, self._service)
             if isinstance(gateway, WithFirstBatches):
-                for each in gateway.first_batches:
-                    found.add(log_anomalies.LOST_WRITE, str(each), (client,), CAUSE, each.at)
+                for batch in gateway.first_batches:
+                    found.add(log_anomalies.LOST_WRITE, str(batch), (client,), CAUSE, batch.at)
 
     def _hanging(self, world: World, reader: LastReader) -> CheckResult:
         found = Findings(world)
-        for each in hanging(world, self._service):
+        for transaction in hanging(world, self._service):
             cause = "no coordinator knows this producer"
-            if each.transactional_id:
-                cause = f"its coordinator has {each.transactional_id} in state {each.state}, without this partition"
-            sentence = f"{each}; consumers of committed records are stuck there"
-            found.add(HANGING, sentence, (each.leader,), cause, excuse=reader.excuse_for_hanging(each))
+            if transaction.transactional_id:
+                name = transaction.transactional_id
+                cause = f"its coordinator has {name} in state {transaction.state}, without this partition"
+            sentence = f"{transaction}; consumers of committed records are stuck there"
+            found.add(HANGING, sentence, (transaction.leader,), cause, excuse=reader.excuse_for_hanging(transaction))
         return found.result(HANGING, GUARANTEES[HANGING])

@@ -67,10 +67,10 @@ def _conclude(sends: list[_Sending], outcome: str) -> None:
 def _new_positions(message: Record) -> list[TopicPartition]:
     """The partitions in which a broker's answer tells a consumer where to continue."""
     if type(message) is FetchResponse:
-        return [each.partition for each in message.partitions if each.diverging is not None]
+        return [entry.partition for entry in message.partitions if entry.diverging is not None]
     if type(message) is OffsetFetchResponse:
-        return [each.partition for each in message.offsets]
-    return [each.partition for each in message.partitions] if type(message) is ListOffsetsResponse else []
+        return [offset.partition for offset in message.offsets]
+    return [entry.partition for entry in message.partitions] if type(message) is ListOffsetsResponse else []
 
 
 class Collector:
@@ -109,16 +109,16 @@ class Collector:
     def history(self) -> list[Operation]:
         """All sends, then all polls. The input of a transaction that may have committed counts as seen."""
         in_doubt = (
-            Poll(client, self.name((each.partition, each.topic_id)), each.offset, each.value or "", fresh=True)
+            Poll(client, self.name((record.partition, record.topic_id)), record.offset, record.value or "", fresh=True)
             for (client, _, _), (_, records) in self.processing.undecided.items()
-            for each in records
+            for record in records
         )
-        return [*(each.as_send() for each in self._sends), *self._polls, *in_doubt]
+        return [*(send.as_send() for send in self._sends), *self._polls, *in_doubt]
 
     @property
     def retried(self) -> list[Send]:
         """The sends of real clients that repeat one which was in doubt, and so may be in the log twice."""
-        return [each.as_send() for each in self._retries]
+        return [retry.as_send() for retry in self._retries]
 
     @property
     def has_unconfirmed_sends(self) -> bool:
@@ -136,7 +136,7 @@ class Collector:
         elif isinstance(observation, Booted) and observation.node in self._life:
             self._life[observation.node] = observation.life
             self._by_hand.pop(observation.node, None)
-            self._open = {key: each for key, each in self._open.items() if key[0] != observation.node}
+            self._open = {key: entry for key, entry in self._open.items() if key[0] != observation.node}
 
     def _turn(self, turn: Turn) -> None:
         self.processing.turn(turn, client_of(self._world, turn.node, self._service))
@@ -176,19 +176,19 @@ class Collector:
             case ExternalProduce(records, process, _, retries):
                 for earlier in filter(None, (self._in_doubt.get(records[index]) for index in retries)):
                     del self._sends[earlier.pop()]
-                sends = [self._sending(client, each, 0) for each in records]
+                sends = [self._sending(client, record, 0) for record in records]
                 for send in sends:
                     send.process = process
                 self._retries += [sends[index] for index in retries]
             case ProduceRecord() | ProduceRecords():
                 records = (command,) if isinstance(command, ProduceRecord) else command.records
-                sends = [self._sending(client, each, 0) for each in records]
+                sends = [self._sending(client, record, 0) for record in records]
                 if client in self._by_hand:
                     self._by_hand[client] += sends
             case Transact(records):
                 self._transactions += 1
                 self._began_at[client, request_id] = self._world.now
-                sends = [self._sending(client, each, self._transactions) for each in records]
+                sends = [self._sending(client, record, self._transactions) for record in records]
             case BeginTransaction():
                 self._by_hand[client] = []
         self._open[client, request_id] = command, sends
@@ -283,7 +283,9 @@ class Collector:
                 send.outcome = "fail"
 
     def _is_committing(self, client: str) -> bool:
-        return any(who == client and type(each) is CommitTransaction for (who, _), (each, _) in self._open.items())
+        return any(
+            who == client and type(command) is CommitTransaction for (who, _), (command, _) in self._open.items()
+        )
 
     def _may_begin_anywhere(
         self, client: str, polled: tuple[Consumed, ...], began_at: int
@@ -293,7 +295,7 @@ class Collector:
         A position that arrived after the transaction was asked for may only concern the next one, so it is kept.
         """
         fresh = tuple(
-            dict.fromkeys(each.partition for each in polled if (client, each.partition) in self._repositioned)
+            dict.fromkeys(record.partition for record in polled if (client, record.partition) in self._repositioned)
         )
         for partition in fresh:
             if self._repositioned[client, partition] < began_at:
@@ -309,8 +311,8 @@ class Collector:
         fresh = self._fresh.setdefault(process, {})
         at = self._world.now
         fresh.update(dict.fromkeys(polled.fresh))
-        for each in polled.records:
-            first = each.partition in fresh
-            fresh.pop(each.partition, None)
-            where = self.name((each.partition, each.topic_id)), each.offset
-            self._polls.append(Poll(process, *where, each.value or "", first, committed, at))
+        for record in polled.records:
+            first = record.partition in fresh
+            fresh.pop(record.partition, None)
+            where = self.name((record.partition, record.topic_id)), record.offset
+            self._polls.append(Poll(process, *where, record.value or "", first, committed, at))

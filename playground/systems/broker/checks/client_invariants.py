@@ -74,15 +74,17 @@ class Attempts:
         if in_flight is None:
             return wrong
         self.requests[request.correlation_id] = in_flight.batches
-        for batch, each in zip(in_flight.batches, request.batches, strict=True):
+        for batch, partition_batch in zip(in_flight.batches, request.batches, strict=True):
             before = self._sent.get(batch)
-            self._sent[batch] = each.batch
-            if before is None or before == each.batch:
+            self._sent[batch] = partition_batch.batch
+            if before is None or before == partition_batch.batch:
                 continue
-            if before.records != each.batch.records:
-                wrong = f"retries a batch for {each.partition} with different records"
+            if before.records != partition_batch.batch.records:
+                wrong = f"retries a batch for {partition_batch.partition} with different records"
             elif batch in self._unanswered or batch in self._turned_away:
-                wrong = f"gives a new sequence number to a batch for {each.partition} that may have been written"
+                wrong = (
+                    f"gives a new sequence number to a batch for {partition_batch.partition} that may have been written"
+                )
         return wrong
 
     def take_end(self, turn: Turn) -> None:
@@ -137,8 +139,10 @@ class ClientInvariants:
         self._world = world
         self._service = service
         self._broken = broken
-        idle = ((name, each) for name, each in lookup.clients(world, service).items() if not each.transactions.state)
-        self._clients = {name: _Client(each) for name, each in idle}
+        idle = (
+            (name, client) for name, client in lookup.clients(world, service).items() if not client.transactions.state
+        )
+        self._clients = {name: _Client(client) for name, client in idle}
         """A client whose transactions began before the checking is checked from its next life on."""
         self._setbacks = Setbacks()
 
@@ -194,16 +198,16 @@ def _spare(client: _Client) -> _Client:
 
 
 def _change_timers(timers: set[str], effects: Iterable[Effect]) -> None:
-    for each in effects:
-        if type(each) is SetTimer:
-            timers.add(each.name)
-        elif type(each) is CancelTimer:
-            timers.discard(each.name)
+    for effect in effects:
+        if type(effect) is SetTimer:
+            timers.add(effect.name)
+        elif type(effect) is CancelTimer:
+            timers.discard(effect.name)
 
 
 def _only_awaits_records(turn: Turn, client: _Client) -> bool:
     """Whether the client has sent the last records of its transaction in this turn."""
-    sends = any(type(each) is Send and type(each.message) is ProduceRequest for each in turn.effects)
+    sends = any(type(effect) is Send and type(effect.message) is ProduceRequest for effect in turn.effects)
     return sends and not client.machine.producer.accumulator.buffered
 
 
@@ -240,8 +244,12 @@ def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
 def _uncommitted_input(client: _Client) -> dict[TopicPartition, int]:
     consumer = client.machine.consumer
     polled = client.program.polled if client.program is not None and consumer.group else ()
-    found = ((each, consumer._fetcher.positions.get(each.partition)) for each in polled)
-    return {each.partition: each.offset for each, position in found if position and position.committed <= each.offset}
+    found = ((record, consumer._fetcher.positions.get(record.partition)) for record in polled)
+    return {
+        record.partition: record.offset
+        for record, position in found
+        if position and position.committed <= record.offset
+    }
 
 
 def _answers(client: _Client, answer: Answer) -> Wrong:
@@ -253,8 +261,8 @@ def _answers(client: _Client, answer: Answer) -> Wrong:
             return "reports a commit as failed, which the coordinator may have written", "KIP-98"
     elif type(result) is Polled and machine.consumer.is_busy and result.generation:
         positions = machine.consumer._fetcher.positions
-        own = (each for each in reversed(result.records) if each.partition in positions)
-        client.unfinished = {each.partition: (positions[each.partition], each.offset) for each in own}
+        own = (record for record in reversed(result.records) if record.partition in positions)
+        client.unfinished = {record.partition: (positions[record.partition], record.offset) for record in own}
         client.busy_until = machine.session.now + machine.session.settings.process_time * len(result.records)
     return None
 
@@ -271,12 +279,12 @@ def _stuck(machine: BrokerClient, timers: set[str]) -> list[tuple[str, str]]:
 def _waits_in_vain(machine: BrokerClient, timers: set[str]) -> str:
     consumer = machine.consumer
     pending = machine.session._pending
-    under_way = [each for number, each in pending.items() if f"request {number}" in timers]
-    purposes = {each.purpose.partition(" ")[0] for each in under_way}
+    under_way = [request for number, request in pending.items() if f"request {number}" in timers]
+    purposes = {request.purpose.partition(" ")[0] for request in under_way}
     for broker in consumer._fetcher._out:
-        if not any((each.purpose, each.target) == ("fetch", broker) for each in under_way):
+        if not any((request.purpose, request.target) == ("fetch", broker) for request in under_way):
             return f"records from {broker}"
-    is_retrying = "transactions again" in timers or any(each.owner == "transactions" for each in under_way)
+    is_retrying = "transactions again" in timers or any(request.owner == "transactions" for request in under_way)
     if machine.transactions._is_asking and not is_retrying:
         return "the next step of its transaction"
     if consumer._commits.is_under_way and "commit" not in purposes:
@@ -294,9 +302,9 @@ def _waits_in_vain(machine: BrokerClient, timers: set[str]) -> str:
     if not is_beating:
         return "its next heartbeat"
     is_asking = consumer._needs_offsets or "offsets" in purposes or "consumer again" in timers
-    for each in consumer._fetcher.positions.values():
-        if each.position == UNKNOWN and not (each.is_resetting or is_asking or consumer._fetcher.lost):
-            return f"the committed offset of {each.partition}"
+    for position in consumer._fetcher.positions.values():
+        if position.position == UNKNOWN and not (position.is_resetting or is_asking or consumer._fetcher.lost):
+            return f"the committed offset of {position.partition}"
     return ""
 
 
@@ -304,21 +312,23 @@ def _left_unanswered(turn: Turn) -> list[int]:
     """The correlation ids of the requests that end in this turn by a timeout, or with their connection."""
     event = turn.event
     if type(event) is TimerFired and event.name.startswith("request "):
-        if any(type(each) is SetTimer and each.name == event.name for each in turn.effects):
+        if any(type(effect) is SetTimer and effect.name == event.name for effect in turn.effects):
             return []  # It is only overdue.
         timers = [event.name]
     elif _loses_connection(turn):
         timers = []
     else:
         return []
-    timers += [each.name for each in turn.effects if type(each) is CancelTimer and each.name.startswith("request ")]
-    return [int(each.removeprefix("request ")) for each in timers]
+    timers += [
+        effect.name for effect in turn.effects if type(effect) is CancelTimer and effect.name.startswith("request ")
+    ]
+    return [int(timer.removeprefix("request ")) for timer in timers]
 
 
 def _loses_connection(turn: Turn) -> bool:
     if type(turn.event) is Received:
         return type(turn.event.message) in (Disconnected, ConnectionReset)
-    return any(type(each) is Send and type(each.message) is Disconnected for each in turn.effects)
+    return any(type(effect) is Send and type(effect.message) is Disconnected for effect in turn.effects)
 
 
 def _take_ends(client: _Client, turn: Turn) -> None:
@@ -351,17 +361,17 @@ def _adds(turn: Turn, client: _Client, request: Request) -> Wrong:
 
 
 def _produces(turn: Turn, client: _Client, request: ProduceRequest) -> Wrong:
-    for each in request.batches:
-        if each.batch.is_transactional and each.partition not in client.added:
-            return f"writes to {each.partition} before the coordinator has added it to the transaction", "KIP-98"
+    for entry in request.batches:
+        if entry.batch.is_transactional and entry.partition not in client.added:
+            return f"writes to {entry.partition} before the coordinator has added it to the transaction", "KIP-98"
     wrong = client.attempts.sends(request)
     return (wrong, "KIP-98") if wrong else None
 
 
 def _commits_in_transaction(turn: Turn, client: _Client, request: TxnOffsetCommitRequest) -> Wrong:
-    for each in request.offsets:
-        if each.offset > client.owed.get(each.partition, -1):
-            client.owed.pop(each.partition, None)
+    for entry in request.offsets:
+        if entry.offset > client.owed.get(entry.partition, -1):
+            client.owed.pop(entry.partition, None)
     if request.group not in client.added:
         return f"sends offsets of {request.group} before the coordinator has added it to the transaction", "KIP-98"
     if client.program is not None and request.generation != client.polled_in:
@@ -387,14 +397,17 @@ def _commits(turn: Turn, client: _Client, request: OffsetCommitRequest) -> Wrong
     if (pending := machine.session._pending.get(request.correlation_id)) is not None:
         client.asked[request.correlation_id] = request, int(pending.purpose.removeprefix("commit "))
     is_busy = machine.session.now < client.busy_until
-    for each in request.offsets:
-        position = machine.consumer._fetcher.positions.get(each.partition)
+    for entry in request.offsets:
+        position = machine.consumer._fetcher.positions.get(entry.partition)
         if position is None or position.is_fresh or machine.session.settings.transactional_id:
             continue
-        polled_from, first = client.unfinished.get(each.partition, (None, 0))
-        is_undelivered = bool(position.buffer) and position.buffer[0][0].offset < each.offset
-        if is_undelivered or (is_busy and polled_from is position and first < each.offset):
-            return f"commits offset {each.offset} of {each.partition} before the application has got there", "KIP-62"
+        polled_from, first = client.unfinished.get(entry.partition, (None, 0))
+        is_undelivered = bool(position.buffer) and position.buffer[0][0].offset < entry.offset
+        if is_undelivered or (is_busy and polled_from is position and first < entry.offset):
+            return (
+                f"commits offset {entry.offset} of {entry.partition} before the application has got there",
+                "KIP-62",
+            )
     return None
 
 
@@ -410,17 +423,17 @@ def _joins(turn: Turn, client: _Client, request: JoinGroupRequest) -> Wrong:
     claimed = (
         protocol.subscription.owned_partitions if protocol.name == "cooperative_sticky" and request.member_id else ()
     )
-    kept = [each for each in client.machine.consumer._fetcher.positions if each not in claimed]
+    kept = [partition for partition in client.machine.consumer._fetcher.positions if partition not in claimed]
     return (f"joins {request.group} and goes on reading {kept[0]}, which others may get", "KIP-429") if kept else None
 
 
 def _reports(turn: Turn, client: _Client, request: ConsumerGroupHeartbeatRequest) -> Wrong:
     """What a member leaves out of its report, the coordinator may give to another."""
     reported = [number for _, number in request.owned or ()]
-    for each in client.machine.consumer._fetcher.positions if request.owned is not None else ():
-        if each.partition not in reported:
-            return f"tells {request.group} that it does not own {each}, and goes on reading it", "KIP-848"
-        reported.remove(each.partition)
+    for entry in client.machine.consumer._fetcher.positions if request.owned is not None else ():
+        if entry.partition not in reported:
+            return f"tells {request.group} that it does not own {entry}, and goes on reading it", "KIP-848"
+        reported.remove(entry.partition)
     if request.member_epoch == 0 and not request.is_full:
         return f"joins {request.group} without naming its topics, its timeout and its partitions", "KIP-848"
     return None
@@ -430,17 +443,17 @@ def _syncs(turn: Turn, client: _Client, request: SyncGroupRequest) -> Wrong:
     """A partition has one owner. In a cooperative group it gets a new one only after the last has given it up."""
     joined = received(turn)
     owners = dict[TopicPartition, str]()
-    for each in request.assignments:
-        for partition in each.partitions:
-            if owners.setdefault(partition, each.member_id) != each.member_id:
-                return f"assigns {partition} to both {owners[partition]} and {each.member_id}", "KIP-62"
+    for assignment in request.assignments:
+        for partition in assignment.partitions:
+            if owners.setdefault(partition, assignment.member_id) != assignment.member_id:
+                return f"assigns {partition} to both {owners[partition]} and {assignment.member_id}", "KIP-62"
     if not isinstance(joined, JoinGroupResponse) or joined.protocol != "cooperative_sticky":
         return None
     for partition, owner in owners.items():
         claims = {
-            each.member_id: each.subscription.generation
-            for each in joined.members
-            if partition in each.subscription.owned_partitions
+            member.member_id: member.subscription.generation
+            for member in joined.members
+            if partition in member.subscription.owned_partitions
         }
         if claims and claims.get(owner) != max(claims.values()):
             return f"assigns {partition} to {owner} while another member still has it", "KIP-429"

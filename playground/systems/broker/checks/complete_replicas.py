@@ -58,7 +58,7 @@ class CompleteReplicas:
         for name in before.replicas:
             if name not in after.replicas:
                 self._removed[name, after.partition] = after.leader_epoch
-        joined = [each for each in after.in_sync_replicas if each not in before.in_sync_replicas]
+        joined = [replica for replica in after.in_sync_replicas if replica not in before.in_sync_replicas]
         if joined and after.partition_epoch == newest and image.partitions.get(after.partition) is after:
             self._must_be_complete(image, after, joined)
 
@@ -68,7 +68,7 @@ class CompleteReplicas:
             if told.diverging is None:
                 continue
             key = turn.node, told.partition
-            for asked in (each for request in sent(turn, FetchRequest) for each in request.partitions):
+            for asked in (partition for request in sent(turn, FetchRequest) for partition in request.partitions):
                 if asked.partition == told.partition:
                     last, times = self._repeated.get(key, (asked, 0))
                     is_in_vain = asked == last and asked.last_fetched_epoch > told.diverging.epoch
@@ -80,7 +80,7 @@ class CompleteReplicas:
     def look(self, state: State) -> None:
         """A log belongs to one topic for good, even if a later topic has the same name."""
         before = self._topic_ids.get(state.name, {})
-        now = self._topic_ids[state.name] = {each: each.topic_id for each in state.replicas.values()}
+        now = self._topic_ids[state.name] = {replica: replica.topic_id for replica in state.replicas.values()}
         for replica, topic_id in now.items():
             if before.get(replica, topic_id) != topic_id:
                 self._broken(state.name, f"uses the log of a deleted topic for {replica.partition}", "KIP-516")
@@ -88,7 +88,7 @@ class CompleteReplicas:
     def asked_to_delete(self, turn: Turn, state: State, request: DeleteRecordsRequest) -> None:
         """Records that an in-sync replica still has would come back with the next election."""
         replica = state.leading(request.partition)
-        is_confirmed = any(each.error is Error.NONE for each in sent(turn, AdministrationResponse))
+        is_confirmed = any(response.error is Error.NONE for response in sent(turn, AdministrationResponse))
         if replica is None or replica.leading is None or not is_confirmed:
             return
         for name in replica.leading.in_sync_replicas:

@@ -41,20 +41,25 @@ def wrong_record(last: object, now: ConsumerGroup, request: object) -> str:
 def _two_owners(group: ConsumerGroup) -> Iterator[str]:
     owners: dict[TopicPartition, ConsumerMember] = {}
     for member in group.members:
-        for each in (*member.assigned, *member.revoking):
-            if (other := owners.setdefault(each.partition, member)) is not member:
-                yield f"lets both {other.client} and {member.client} own {each.partition} in group {group.group}"
+        for assignment in (*member.assigned, *member.revoking):
+            if (other := owners.setdefault(assignment.partition, member)) is not member:
+                yield f"lets both {other.client} and {member.client} own {assignment.partition} in group {group.group}"
 
 
 def _wrong_target(group: ConsumerGroup) -> Iterator[str]:
     """An up-to-date target gives each partition of the subscribed topics to one subscriber."""
     if group.assignment_epoch != group.epoch:
         return
-    targets = [each for member in group.members for each in member.target if each.partition.topic in member.topics]
+    targets = [
+        assignment
+        for member in group.members
+        for assignment in member.target
+        if assignment.partition.topic in member.topics
+    ]
     wanted = [
-        AssignedPartition(TopicPartition(each.topic, number), each.topic_id)
-        for each in group.topics
-        for number in range(each.partitions)
+        AssignedPartition(TopicPartition(entry.topic, number), entry.topic_id)
+        for entry in group.topics
+        for number in range(entry.partitions)
     ]
     if sorted(targets) != wanted:
         yield f"computes a target for group {group.group} that does not give each partition to one subscriber"
@@ -65,20 +70,20 @@ def _wrong_step(last: ConsumerGroup, now: ConsumerGroup, request: object) -> Ite
         yield f"moves the epochs of group {now.group} out of their order"
     if now.epoch == last.epoch and _subscriptions(now) != _subscriptions(last):
         yield f"changes the members of group {now.group} or their topics without raising its epoch"
-    before = {each.member_id: each for each in last.members}
+    before = {member.member_id: member for member in last.members}
     for member in now.members:
         earlier = before.get(member.member_id, member)
         if member.epoch != AWAY and not earlier.epoch <= member.epoch <= now.assignment_epoch:
             yield f"moves {member.client} from member epoch {earlier.epoch} to {member.epoch} in group {now.group}"
-        for each in earlier.held:
-            if each not in member.held and not _gives_up(request, member, each):
-                yield f"frees {each.partition} in group {now.group} before {member.client} has given it up"
+        for assignment in earlier.held:
+            if assignment not in member.held and not _gives_up(request, member, assignment):
+                yield f"frees {assignment.partition} in group {now.group} before {member.client} has given it up"
         if member.revoking and member.epoch == now.assignment_epoch:
             yield f"moves {member.client} to epoch {member.epoch} before it has given up {member.revoking[0].partition}"
 
 
 def _subscriptions(group: ConsumerGroup) -> list[tuple[str, tuple[str, ...]]]:
-    return [(each.instance_id or each.member_id, each.topics) for each in group.members]
+    return [(member.instance_id or member.member_id, member.topics) for member in group.members]
 
 
 def _gives_up(request: object, member: ConsumerMember, partition: AssignedPartition) -> bool:
@@ -119,10 +124,10 @@ def is_committed(
     offset = committed_when_sent(turn, replica, response)
     while offset > 0:
         stored, end = last_record(replica, f"group {group}", offset)
-        for each in stored.members if isinstance(stored, ConsumerGroup) else ():
-            if (each.member_id, each.epoch) == (member_id, epoch) and partitions in (
+        for member in stored.members if isinstance(stored, ConsumerGroup) else ():
+            if (member.member_id, member.epoch) == (member_id, epoch) and partitions in (
                 None,
-                partitions_of(each.assigned),
+                partitions_of(member.assigned),
             ):
                 return True
         offset = end - 1

@@ -47,9 +47,9 @@ def committed_when_sent(turn: Turn, replica: Replica, message: object) -> int:
 
     A leader without followers commits a record at once, so it can take several steps in one turn.
     """
-    later = dropwhile(lambda each: type(each) is not Send or each.message is not message, turn.effects)
-    appends = (each for each in later if type(each) is Append and each.journal == replica.log.journal)
-    offsets = (batch.base_offset for each in appends for batch in each.records if isinstance(batch, RecordBatch))
+    later = dropwhile(lambda effect: type(effect) is not Send or effect.message is not message, turn.effects)
+    appends = (effect for effect in later if type(effect) is Append and effect.journal == replica.log.journal)
+    offsets = (batch.base_offset for append in appends for batch in append.records if isinstance(batch, RecordBatch))
     return min((replica.high_watermark, *offsets))
 
 

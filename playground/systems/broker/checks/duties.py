@@ -22,9 +22,9 @@ def roles(state: State) -> Iterator[Derived]:
     image = state.image
     if not state.is_registered:
         return
-    own = {partition: each for partition, each in image.partitions.items() if state.name in each.replicas}
-    held = {str(partition): each.topic_id for partition, each in state.replicas.items()}
-    yield Derived("topic ids of replicas", held, {str(each): image.topic_id(each.topic) for each in own})
+    own = {partition: record for partition, record in image.partitions.items() if state.name in record.replicas}
+    held = {str(partition): replica.topic_id for partition, replica in state.replicas.items()}
+    yield Derived("topic ids of replicas", held, {str(partition): image.topic_id(partition.topic) for partition in own})
     for partition, record in own.items():
         replica = state.replicas.get(partition)
         if replica is None or replica.leader_epoch > record.leader_epoch:
@@ -35,7 +35,7 @@ def roles(state: State) -> Iterator[Derived]:
         in_sync = leading.in_sync_replicas if leading is not None else None
         yield Derived(f"in-sync replicas of {partition}", in_sync, record.in_sync_replicas if leads else None)
         if not state.is_shut_down:
-            sources = [leader for leader, each in state.fetchers.items() if partition in each.partitions]
+            sources = [leader for leader, fetcher in state.fetchers.items() if partition in fetcher.partitions]
             yield Derived(
                 f"leader to fetch {partition} from", sources, [record.leader] if record.leader and not leads else []
             )
@@ -66,8 +66,8 @@ def timers(state: State) -> Iterator[str]:
     for client, number in state.parked:
         yield f"fetch {client} {number}"
     for replica in state.replicas.values():
-        for each in replica.leading.delayed if replica.leading is not None else ():
-            if each.deadline >= 0:
+        for operation in replica.leading.delayed if replica.leading is not None else ():
+            if operation.deadline >= 0:
                 yield "expire"
                 return
 
@@ -98,14 +98,16 @@ def producers(replica: Replica) -> Iterator[Derived]:
             if batch.base_offset >= replica.high_watermark and _has_written(replica, batch):
                 stable = min(stable, first)
     where = replica.partition
-    yield Derived(f"producer epochs in {where}", {each: kept.epoch_of(each) for each in epochs}, epochs)
-    starts = {each.producer_id: each.start_offset for each in kept.open_transactions()}
+    yield Derived(
+        f"producer epochs in {where}", {producer_id: kept.epoch_of(producer_id) for producer_id in epochs}, epochs
+    )
+    starts = {transaction.producer_id: transaction.start_offset for transaction in kept.open_transactions()}
     yield Derived(f"open transactions in {where}", starts, opened)
-    listed = [(each.first_offset, each.producer_id) for each in kept.aborted_between(0, end)]
+    listed = [(transaction.first_offset, transaction.producer_id) for transaction in kept.aborted_between(0, end)]
     yield Derived(f"aborted transactions in {where}", listed, sorted(aborted))
-    recent = [each for batches in latest.values() for each in batches[-REMEMBERED:] if each.base_sequence >= 0]
-    known = [each.base_offset for each in recent if type(kept.verdict(each)) is int]
-    yield Derived(f"batches remembered for deduplication in {where}", known, [each.base_offset for each in recent])
+    recent = [batch for batches in latest.values() for batch in batches[-REMEMBERED:] if batch.base_sequence >= 0]
+    known = [batch.base_offset for batch in recent if type(kept.verdict(batch)) is int]
+    yield Derived(f"batches remembered for deduplication in {where}", known, [batch.base_offset for batch in recent])
     if (told := replica.last_stable_offset) > (stable := min([stable, *opened.values()])):
         yield Derived(f"last stable offset of {where}", told, stable)
 

@@ -70,8 +70,8 @@ class LastReader:
         """
         running = brokers(self._world, self._service)
         eligible = (*record.in_sync_replicas, *record.eligible_leader_replicas) or (record.last_known_leader,)
-        states = [running[each] for each in eligible if each in running]
-        registered = [each for each in states if not has_restarted(each, image)]
+        states = [running[broker] for broker in eligible if broker in running]
+        registered = [state for state in states if not has_restarted(state, image)]
         states = registered if registered or len(states) < len(eligible) else states
         if not states:
             self._unavailable.append(name)
@@ -93,17 +93,19 @@ class LastReader:
             for offset, value in _log(replica, self._end(replica), FOREVER, {})
         }
         return [
-            each._replace(outcome="info")
-            if isinstance(each, Send)
-            and each.outcome == "ok"
-            and (each.partition, each.offset, each.value) in uncommitted
-            else each
-            for each in history
+            operation._replace(outcome="info")
+            if isinstance(operation, Send)
+            and operation.outcome == "ok"
+            and (operation.partition, operation.offset, operation.value) in uncommitted
+            else operation
+            for operation in history
         ]
 
     def logs(self, history: list[Operation]) -> dict[str, list[tuple[int, str]]]:
         """The records in the leaders' logs without aborted ones."""
-        sent = {each.value: None for each in history if isinstance(each, Send) and each.outcome == "ok"}
+        sent = {
+            operation.value: None for operation in history if isinstance(operation, Send) and operation.outcome == "ok"
+        }
         return {
             name: _log(replica, self._replication.start_of(replica), self._end(replica), sent) if replica else []
             for name, replica in self._replicas.items()
@@ -153,7 +155,11 @@ class LastReader:
         if excuse := losses.of_record(self._collector.logs.get(name), offset, value):
             return excuse
         for batch in replica.log.batches if replica is not None and losses.batches else ():
-            if offset in batch.offsets() and not batch.control and all(each.value != value for each in batch.records):
+            if (
+                offset in batch.offsets()
+                and not batch.control
+                and all(record.value != value for record in batch.records)
+            ):
                 return lost_epoch(losses, batch)
         return None
 
@@ -170,9 +176,9 @@ class LastReader:
     def _excuses_for_blocking(self) -> dict[str, tuple[int, Excuse]]:
         names = {replica.partition: name for name, replica in self._replicas.items() if replica is not None}
         found: dict[str, tuple[int, Excuse]] = {}
-        for each in sorted(hanging(self._world, self._service), key=lambda each: each.offset):
-            if each.partition in names and (excuse := self.excuse_for_hanging(each)):
-                found.setdefault(names[each.partition], (each.offset, excuse))
+        for transaction in sorted(hanging(self._world, self._service), key=lambda candidate: candidate.offset):
+            if transaction.partition in names and (excuse := self.excuse_for_hanging(transaction)):
+                found.setdefault(names[transaction.partition], (transaction.offset, excuse))
         return found
 
     def excuse_for_hanging(self, stuck: Hanging) -> Excuse | None:
@@ -191,10 +197,14 @@ class LastReader:
 
     def _undecided(self) -> dict[object, None]:
         """The values in open transactions that a coordinator will end."""
-        stuck = [each.partition for each in hanging(self._world, self._service)]
-        replicas = [each for each in self._replicas.values() if each is not None and each.partition not in stuck]
-        opened = ((replica, each) for replica in replicas for each in replica.producers.open_transactions())
-        return dict.fromkeys(value for replica, each in opened for value in _values(replica, each))
+        stuck = [transaction.partition for transaction in hanging(self._world, self._service)]
+        replicas = [
+            replica for replica in self._replicas.values() if replica is not None and replica.partition not in stuck
+        ]
+        opened = (
+            (replica, transaction) for replica in replicas for transaction in replica.producers.open_transactions()
+        )
+        return dict.fromkeys(value for replica, transaction in opened for value in _values(replica, transaction))
 
     def _why_lost(self, send: Send) -> str:
         log = self._collector.logs.get(send.partition)
@@ -206,12 +216,12 @@ class LastReader:
         A hanging transaction keeps it from reading to the end; then the value describes the transaction.
         """
         machines = [client_of(self._world, client, self._service) for client in self._clients]
-        early = [each for each in machines if each and each.session.settings.auto_offset_reset == "earliest"]
+        early = [client for client in machines if client and client.session.settings.auto_offset_reset == "earliest"]
         positions: dict[TopicPartition, int] = {}
-        for where in (where for each in early for where in each.consumer.consumed_view()):
+        for where in (where for client in early for where in client.consumer.consumed_view()):
             if where.partition not in self._collector.sought:
                 positions[where.partition] = max(where.position, positions.get(where.partition, -1))
-        stuck = {each.partition: str(each) for each in hanging(self._world, self._service)}
+        stuck = {transaction.partition: str(transaction) for transaction in hanging(self._world, self._service)}
         found: dict[str, str] = {}
         for name, replica in self._replicas.items():
             if replica is None:
@@ -233,16 +243,21 @@ def with_cleaned(history: list[Operation], logs: dict[str, list[tuple[int, str]]
         return history
     stored = {value for log in logs.values() for _, value in log}
     return [
-        each._replace(partition=cleaned.get(each.partition, each.partition))
-        if isinstance(each, Send) and each.transaction and each.outcome == "info" and each.value not in stored
-        else each
-        for each in history
+        operation._replace(partition=cleaned.get(operation.partition, operation.partition))
+        if isinstance(operation, Send)
+        and operation.transaction
+        and operation.outcome == "info"
+        and operation.value not in stored
+        else operation
+        for operation in history
     ]
 
 
 def _values(replica: Replica, transaction: OpenTransaction) -> list[object]:
     batches = replica.log.batches[replica.log.place_of(transaction.start_offset) :]
-    return [record.value for each in batches if each.producer_id == transaction.producer_id for record in each.records]
+    return [
+        record.value for batch in batches if batch.producer_id == transaction.producer_id for record in batch.records
+    ]
 
 
 def _log(replica: Replica, start: int, end: int, acknowledged: dict[str, None]) -> list[tuple[int, str]]:
@@ -250,14 +265,14 @@ def _log(replica: Replica, start: int, end: int, acknowledged: dict[str, None]) 
 
     Records of a transaction that has no marker yet count if a client saw the transaction succeed.
     """
-    batches = [each for each in replica.log.batches if each.next_offset <= end]
+    batches = [batch for batch in replica.log.batches if batch.next_offset <= end]
     undecided = [
-        AbortedTransaction(each.producer_id, each.start_offset)
-        for each in replica.producers.open_transactions()
-        if not any(value in acknowledged for value in _values(replica, each))
+        AbortedTransaction(transaction.producer_id, transaction.start_offset)
+        for transaction in replica.producers.open_transactions()
+        if not any(value in acknowledged for value in _values(replica, transaction))
     ]
     aborted = (*replica.producers.aborted_between(start, end), *undecided)
     reader = Position(replica.partition)
     reader.begin_at(start)
-    reader.take(tuple(batches), tuple(sorted(aborted, key=lambda each: each.first_offset)), True)
-    return [(each.offset, each.value or "") for each in reader.take_records(FOREVER)]
+    reader.take(tuple(batches), tuple(sorted(aborted, key=lambda transaction: transaction.first_offset)), True)
+    return [(record.offset, record.value or "") for record in reader.take_records(FOREVER)]

@@ -40,10 +40,11 @@ def _fetches(turn: Turn, state: State, disk: Held, request: FetchRequest) -> str
     """A follower's fetch acknowledges everything before its offset. Only those that follow a write are news."""
     if Append not in map(type, turn.effects):
         return None
-    for each in request.partitions:
-        replica = state.replicas.get(each.partition)
-        if replica is not None and each.fetch_offset > (end := _written_end(disk, replica.log)):
-            return f"that it has {each.partition} up to offset {each.fetch_offset}, but has written it only up to {end}"
+    for entry in request.partitions:
+        replica = state.replicas.get(entry.partition)
+        if replica is not None and entry.fetch_offset > (end := _written_end(disk, replica.log)):
+            offset = entry.fetch_offset
+            return f"that it has {entry.partition} up to offset {offset}, but has written it only up to {end}"
     return None
 
 
@@ -55,24 +56,25 @@ def _produced(turn: Turn, state: State, disk: Held, response: ProduceResponse) -
     is_for_all = len(response.partitions) == 1  # Only a request with acks=all is answered in a later turn.
     if type(request) is ProduceRequest and request.client_id == response.client_id:
         is_for_all = request.acks == -1 and request.correlation_id == response.correlation_id
-    for each in response.partitions:
-        replica = state.leading(each.partition) if each.error is Error.NONE else None
-        if replica is not None and each.base_offset >= (end := _written_end(disk, replica.log)):
-            return f"that it has offset {each.base_offset} of {each.partition}, but its log on disk ends before {end}"
-        if replica is not None and is_for_all and replica.topic_id == each.topic_id:
-            if each.base_offset >= replica.high_watermark:
-                return f"that offset {each.base_offset} of {each.partition} is committed, but it is not"
+    for entry in response.partitions:
+        replica = state.leading(entry.partition) if entry.error is Error.NONE else None
+        if replica is not None and entry.base_offset >= (end := _written_end(disk, replica.log)):
+            offset = entry.base_offset
+            return f"that it has offset {offset} of {entry.partition}, but its log on disk ends before {end}"
+        if replica is not None and is_for_all and replica.topic_id == entry.topic_id:
+            if entry.base_offset >= replica.high_watermark:
+                return f"that offset {entry.base_offset} of {entry.partition} is committed, but it is not"
             if not state.enough_in_sync(replica):
-                return f"that {each.partition} has committed a record, but too few replicas are in sync"
+                return f"that {entry.partition} has committed a record, but too few replicas are in sync"
     return None
 
 
 def _serves(turn: Turn, state: State, disk: Held, response: FetchResponse) -> str | None:
     """Only followers get records that are not committed. A broker's client id is its name and its incarnation."""
-    for each in response.partitions:
-        is_early = each.batches and each.batches[-1].next_offset > each.high_watermark
+    for entry in response.partitions:
+        is_early = entry.batches and entry.batches[-1].next_offset > entry.high_watermark
         if is_early and response.client_id.rpartition(".")[0] not in state.image.brokers:
-            return f"about records in {each.partition} that are not committed"
+            return f"about records in {entry.partition} that are not committed"
     return None
 
 
@@ -81,18 +83,18 @@ def served_to_any_reader(state: State, request: FetchRequest) -> str | None:
 
     A spare copy of the broker answers it, and only while one of its partitions has records that are not committed.
     """
-    held = filter(None, (state.replicas.get(each.partition) for each in request.partitions))
-    ahead = [each for each in held if each.log.end_offset > each.high_watermark]
+    held = filter(None, (state.replicas.get(entry.partition) for entry in request.partitions))
+    ahead = [replica for replica in held if replica.log.end_offset > replica.high_watermark]
     if not ahead:
         return None
     spare = copy(state)
     spare.effects = []
-    spare.replicas = {each.partition: duties.spare_replica(each) for each in ahead}
-    asked = tuple(FetchPartition(each.partition, each.high_watermark) for each in ahead)
+    spare.replicas = {replica.partition: duties.spare_replica(replica) for replica in ahead}
+    asked = tuple(FetchPartition(replica.partition, replica.high_watermark) for replica in ahead)
     fetch(spare, "", replace(request, read_committed=False, max_wait=0, min_bytes=1, partitions=asked))
-    answers = (each.message for each in spare.effects if type(each) is Send)
-    found = (each for answer in answers if type(answer) is FetchResponse for each in answer.partitions)
-    return next((f"records of {each.partition} that are not committed" for each in found if each.batches), None)
+    answers = (effect.message for effect in spare.effects if type(effect) is Send)
+    found = (partition for answer in answers if type(answer) is FetchResponse for partition in answer.partitions)
+    return next((f"records of {entry.partition} that are not committed" for entry in found if entry.batches), None)
 
 
 def _registers(turn: Turn, state: State, disk: Held, request: BrokerRegistrationRequest) -> str | None:
@@ -130,7 +132,7 @@ def persistent(state: State) -> Mapping[str, object]:
         log = replica.log
         end = log.batches[-1].next_offset if log.batches else log.start_offset
         found[f"start of {partition}"] = min(log.start_offset, end)
-        found[f"log of {partition}"] = {each.base_offset: each for each in log.batches}
+        found[f"log of {partition}"] = {batch.base_offset: batch for batch in log.batches}
     if isinstance(voter := state.quorum.machine, RaftMachine):
         found["term and vote in the metadata quorum"] = voter.state.current_term, voter.state.voted_for
     return found
@@ -143,13 +145,13 @@ def derived(state: State) -> Iterator[Derived]:
     for partition, replica in state.replicas.items():
         log = replica.log
         yield Derived(f"size of {partition}", log.size, sum(map(batch_size, log.batches)))
-        in_segments = sum(each.batches for each in log.segments)
+        in_segments = sum(segment.batches for segment in log.segments)
         yield Derived(f"number of batches in the segments of {partition}", in_segments, len(log.batches))
         yield from _of_producers(state, replica)
         if _is_regular(log):
-            readable = [each for each in log.batches if each.base_offset >= log.start_offset]
-            cached = {each.base_offset: log.epochs.epoch_at(each.base_offset) for each in readable}
-            rebuilt = {each.base_offset: each.partition_leader_epoch for each in readable}
+            readable = [batch for batch in log.batches if batch.base_offset >= log.start_offset]
+            cached = {batch.base_offset: log.epochs.epoch_at(batch.base_offset) for batch in readable}
+            rebuilt = {batch.base_offset: batch.partition_leader_epoch for batch in readable}
             yield Derived(f"leader epochs of {partition}", cached, rebuilt)
 
 
@@ -157,7 +159,7 @@ def _of_producers(state: State, replica: Replica) -> Iterator[Derived]:
     """A partition rightly remembers producers whose batches were cleaned away, and forgets idle ones."""
     log = replica.log
     kept = replica.producers
-    if log.start_offset or sum(len(each.records) for each in log.batches) != log.end_offset:
+    if log.start_offset or sum(len(batch.records) for batch in log.batches) != log.end_offset:
         if kept.newest_offset >= log.end_offset:
             yield Derived(f"newest batch of a producer in {replica.partition}", kept.newest_offset, None)
         return
@@ -173,7 +175,9 @@ def _of_producers(state: State, replica: Replica) -> Iterator[Derived]:
 
 def _summary(producers: Producers, end: int, may_have_expired: bool) -> Mapping[str, object]:
     found: dict[str, object] = {
-        "open transactions": {each.producer_id: each.start_offset for each in producers.open_transactions()},
+        "open transactions": {
+            transaction.producer_id: transaction.start_offset for transaction in producers.open_transactions()
+        },
         "aborted transactions": producers.aborted_between(0, end),
     }
     if not may_have_expired:

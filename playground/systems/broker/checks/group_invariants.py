@@ -135,8 +135,8 @@ class GroupInvariants:
                 spare = _spare(state)
                 partition = record.value.committed.partition
                 fetch_offsets(spare, group, "", OffsetFetchRequest("", 0, group.name, (partition,), True))
-                answers = (each.message for each in spare.effects if type(each) is Send)
-                if any(isinstance(each, Response) and each.error is Error.NONE for each in answers):
+                answers = (effect.message for effect in spare.effects if type(effect) is Send)
+                if any(isinstance(response, Response) and response.error is Error.NONE for response in answers):
                     what = f"would report the offset of group {group.name} in {partition} as stable"
                     self._broken(state.name, f"{what}, though an open transaction may change it", "KIP-447")
 
@@ -160,12 +160,12 @@ class GroupInvariants:
         """The coordinator has just looked for sessions and phases that are over."""
         for partition, groups in state.groups.coordinated.items():
             for group in groups.values() if partition not in state.groups.read_up_to else ():
-                for each in group.members.values():
-                    if not each.is_waiting and each.deadline <= state.now:
-                        what = f"keeps {each.client} in group {group.name}, although its session has expired"
+                for member in group.members.values():
+                    if not member.is_waiting and member.deadline <= state.now:
+                        what = f"keeps {member.client} in group {group.name}, although its session has expired"
                         self._broken(state.name, what, "KIP-62")
-                    if each.revoke_by <= state.now:
-                        what = f"keeps {each.client} in group {group.name}, although its rebalance timeout has passed"
+                    if member.revoke_by <= state.now:
+                        what = f"keeps {member.client} in group {group.name}, although its rebalance timeout has passed"
                         self._broken(state.name, what, "KIP-848")
 
     def look(self, state: State) -> None:
@@ -190,11 +190,11 @@ class GroupInvariants:
             return (
                 f"does not rebalance group {group.name}, although the leader of generation {group.generation} has left"
             )
-        for each in group.members.values():
-            if each.deadline == NEVER:
-                return f"has started no session timeout for {each.client} in group {group.name}"
-            if each.consumer is not None and each.consumer.revoking and each.revoke_by == NEVER:
-                return f"has started no rebalance timeout for {each.client} in group {group.name}"
+        for member in group.members.values():
+            if member.deadline == NEVER:
+                return f"has started no session timeout for {member.client} in group {group.name}"
+            if member.consumer is not None and member.consumer.revoking and member.revoke_by == NEVER:
+                return f"has started no rebalance timeout for {member.client} in group {group.name}"
         is_timed = self._world.timer(state.name, self._service, "group check") is not None
         if group.next_deadline() < (state.groups.timer_at if is_timed else NEVER):
             return f"has no timer for the next deadline of group {group.name}"
@@ -203,12 +203,12 @@ class GroupInvariants:
     def _replay(self, state: State, replica: Replica, groups: dict[str, Group], condition: str = "") -> None:
         """Offsets that were deleted while a commit was under way may differ, so such a log is not compared."""
         values = (record.value for batch in replica.log.batches if not batch.control for record in batch.records)
-        if replica.log.purged_offset or has_deleted_topics(state) or any(each is None for each in values):
+        if replica.log.purged_offset or has_deleted_topics(state) or any(value is None for value in values):
             return
         spare = _spare(state)
         spare.groups = Groups()
         coordinator.elected(spare, replica.partition, replica.leader_epoch)
-        is_whole = sum(len(each.records) for each in replica.log.batches) == replica.log.end_offset
+        is_whole = sum(len(batch.records) for batch in replica.log.batches) == replica.log.end_offset
         for name, group in groups.items():
             rebuilt = _summary(spare.groups.coordinated[replica.partition].get(name) or Group(name))
             for what, kept in _summary(group).items():
@@ -227,7 +227,7 @@ def _spare(state: State) -> State:
 
 
 def _summary(group: Group) -> dict[str, Any]:
-    members = {name: (each.instance_id, each.assignment) for name, each in group.members.items()}
+    members = {name: (member.instance_id, member.assignment) for name, member in group.members.items()}
     offsets = {str(partition): committed.offset for partition, committed in group.offsets.items()}
     pending_offsets = {
         f"{partition} of producer {producer}": commit.committed.offset
@@ -247,7 +247,7 @@ def _summary(group: Group) -> dict[str, Any]:
 def _is_comparable(what: str, group: Group, is_whole: bool) -> bool:
     """A rebalance is not in the log until it ends, and compaction drops the commits of aborted transactions."""
     if what == "membership":
-        return group.state == STABLE and all(each.is_recorded for each in group.members.values())
+        return group.state == STABLE and all(member.is_recorded for member in group.members.values())
     if what == "epochs and targets":
         return group.consumer is not None
     return is_whole or what != "last committers"
@@ -260,7 +260,7 @@ def _group(state: State, name: str) -> Group | None:
 
 def _follows(last: GroupStored, now: GroupStored) -> bool:
     """Within a generation only the ids of static members change."""
-    had, has = ([(each.instance_id, each.assignment) for each in group.members] for group in (last, now))
+    had, has = ([(member.instance_id, member.assignment) for member in group.members] for group in (last, now))
     return now.generation > last.generation or (now.generation == last.generation and had == has)
 
 
@@ -299,13 +299,15 @@ def _has_kept_its_partitions(replica: Replica, request: Commit, batch: RecordBat
 
     The search ends where compaction may have removed earlier records.
     """
-    partitions = [each.value.committed.partition for each in batch.records if isinstance(each.value, OffsetStored)]
+    partitions = [
+        record.value.committed.partition for record in batch.records if isinstance(record.value, OffsetStored)
+    ]
     offset = batch.base_offset
     has_them = False
     while True:
         stored, end = last_record(replica, f"group {request.group}", offset)
         members = stored.members if isinstance(stored, ConsumerGroup) else ()
-        member = next((each for each in members if each.member_id == request.member_id), None)
+        member = next((member for member in members if member.member_id == request.member_id), None)
         if member is None:
             return has_them
         if not set(partitions) <= set(partitions_of(member.held)):
@@ -323,11 +325,11 @@ def _is_overtaken(replica: Replica, batch: RecordBatch, record: KeyValue) -> boo
         if earlier.base_offset + len(earlier.records) != offset:
             return False
         offset = earlier.base_offset
-        for each in earlier.records:
-            if each.key == record.key:
-                if not isinstance(each.value, OffsetStored) or not isinstance(record.value, OffsetStored):
+        for earlier_record in earlier.records:
+            if earlier_record.key == record.key:
+                if not isinstance(earlier_record.value, OffsetStored) or not isinstance(record.value, OffsetStored):
                     return False
-                last = each.value.written_by
+                last = earlier_record.value.written_by
                 now = record.value.written_by
                 return last[0] == now[0] and last[1] > now[1]
     return False
@@ -366,8 +368,8 @@ def _admits(turn: Turn, state: State, request: JoinGroupRequest, response: JoinG
         is_known = is_committed(turn, replica, response, request.group, response.member_id, response.generation)
         return None if is_known else f"that it has joined group {group.name}, but that is not committed"
     records = (record.value for batch in before(replica, replica.log.end_offset) for record in batch.records)
-    stored = (each for each in records if isinstance(each, GroupStored) and each.group == group.name)
-    if any(member.member_id == response.member_id for each in stored for member in each.members):
+    stored = (record for record in records if isinstance(record, GroupStored) and record.group == group.name)
+    if any(member.member_id == response.member_id for record in stored for member in record.members):
         return _is_loading(state, request.group)
     return f"that it has joined group {group.name} as {response.member_id}, but has not written that member to its log"
 
@@ -378,9 +380,9 @@ def _assigns(turn: Turn, state: State, request: SyncGroupRequest, response: Sync
         return None
     stored, _ = last_record(replica, f"group {request.group}", replica.high_watermark)
     if isinstance(stored, GroupStored) and stored.generation == request.generation:
-        for each in stored.members:
-            is_it = each.member_id == request.member_id or "" != each.instance_id == request.instance_id
-            if is_it and each.assignment == response.partitions:
+        for member in stored.members:
+            is_it = member.member_id == request.member_id or "" != member.instance_id == request.instance_id
+            if is_it and member.assignment == response.partitions:
                 return None
     if is_committed(turn, replica, response, request.group, request.member_id, request.generation, response.partitions):
         return None
@@ -397,12 +399,12 @@ def _confirms_offsets(turn: Turn, state: State, request: Commit, response: Respo
         if not is_direct and response.error not in IN_DOUBT and not may_be_late:
             return f"that it refuses the offsets of group {request.group} ({response.error.name}), but has written them"
         return None
-    is_known = any(0 < each.topic_id == state.image.topic_id(each.partition.topic) for each in request.offsets)
+    is_known = any(0 < offset.topic_id == state.image.topic_id(offset.partition.topic) for offset in request.offsets)
     if replica is None or (is_direct and not is_known):
         return None
     header = request.client_id, request.correlation_id
     values = (record.value for batch in before(replica, replica.high_watermark) for record in batch.records)
-    if any(isinstance(each, OffsetStored) and each.written_by == header for each in values):
+    if any(isinstance(value, OffsetStored) and value.written_by == header for value in values):
         return None
     return f"that the offsets of group {request.group} are stored, but their record is not committed"
 

@@ -57,9 +57,9 @@ class Seeks:
         """The highest offset in any request to commit one. That request may still be under way."""
 
     def requested(self, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> None:
-        for each in request.offsets:
-            where = request.group, each.partition
-            self._highest[where] = max(self.highest(where), each.offset)
+        for entry in request.offsets:
+            where = request.group, entry.partition
+            self._highest[where] = max(self.highest(where), entry.offset)
 
     def highest(self, where: Place) -> int:
         """The highest offset that the group has asked to commit; 0 if there is none."""
@@ -73,12 +73,12 @@ class Seeks:
     def reset(self, where: Place, offset: int) -> None:
         """The place sought may be outside the log. The member then continues at `offset` instead."""
         if where in self._unused:
-            self._unused[where] = [range(min(each.start, offset), each.stop) for each in self._unused[where]]
+            self._unused[where] = [range(min(span.start, offset), span.stop) for span in self._unused[where]]
 
     def use(self, where: Place, before: int, after: int) -> bool:
         """Whether a seek excuses this step back. It then excuses no other."""
         unused = self._unused.get(where, [])
-        found = next((each for each in unused if before in each and after in each), None)
+        found = next((span for span in unused if before in span and after in span), None)
         if found is not None:
             unused.remove(found)
         return found is not None
@@ -177,14 +177,16 @@ class GroupRules:
         """A consumer whose records were deleted asks where the log begins. A new leader may have deleted fewer, and
         the reset then counts as a seek."""
         if type(message) is FetchResponse:
-            for found in (each for each in message.partitions if each.error is Error.OFFSET_OUT_OF_RANGE):
+            for found in (
+                partition for partition in message.partitions if partition.error is Error.OFFSET_OUT_OF_RANGE
+            ):
                 if found.log_start_offset > self._committed_by(client, found.partition)[1]:
                     self._behind_the_start.add((client, found.partition))
                 if found.diverging is not None:  # The position is beyond the log's end.
                     group, _ = self._committed_by(client, found.partition)
                     self._seeks.reset((group, found.partition), found.diverging.end_offset)
         elif type(message) is ListOffsetsResponse:
-            for listed in (each for each in message.partitions if each.error is Error.NONE):
+            for listed in (partition for partition in message.partitions if partition.error is Error.NONE):
                 group, committed = self._committed_by(client, listed.partition)
                 committed = max(committed, self._seeks.highest((group, listed.partition)))  # It may be under way.
                 if (client, listed.partition) in self._behind_the_start and listed.offset < committed:
@@ -196,7 +198,7 @@ class GroupRules:
         """The client's group, and the offset that this has committed; 0 if it has none."""
         machine = lookup.client_of(self._world, client, self._service)
         group = machine.consumer.group if machine is not None else ""
-        offsets = (each[0] for (name, log), each in self._offsets.items() if (name, log[0]) == (group, partition))
+        offsets = (commit[0] for (name, log), commit in self._offsets.items() if (name, log[0]) == (group, partition))
         return group, max(offsets, default=0)
 
     def _commits_by_itself(self, client: str, group: str) -> None:
@@ -215,11 +217,11 @@ class GroupRules:
         if type(request) is DeleteGroupsRequest or type(request) is OffsetDeleteRequest:
             self._forget_deleted(request)
         if type(request) is OffsetCommitRequest:
-            for each in request.offsets:
-                key = request.group, (each.partition, each.topic_id)
-                if each.offset < self._offsets.get(key, (0, 0))[0]:
+            for entry in request.offsets:
+                key = request.group, (entry.partition, entry.topic_id)
+                if entry.offset < self._offsets.get(key, (0, 0))[0]:
                     self._late[key] = (
-                        f"{event.source} committed {each.offset} as a member of generation {request.generation}"
+                        f"{event.source} committed {entry.offset} as a member of generation {request.generation}"
                     )
 
     def _forget_deleted(self, request: DeleteGroupsRequest | OffsetDeleteRequest) -> None:
@@ -232,18 +234,18 @@ class GroupRules:
 
     def _infer_seeks(self, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> None:
         """A real consumer seeks unseen. If it commits a lower offset and is no zombie, that is taken as its intent."""
-        external = [each for each in request.offsets if isinstance(each, ExternalOffset)]
+        external = [offset for offset in request.offsets if isinstance(offset, ExternalOffset)]
         found = lookup.group_and_coordinator(self._world, self._service, request.group) if external else None
         image = lookup.newest_image(self._world, self._service) if found else None
         if found is None or image is None or _is_of_a_zombie(found[0], request):
             return
-        for each in external:
-            key = (request.group, each.partition)
-            log = (each.partition, image.topic_id(each.partition.topic))
+        for entry in external:
+            key = (request.group, entry.partition)
+            log = (entry.partition, image.topic_id(entry.partition.topic))
             known, _ = self._offsets.get((request.group, log), (0, 0))
-            if each.offset < max(known, self._requested.get(key, 0)):
-                self._seeks.sought(key, each.offset, known)
-            self._requested[key] = each.offset
+            if entry.offset < max(known, self._requested.get(key, 0)):
+                self._seeks.sought(key, entry.offset, known)
+            self._requested[key] = entry.offset
 
     def _forget_unconfirmed(self) -> None:
         """A coordinator that was the only in-sync replica may lose commits that it had neither synced nor confirmed."""
@@ -261,11 +263,11 @@ class GroupRules:
         records = result.records if isinstance(result, Polled) else ()
         if isinstance(result, Transacted):
             records = result.polled
-        for each in records:
-            if each.offset >= self._replication.committed.get((each.partition, each.topic_id), 0):
-                sentence = (
-                    f"{client} read the uncommitted record {each.value} at offset {each.offset} of {each.partition}"
-                )
+        for record in records:
+            if record.offset >= self._replication.committed.get((record.partition, record.topic_id), 0):
+                value = record.value
+                offset = record.offset
+                sentence = f"{client} read the uncommitted record {value} at offset {offset} of {record.partition}"
                 self._findings.add(COMMITTED_READS, sentence, (client,))
 
     def look(self) -> None:
@@ -284,13 +286,13 @@ class GroupRules:
         consumer = machine.consumer
         if consumer.state_word != "stable" or not consumer.group:
             return
-        for each in consumer.consumed_view():
-            key = consumer.group, consumer.generation, each.partition
+        for entry in consumer.consumed_view():
+            key = consumer.group, consumer.generation, entry.partition
             # Clients with one instance id are one member: the older reads on until it hears that it is fenced.
             member = consumer.instance_id or client
             owner, as_member = self._owners.setdefault(key, (client, member))
             if as_member != member:
-                sentence = f"{owner} and {client} both own {each.partition} in generation {consumer.generation}"
+                sentence = f"{owner} and {client} both own {entry.partition} in generation {consumer.generation}"
                 # A coordinator that has lost the record of a generation gives out its number again.
                 is_its_record = partial(_is_generation, consumer.group, consumer.generation)
                 excuse = self._replication.power_losses.of_any(is_its_record)
@@ -316,7 +318,7 @@ class GroupRules:
         owners: dict[TopicPartition, Member] = {}
         for member in group.members.values():
             client = lookup.client_in_step(self._world, self._service, group, member)
-            own = [each.partition for each in client.consumer.consumed_view()] if client else member.assignment
+            own = [entry.partition for entry in client.consumer.consumed_view()] if client else member.assignment
             for partition in own:
                 if (other := owners.setdefault(partition, member)) is not member:
                     sentence = f"{other.client} and {member.client} both own {partition} in group {group.name}"
@@ -327,7 +329,7 @@ class GroupRules:
         """A partition may have no owner until the group's leader has learned of it, or has been replaced."""
         before = self._orphans
         self._orphans = {}
-        images = [each.image for each in lookup.brokers(self._world, self._service).values()]
+        images = [broker.image for broker in lookup.brokers(self._world, self._service).values()]
         for name, group in groups.items():
             leader = group.members.get(group.leader)
             if group.state != STABLE or (leader is None and group.consumer is None):
@@ -360,7 +362,7 @@ class GroupRules:
 
     def _patience(self, leader: Member | None, group: Group) -> int:
         if leader is None:  # The next heartbeat of any member makes the coordinator look at the topics.
-            return 2 * max(each.session_timeout for each in group.members.values())
+            return 2 * max(member.session_timeout for member in group.members.values())
         if _is_real_consumer(leader, group):
             return REAL_METADATA_AGE + leader.session_timeout
         client = lookup.client_of(self._world, leader.client, self._service)
@@ -380,8 +382,8 @@ class GroupRules:
                     self._forget_expired(name, state.settings.offsets_retention)
                 if (offsets := [*group.offsets.values()]) != self._compared.get(name):
                     self._compared[name] = offsets
-                    for each in group.offsets.values():
-                        self._committed(state.name, name, (each.partition, each.topic_id), each.offset)
+                    for entry in group.offsets.values():
+                        self._committed(state.name, name, (entry.partition, entry.topic_id), entry.offset)
 
     def _forget_expired(self, group: str, retention: int) -> None:
         """A group without offsets may begin anew, if those that it had were old enough to expire."""
@@ -430,7 +432,7 @@ def _is_of_a_zombie(group: Group, request: OffsetCommitRequest | TxnOffsetCommit
     if request.generation <= NO_GENERATION or request.generation == group.generation:
         return False
     member = group.members[request.member_id].consumer if request.member_id in group.members else None
-    return member is None or not member.has_held((each.partition for each in request.offsets), request.generation)
+    return member is None or not member.has_held((offset.partition for offset in request.offsets), request.generation)
 
 
 def _is_real_consumer(member: Member, group: Group) -> bool:
@@ -444,7 +446,7 @@ def without_owner(group: Group, partitions_of: Callable[[str], Iterable[TopicPar
     topics = dict.fromkeys(
         topic for member in group.members.values() for topic in member.subscription(group.protocol).topics
     )
-    return [each for topic in topics for each in partitions_of(topic) if each not in owned]
+    return [partition for topic in topics for partition in partitions_of(topic) if partition not in owned]
 
 
 def _partitions_in(image: Image, topic: str) -> list[TopicPartition]:

@@ -92,7 +92,7 @@ class BrokerInvariants(ProtocolInvariants[State]):
             if leading is None or leading.partition_epoch != asked.partition_epoch:
                 continue
             awaited = leading.maximal_isr()
-            if dropped := [each for each in asked.in_sync_replicas if each not in awaited]:
+            if dropped := [broker for broker in asked.in_sync_replicas if broker not in awaited]:
                 why = f"the controller may have added it to the ISR of {asked.partition}"
                 self.broken(turn.node, f"stops waiting for {dropped[0]}, though {why}", "KIP-497")
             else:
@@ -126,8 +126,8 @@ class BrokerInvariants(ProtocolInvariants[State]):
                 continue
             self._complete.led(state, replica, self._decisions.newest)
             if leading.proposed is not None:
-                for each in sent(turn, AlterPartitionRequest):
-                    own = (asked for asked in each.partitions if asked.partition == replica.partition)
+                for alter_request in sent(turn, AlterPartitionRequest):
+                    own = (asked for asked in alter_request.partitions if asked.partition == replica.partition)
                     self._proposals.setdefault(turn.node, []).extend(own)
                 self._joining(turn.node, replica, leading)
             if replica.high_watermark < leading.epoch_start_offset:
@@ -150,11 +150,17 @@ class BrokerInvariants(ProtocolInvariants[State]):
 
     def _marked(self, turn: Turn, state: State, response: WriteTxnMarkersResponse) -> None:
         """A marker that was refused stays due, unless an earlier request has written it."""
-        refused = [each.partition for each in response.partitions if each.error is not Error.NONE]
-        serving = (each for each in state.transactions.coordinated.values() if refused and not each.is_loading)
-        for transaction in (each for of in serving for each in of.transactions.values() if each.is_decided):
+        refused = [entry.partition for entry in response.partitions if entry.error is not Error.NONE]
+        serving = (shard for shard in state.transactions.coordinated.values() if refused and not shard.is_loading)
+        for transaction in (
+            candidate for of in serving for candidate in of.transactions.values() if candidate.is_decided
+        ):
             now = transaction.now
-            dropped = [each for each in refused if each in now.partitions and each not in transaction.markers_due]
+            dropped = [
+                partition
+                for partition in refused
+                if partition in now.partitions and partition not in transaction.markers_due
+            ]
             for partition in dropped:
                 if partition in state.image.partitions and self._lacks(partition, now.producer_id, now.producer_epoch):
                     what = f"stops trying to write the transaction marker of {now.transactional_id} to {partition}"
@@ -165,11 +171,11 @@ class BrokerInvariants(ProtocolInvariants[State]):
 
         Replicas may forget a marker that they have deleted.
         """
-        copies = [each.replicas[partition] for each in self.states.values() if partition in each.replicas]
+        copies = [state.replicas[partition] for state in self.states.values() if partition in state.replicas]
         marked, offset = self._markers.get((partition, producer_id), (-1, 0))
-        if marked >= epoch and any(offset < each.log.start_offset for each in copies):
+        if marked >= epoch and any(offset < replica.log.start_offset for replica in copies):
             return False
-        return max((each.producers.epoch_of(producer_id) for each in copies), default=epoch) < epoch
+        return max((replica.producers.epoch_of(producer_id) for replica in copies), default=epoch) < epoch
 
     def _joining(self, name: str, replica: Replica, leading: Leading) -> None:
         """The controller may elect a replica from the moment at which the leader proposes it."""
@@ -185,14 +191,14 @@ class BrokerInvariants(ProtocolInvariants[State]):
 
     def _has_restarted_since(self, leader: str, replica: Replica, joiner: str) -> bool:
         """The controller refuses the proposal of an earlier incarnation, whose log may have been longer (KIP-903)."""
-        asked = (each for each in self._proposals.get(leader, ()) if each.partition == replica.partition)
-        return any(0 <= each.joining_epoch < self.states[joiner].broker_epoch for each in asked)
+        asked = (proposal for proposal in self._proposals.get(leader, ()) if proposal.partition == replica.partition)
+        return any(0 <= proposal.joining_epoch < self.states[joiner].broker_epoch for proposal in asked)
 
     def _commits(self, turn: Turn, state: State, request: OffsetCommitRequest) -> None:
         partition = partition_of(state, GROUP, request.group)
         group = state.groups.coordinated.get(partition, {}).get(request.group) if partition else None
         is_old = group is not None and group.consumer is None and 0 <= request.generation < group.generation
-        if is_old and state.settings.fence_old_generations and any(type(each) is Append for each in turn.effects):
+        if is_old and state.settings.fence_old_generations and any(type(effect) is Append for effect in turn.effects):
             what = f"accepts an offset commit from the outdated generation {request.generation} of {request.group}"
             self.broken(turn.node, what, "KAFKA-1740")
 
@@ -206,12 +212,12 @@ class BrokerInvariants(ProtocolInvariants[State]):
 
 def must_write_new_markers(turn: Turn, state: State, request: WriteTxnMarkersRequest, broken: Broken) -> None:
     """With transaction version 2, no marker is in a log twice."""
-    written = [each.journal for each in turn.effects if type(each) is Append]
+    written = [effect.journal for effect in turn.effects if type(effect) is Append]
     for partition in request.partitions if state.settings.transaction_version == 2 else ():
         replica = state.leading(partition)
         if replica is not None and replica.log.journal in written:
-            markers = (each for each in reversed(replica.log.batches) if each.control)
-            own = (_identity(each) for each in markers if each.producer_id == request.producer_id)
+            markers = (batch for batch in reversed(replica.log.batches) if batch.control)
+            own = (_identity(marker) for marker in markers if marker.producer_id == request.producer_id)
             if next(own, ()) == next(own, None):
                 what = f"ends a transaction of producer {request.producer_id} in {partition} with an old marker"
                 broken(turn.node, what, "KIP-890")

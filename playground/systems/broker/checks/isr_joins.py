@@ -44,8 +44,8 @@ class Joiners:
             if type(effect) is Send and type(effect.message) is AlterPartitionRequest:
                 machine = self._world.machine(observation.node, self._service)
                 if isinstance(machine, BrokerMachine):
-                    for each in effect.message.partitions:
-                        self._check(machine.state, each)
+                    for alteration in effect.message.partitions:
+                        self._check(machine.state, alteration)
 
     def _check(self, leader: State, alteration: PartitionAlteration) -> None:
         replica = leader.leading(alteration.partition)
@@ -55,7 +55,7 @@ class Joiners:
         latest = self._world.now - _longest_lag(leader)
         if not ends or ends[0][0] > latest:
             return
-        at, end = next(each for each in reversed(ends) if each[0] <= latest)
+        at, end = next(sample for sample in reversed(ends) if sample[0] <= latest)
         for name in alteration.in_sync_replicas:
             if name == leader.name or name in replica.leading.in_sync_replicas:
                 continue

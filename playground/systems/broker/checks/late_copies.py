@@ -52,7 +52,7 @@ class LateCopies:
     """Keeps some old requests of one service, and chooses among them in turn."""
 
     def __init__(self) -> None:
-        self._kept: dict[type, list[Received]] = {each: [] for each in (*TRIED, WriteTxnMarkersRequest)}
+        self._kept: dict[type, list[Received]] = {request_type: [] for request_type in (*TRIED, WriteTxnMarkersRequest)}
         self._opportunities = self._trials = self._turn = self._writes = 0
 
     def keep(self, event: Received) -> None:
@@ -106,7 +106,7 @@ def _affected(state: State, request: Any) -> list[TopicPartition]:
     """The logs of this broker to which the request may write. A marker matters only where a transaction is open."""
     if isinstance(request, WriteTxnMarkersRequest):
         led = filter(None, map(state.leading, request.partitions))
-        return [each.partition for each in led if each.producers.is_open(request.producer_id)]
+        return [replica.partition for replica in led if replica.producers.is_open(request.producer_id)]
     if isinstance(request, InitProducerIdRequest | EndTxnRequest | AddPartitionsToTxnRequest):
         partition = partition_of(state, TRANSACTION, request.transactional_id)
     else:
@@ -119,7 +119,7 @@ def spare_of(state: State, partitions: list[TopicPartition]) -> State:
     spare = copy(state)
     vars(spare).update({name: _cloned(value) for name, value in vars(state).items() if name not in SHARED})
     spare.effects = []
-    spare.replicas = {each: _cloned(state.replicas[each]) for each in partitions}
+    spare.replicas = {partition: _cloned(state.replicas[partition]) for partition in partitions}
     return spare
 
 
@@ -128,9 +128,9 @@ def _cloned(value: Any) -> Any:
     if value is None or isinstance(value, (int, str, tuple, Record, float, bytes, Enum)):
         return value
     if isinstance(value, dict):
-        return {key: _cloned(each) for key, each in value.items()}
+        return {key: _cloned(item) for key, item in value.items()}
     if isinstance(value, list):
-        return value.copy() if value and isinstance(value[0], (int, Record)) else [_cloned(each) for each in value]
+        return value.copy() if value and isinstance(value[0], (int, Record)) else [_cloned(item) for item in value]
     if isinstance(value, (deque, set)):
         return value.copy()
     twin = object.__new__(type(value))

@@ -89,7 +89,7 @@ class LostRecords:
         """Ask each leader for the new records, and a new leader for the earlier ones too."""
         states = brokers(self._world, self._service)
         self.has_news = False
-        image = max((state.image for state in states.values()), key=lambda each: each.offset, default=None)
+        image = max((state.image for state in states.values()), key=lambda image: image.offset, default=None)
         for partition, receipts in self._partitions.items():
             record = image.partitions.get(partition) if image is not None else None
             state = states.get(record.leader) if record is not None else None
@@ -106,14 +106,14 @@ class LostRecords:
             asked = [*receipts.found, *asked]
             receipts.found.clear()
             receipts.leadership = leadership
-            back = [each for each in receipts.missing if _has(replica, each)]
-            receipts.missing = deque((each for each in receipts.missing if not _has(replica, each)), KEPT)
+            back = [receipt for receipt in receipts.missing if _has(replica, receipt)]
+            receipts.missing = deque((receipt for receipt in receipts.missing if not _has(replica, receipt)), KEPT)
             receipts.found.extend(back)
             self._harm.regain(len(back))
         lost = 0
-        for each in asked:
-            is_lost = _has(replica, each) is False
-            (receipts.missing if is_lost else receipts.found).append(each)
+        for receipt in asked:
+            is_lost = _has(replica, receipt) is False
+            (receipts.missing if is_lost else receipts.found).append(receipt)
             lost += is_lost
         if lost:
             topic = replica.partition.topic

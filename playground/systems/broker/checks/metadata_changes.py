@@ -126,7 +126,7 @@ class Decisions:
         leading = state.raft.leading
         is_free = leading is not None and leading.transfer is None and not state.active.deciding
         is_free = is_free and not is_catching_up(state)
-        for name in (name for name, each in state.image.brokers.items() if not each.is_fenced):
+        for name in (name for name, broker in state.image.brokers.items() if not broker.is_fenced):
             if name not in state.active.contact:
                 self._broken(state.name, f"has no session for {name}, so it would not notice its failure", "KIP-631")
             elif is_free and state.now - term.heard.get(name, state.now) > state.settings.broker_session_timeout:
@@ -151,9 +151,9 @@ class Decisions:
                 if type(record) is PartitionRecord and record.partition in image.partitions:
                     changes.append((image.partitions[record.partition], record))
                 image.apply(record, index)
-            for each in image.partitions.values():
-                if wrong := _wrong_partition(image, each) or self._wrongly_eligible(image, each, index):
-                    self._broken(state.name, f"commits metadata in which {each.partition} {wrong}", "KIP-631")
+            for entry in image.partitions.values():
+                if wrong := _wrong_partition(image, entry) or self._wrongly_eligible(image, entry, index):
+                    self._broken(state.name, f"commits metadata in which {entry.partition} {wrong}", "KIP-631")
             for before, after in changes:
                 self._changed(image, before, after)
 
@@ -204,7 +204,7 @@ class Decisions:
         if request.broker in image.brokers and request.broker_epoch < image.brokers[request.broker].broker_epoch:
             term.outdated[key] = ()
         elif type(request) is AlterPartitionRequest:
-            known = ((each, image.partitions.get(each.partition)) for each in request.partitions)
+            known = ((alteration, image.partitions.get(alteration.partition)) for alteration in request.partitions)
             if late := tuple(
                 asked.partition
                 for asked, record in known
@@ -223,9 +223,9 @@ class Decisions:
                 continue
             if not late:
                 self._broken(turn.node, f"accepts a request that {effect.target} sent before it restarted", "KIP-631")
-            for each in response.partitions if type(response) is AlterPartitionResponse else ():
-                if each.partition in late and each.error is Error.NONE:
-                    what = f"accepts an ISR change for {each.partition} that is based on outdated metadata"
+            for result in response.partitions if type(response) is AlterPartitionResponse else ():
+                if result.partition in late and result.error is Error.NONE:
+                    what = f"accepts an ISR change for {result.partition} that is based on outdated metadata"
                     self._broken(turn.node, what, "KIP-497")
 
 
@@ -251,7 +251,7 @@ def _wrong_change(before: PartitionRecord, after: PartitionRecord) -> Iterator[s
         yield f"changes {partition} without a new partition epoch"
     if after.leader_epoch < before.leader_epoch + (after.leader != before.leader):
         yield f"changes the leader of {partition} without a new leader epoch"
-    removed = [each for each in before.replicas if each not in after.replicas and each not in before.adding]
+    removed = [replica for replica in before.replicas if replica not in after.replicas and replica not in before.adding]
     if removed and len(after.in_sync_replicas) < len(after.replicas):
         yield f"removes {removed[0]} from the replicas of {partition} before all the new replicas are in sync"
 

@@ -66,11 +66,11 @@ class Processing:
         life = self._world.nodes[turn.node].life
         if program is not None and program.polled:
             self.undecided[turn.node, life, program.request_id] = program.positions.group, program.polled
-            if any(type(each) is Send and _is_commit(each.message) for each in turn.effects):
+            if any(type(effect) is Send and _is_commit(effect.message) for effect in turn.effects):
                 self._asked_to_commit.add((turn.node, life, program.request_id))
         if type(event) is Started:
             # A transaction of an earlier life that never asked to commit has processed nothing.
-            for ended in [each for each in self.undecided if each[0] == turn.node and each[1] < life]:
+            for ended in [key for key in self.undecided if key[0] == turn.node and key[1] < life]:
                 if ended not in self._asked_to_commit:
                     del self.undecided[ended]
         elif group and type(event) is Received:
@@ -85,12 +85,12 @@ class Processing:
 
     def _hears(self, group: str, message: object) -> None:
         if type(message) is FetchResponse:
-            for each in message.partitions:
-                if each.error is Error.OFFSET_OUT_OF_RANGE:
-                    where = group, each.partition
-                    self._deleted[where] = max(self._deleted.get(where, 0), each.log_start_offset)
-                for batch in each.batches:
-                    key = each.partition, batch.partition_leader_epoch
+            for entry in message.partitions:
+                if entry.error is Error.OFFSET_OUT_OF_RANGE:
+                    where = group, entry.partition
+                    self._deleted[where] = max(self._deleted.get(where, 0), entry.log_start_offset)
+                for batch in entry.batches:
+                    key = entry.partition, batch.partition_leader_epoch
                     self._fetched[key] = max(self._fetched.get(key, 0), batch.last_offset)
         elif type(message) is ListOffsetsResponse:
             for listed in message.partitions:
@@ -110,8 +110,8 @@ class Processing:
         if type(result) is Polled and result.generation:
             self._deliver(group, result.records)
         elif type(result) is OffsetsCommitted and result.generation == machine.consumer.generation:
-            for each in result.offsets:
-                self._commit(client, group, (each.partition, each.topic_id), each.offset)
+            for entry in result.offsets:
+                self._commit(client, group, (entry.partition, entry.topic_id), entry.offset)
         elif type(result) is Failed:
             self.undecided.pop(request, None)
         elif type(result) is Transacted and request in self.undecided:
@@ -125,7 +125,7 @@ class Processing:
                     self._process(group, record, (client, self._world.now))
 
     def _deliver(self, group: str, records: tuple[Consumed, ...]) -> None:
-        self._delivered.update((group, each.partition, each.topic_id, each.offset) for each in records)
+        self._delivered.update((group, record.partition, record.topic_id, record.offset) for record in records)
 
     def _commit(self, client: str, group: str, log: Log, offset: int) -> None:
         if group and offset > self._committed.get((group, log), (0,))[0]:
@@ -154,13 +154,15 @@ class Processing:
                 who = f"two transactions of {first}" if first == second else f"transactions of {first} and {second}"
                 sentence = f"group {group} processed {where} twice: {who} consumed it, and both committed"
                 found.add(PROCESSED_ONCE, sentence, tuple(dict.fromkeys((first, second))), at=at)
-        in_doubt = ((group, each) for group, records in self.undecided.values() for each in records)
-        got = self._delivered | {(group, each.partition, each.topic_id, each.offset) for group, each in in_doubt}
+        in_doubt = ((group, record) for group, records in self.undecided.values() for record in records)
+        got = self._delivered | {
+            (group, record.partition, record.topic_id, record.offset) for group, record in in_doubt
+        }
         for (group, log), (end, client, at) in () if self._has_real_clients else self._committed.items():
             name = self._name(log)
             start = self._begins.get((group, log[0]), 0)
             offsets = (offset for offset, _ in logs.get(name, ()) if start <= offset < end)
-            skipped = next((each for each in offsets if (group, *log, each) not in got), None)
+            skipped = next((offset for offset in offsets if (group, *log, offset) not in got), None)
             if skipped is None or name in known.compacted or (group, log[0]) in self._sought:
                 continue
             # If the log has lost records that were read, others have taken their offsets.

@@ -50,11 +50,11 @@ class BrokerReading(history.Reading):
             case ProducedEach(ends):
                 return _worst(ends), _listed(tuple(map(_end, ends)))
             case Transacted(produced):
-                return "ok", _listed(tuple(f"{each.partition}@{each.offset}" for each in produced))
+                return "ok", _listed(tuple(f"{record.partition}@{record.offset}" for record in produced))
             case Polled(records):
-                return "ok", _listed(tuple(f"{each.partition}@{each.offset} {each.value}" for each in records))
+                return "ok", _listed(tuple(f"{record.partition}@{record.offset} {record.value}" for record in records))
             case OffsetsCommitted(_, offsets):
-                return "ok", _listed(tuple(f"{each.partition}@{each.offset}" for each in offsets))
+                return "ok", _listed(tuple(f"{entry.partition}@{entry.offset}" for entry in offsets))
             case Ok():
                 return "ok", None
             case _:
@@ -71,9 +71,9 @@ class BrokerReading(history.Reading):
 
 def _worst(ends: tuple[Produced | Failed | Unknown, ...]) -> str:
     """The outcome of several records: `info` if one is unknown, `fail` if all failed, otherwise `ok`."""
-    if any(isinstance(each, Unknown) for each in ends):
+    if any(isinstance(result, Unknown) for result in ends):
         return "info"
-    return "ok" if any(isinstance(each, Produced) for each in ends) else "fail"
+    return "ok" if any(isinstance(result, Produced) for result in ends) else "fail"
 
 
 def _end(end: Produced | Failed | Unknown) -> str:
@@ -90,7 +90,7 @@ def answer(outcome: Record) -> kv.Value:
         case Produced(partition, offset):
             return f"{partition.topic}/{partition.partition}@{offset}"
         case Polled(records):
-            return "|".join(str(each.value) for each in records) or None
+            return "|".join(str(record.value) for record in records) or None
         case OffsetsCommitted():
             return "done"
         case _:

@@ -65,19 +65,23 @@ class RealConsumers:
         if not isinstance(response, FetchResponse) or response.client_id not in self._fetching:
             return
         request = self._fetching[response.client_id].request
-        found = [each for each in response.partitions if each.batches and isinstance(each, ExternalFetchedPartition)]
+        found = [
+            partition
+            for partition in response.partitions
+            if partition.batches and isinstance(partition, ExternalFetchedPartition)
+        ]
         if request.correlation_id != response.correlation_id or not found:
             return
         del self._fetching[response.client_id]
-        offsets = {each.partition: each.fetch_offset for each in request.partitions}
-        for each in found:
-            log = each.partition, each.topic_id
-            if offsets[each.partition] <= self.reached.get(log, 0) < each.batches[-1].next_offset:
-                self.reached[log] = each.batches[-1].next_offset
+        offsets = {entry.partition: entry.fetch_offset for entry in request.partitions}
+        for entry in found:
+            log = entry.partition, entry.topic_id
+            if offsets[entry.partition] <= self.reached.get(log, 0) < entry.batches[-1].next_offset:
+                self.reached[log] = entry.batches[-1].next_offset
 
     def waiting(self, now: int) -> list[Fetching]:
         """The connections that have asked again and again, and got no records."""
         self._fetching = {
-            name: each for name, each in self._fetching.items() if now <= each.at + each.request.max_wait + SILENCE
+            name: fetch for name, fetch in self._fetching.items() if now <= fetch.at + fetch.request.max_wait + SILENCE
         }
-        return [each for each in self._fetching.values() if each.at - each.since > SILENCE]
+        return [fetch for fetch in self._fetching.values() if fetch.at - fetch.since > SILENCE]

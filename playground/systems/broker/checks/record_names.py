@@ -29,11 +29,11 @@ def find(
 
 class _Names:
     def __init__(self, history: Sequence[Operation], retried: Sequence[Send]) -> None:
-        self._retried = {(each.partition, each.offset) for each in retried}
+        self._retried = {(send.partition, send.offset) for send in retried}
         by_value: dict[str, list[Send]] = {}
-        for each in history:
-            if isinstance(each, Send) and each.value:
-                by_value.setdefault(each.value, []).append(each)
+        for operation in history:
+            if isinstance(operation, Send) and operation.value:
+                by_value.setdefault(operation.value, []).append(operation)
         self.repeated = {value: same for value, same in by_value.items() if len(same) > 1}
         """All sends of each value that was produced more than once."""
         self._at: dict[tuple[Partition, int, str], str] = {}
@@ -46,21 +46,23 @@ class _Names:
             named = [(send, _name(value, number)) for number, send in enumerate(same, 1)]
             self._values |= {name: value for _, name in named}
             self._at |= {(send.partition, send.offset, value): name for send, name in named if send.offset >= 0}
-            unplaced = [each for each in named if each[0].offset < 0]
-            self._unplaced[value] = sorted(unplaced, key=lambda each: each[0].outcome == "fail")
+            unplaced = [entry for entry in named if entry[0].offset < 0]
+            self._unplaced[value] = sorted(unplaced, key=lambda entry: entry[0].outcome == "fail")
 
     def history(self, operations: Sequence[Operation]) -> list[Operation]:
         """The same operations with names in place of values. Call `logs` first: it assigns most of the names."""
         count = dict.fromkeys(self.repeated, 0)
         named: list[Operation] = []
-        for each in operations:
-            if each.value not in self.repeated:
-                named.append(each)
-            elif isinstance(each, Send):
-                count[each.value] += 1
-                named.append(each._replace(value=_name(each.value, count[each.value])))
+        for operation in operations:
+            if operation.value not in self.repeated:
+                named.append(operation)
+            elif isinstance(operation, Send):
+                count[operation.value] += 1
+                named.append(operation._replace(value=_name(operation.value, count[operation.value])))
             else:
-                named.append(each._replace(value=self._name_at(each.partition, each.offset, each.value)))
+                named.append(
+                    operation._replace(value=self._name_at(operation.partition, operation.offset, operation.value))
+                )
         return named
 
     def logs(self, logs: Mapping[Partition, Log]) -> dict[Partition, Log]:
@@ -99,8 +101,12 @@ class _Names:
         """The next send in the same partition that was retried, because its last attempt is the acknowledged one.
         Otherwise the last send before the copy, or else the first send of the value."""
         offsets = [send.offset for send in self.repeated[value] if send.partition == partition]
-        retried = [each for each in offsets if each > offset and (partition, each) in self._retried]
-        before = max((each for each in offsets if each < offset), default=-1)
+        retried = [
+            other_offset
+            for other_offset in offsets
+            if other_offset > offset and (partition, other_offset) in self._retried
+        ]
+        before = max((other_offset for other_offset in offsets if other_offset < offset), default=-1)
         return self._at.get((partition, min(retried, default=before), value), value)
 
 

@@ -91,17 +91,19 @@ class Replication:
 
     def _forget(self, node: str) -> None:
         """Forget what the broker knew before it restarted."""
-        self._watermarks = {key: each for key, each in self._watermarks.items() if key[0] != node}
+        self._watermarks = {key: watermark for key, watermark in self._watermarks.items() if key[0] != node}
         self._last.pop(node, None)
-        self._compared = {key: each for key, each in self._compared.items() if key[0] != node}
+        self._compared = {key: position for key, position in self._compared.items() if key[0] != node}
 
     def why_lost(self, log: Log, offset: int, since: int = 0, epoch: int = -1) -> str:
         """The first election of a leader whose log lacked `offset`; empty if there was none.
 
         It counts if it took place after the true time `since` (us) and after the leader epoch `epoch`.
         """
-        later = (each for each in self._elections.get(log, ()) if each.at >= since and each.epoch > epoch)
-        return next((each.without(offset) for each in later if each.end <= offset), "")
+        later = (
+            election for election in self._elections.get(log, ()) if election.at >= since and election.epoch > epoch
+        )
+        return next((election.without(offset) for election in later if election.end <= offset), "")
 
     def start_of(self, replica: Replica) -> int:
         """The offset before which a leader has deleted the log's records. Consumers may have skipped those."""

@@ -135,7 +135,10 @@ class RetainedLogs:
         if place < 0 or (batch := batches[place]).producer_id < 0:
             return offset
         deleted = batches[: min(place, bisect_left(batches, self.hidden_before.get(log, 0), key=_base_offset))]
-        first = next((each for each in deleted if not each.control and _sequence(each) == _sequence(batch)), batch)
+        first = next(
+            (candidate for candidate in deleted if not candidate.control and _sequence(candidate) == _sequence(batch)),
+            batch,
+        )
         return offset - batch.base_offset + first.base_offset
 
     def forget_deleted(self, also_in: Mapping[Log, BatchIndex]) -> None:
@@ -146,10 +149,10 @@ class RetainedLogs:
         for log, index in (*self._committed.items(), *also_in.items()):
             if len(index.batches) <= SLACK:
                 continue
-            copies = [each.batches for each in self._journals.values() if each.log == log]
+            copies = [journal.batches for journal in self._journals.values() if journal.log == log]
             if len(index.batches) > SLACK + sum(map(len, copies)):
                 held = {batch.base_offset for batches in copies for batch in batches}
-                index.batches[:-1] = [each for each in index.batches[:-1] if each.base_offset in held]
+                index.batches[:-1] = [batch for batch in index.batches[:-1] if batch.base_offset in held]
 
     def observe(self, turn: Turn, state: State) -> None:
         """Take a turn of a broker; `state` is its state afterwards."""
@@ -200,14 +203,14 @@ class RetainedLogs:
 
     def _begin(self, node: str, state: State) -> None:
         """After a restart a broker has only what its disk has kept."""
-        before = {key: each for key, each in self._journals.items() if key[0] == node}
-        self._journals = {key: each for key, each in self._journals.items() if key[0] != node}
+        before = {key: journal for key, journal in self._journals.items() if key[0] == node}
+        self._journals = {key: journal for key, journal in self._journals.items() if key[0] != node}
         for replica in state.replicas.values():
             log = replica.log
             where = log_of(replica)
             self._journals[node, log.journal] = _Journal(where, log.first, log.batches)
             had = before.get((node, log.journal))
-            if had is not None and any(self._is_committed(where, each) for each in had.batches[len(log.batches) :]):
+            if had is not None and any(self._is_committed(where, batch) for batch in had.batches[len(log.batches) :]):
                 self._lost_committed[node, where] = None
         self.power_losses.booted(node, self._missing_from_disk(before))
 
@@ -225,7 +228,9 @@ class RetainedLogs:
             if journal is not None:
                 self._trim(turn, state, journal, effect.first)
         elif journal is None or not journal.batches:
-            replica = next((each for each in state.replicas.values() if each.log.journal == effect.journal), None)
+            replica = next(
+                (replica for replica in state.replicas.values() if replica.log.journal == effect.journal), None
+            )
             if replica is not None:
                 self._journals[node, effect.journal] = _Journal(log_of(replica), effect.index, _batches(effect))
                 self.power_losses.appended(node, log_of(replica), _batches(effect))
@@ -247,7 +252,7 @@ class RetainedLogs:
             self._compacted(turn.node, journal, before)
         else:
             # A leader that has deleted all of a follower's epochs makes it truncate the records before that start, too.
-            dropped = [each for each in before[place:] if each.next_offset > self._starts.get(journal.log, 0)]
+            dropped = [batch for batch in before[place:] if batch.next_offset > self._starts.get(journal.log, 0)]
             self._missed(turn, journal.log, self._owed(state, journal.log, dropped))
 
     def _owed(self, state: State, log: Log, dropped: list[RecordBatch]) -> list[RecordBatch]:
@@ -257,7 +262,7 @@ class RetainedLogs:
         if replica is None or state.name in self._in_sync.get(log, ()) or replica.leader_epoch >= max(marks, default=0):
             return dropped
         end = max((mark for epoch, mark in marks.items() if epoch <= replica.leader_epoch), default=0)
-        return [each for each in dropped if each.base_offset < end]
+        return [batch for batch in dropped if batch.base_offset < end]
 
     # ------------------------------------------------------------ trimming the front
 
@@ -288,7 +293,7 @@ class RetainedLogs:
         log = replica.log
         size = retained_bytes(state, topic)
         time = int(state.topic_setting(topic, "retention_time"))
-        times = [each.max_timestamp for each in dropped if each.max_timestamp is not None]
+        times = [batch.max_timestamp for batch in dropped if batch.max_timestamp is not None]
         is_due = (size and size <= log.size) or (time and min(times, default=state.clock) < state.clock - time)
         if log.start_offset > replica.high_watermark or not is_due:
             why = "they are not committed" if is_due else "they are within the limits of age and size"
@@ -332,10 +337,10 @@ class RetainedLogs:
 
     def _compacted(self, node: str, journal: _Journal, before: list[RecordBatch]) -> None:
         """A record of an open transaction replaces nothing yet, because the transaction may still abort."""
-        committed = [each for each in before if self._is_committed(journal.log, each)]
+        committed = [batch for batch in before if self._is_committed(journal.log, batch)]
         undecided = _undecided(before)
-        decided = [each for each in committed if each.base_offset not in undecided]
-        there = dict.fromkeys(offset for each in journal.batches for offset in each.offsets())
+        decided = [batch for batch in committed if batch.base_offset not in undecided]
+        there = dict.fromkeys(offset for batch in journal.batches for offset in batch.offsets())
         if wrong := _lost_in_compaction(before, journal.batches):
             self._findings.add(COMMITTED_STAYS, f"the compaction of {journal.log[0]} {wrong}", (node,))
         for key, (offset, value) in (*_contents(committed).items(), *_contents(decided).items()):
@@ -349,7 +354,7 @@ class RetainedLogs:
 
 
 def _batches(effect: Append) -> list[RecordBatch]:
-    return [each for each in effect.records if isinstance(each, RecordBatch)]
+    return [record for record in effect.records if isinstance(record, RecordBatch)]
 
 
 def _sequence(batch: RecordBatch) -> tuple[int, int, int]:
@@ -360,7 +365,7 @@ def _is_due(state: State, topic: str, dropped: list[RecordBatch]) -> bool:
     """Whether the topic's retention settings call for deleting these batches."""
     time, size = (int(state.topic_setting(topic, name)) for name in ("retention_time", "retention_bytes"))
     policy = str(state.topic_setting(topic, "cleanup_policy"))
-    newest = max((each.max_timestamp for each in dropped if each.max_timestamp is not None), default=None)
+    newest = max((batch.max_timestamp for batch in dropped if batch.max_timestamp is not None), default=None)
     is_old = bool(time) and (newest is None or newest < state.clock - time)
     return "delete" in policy and (bool(size) or is_old)
 
@@ -373,13 +378,13 @@ def _undecided(batches: list[RecordBatch]) -> set[int]:
             since.pop(batch.producer_id, None)
         elif batch.is_transactional:
             since.setdefault(batch.producer_id, []).append(batch.base_offset)
-    return {offset for each in since.values() for offset in each}
+    return {offset for offsets in since.values() for offset in offsets}
 
 
 def _lost_in_compaction(before: list[RecordBatch], after: list[RecordBatch]) -> str:
     """What else compaction must keep: the tombstones that still matter, and the batches that a restart needs."""
-    kept = {each.base_offset: each for each in after}
-    last = {each.producer_id: each for each in before if each.producer_id >= 0}
+    kept = {batch.base_offset: batch for batch in after}
+    last = {batch.producer_id: batch for batch in before if batch.producer_id >= 0}
     for previous, batch in zip([before[0], *before], before, strict=False):
         offset = batch.base_offset
         if offset in kept:
@@ -416,16 +421,18 @@ def _contents(batches: list[RecordBatch]) -> dict[str, tuple[int, Value]]:
 
 def cause(turn: Turn, partition: TopicPartition) -> str:
     """What the broker noted about the partition in this turn, as a clause; empty if nothing."""
-    notes = (each for each in turn.effects if type(each) is Note)
+    notes = (effect for effect in turn.effects if type(effect) is Note)
     note = next(
-        (each for each in notes if each.words and str(each.words.values.get("partition")) == str(partition)), None
+        (note for note in notes if note.words and str(note.words.values.get("partition")) == str(partition)), None
     )
     return note_clause("broker", turn.node, note) if note else ""
 
 
 def words(batch: RecordBatch) -> str:
     """The batch's first values, its producer if it is transactional, and its leader epoch."""
-    values = (each.value if isinstance(each.value, str) else value_words(each.value) for each in batch.records[:2])
+    values = (
+        record.value if isinstance(record.value, str) else value_words(record.value) for record in batch.records[:2]
+    )
     what = batch.control or " ".join(values)
     who = f" of producer {batch.producer_id}, epoch {batch.producer_epoch}," if batch.is_transactional else ""
     return f"{what}{who} of leader epoch {batch.partition_leader_epoch}"

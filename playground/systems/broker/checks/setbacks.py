@@ -115,11 +115,13 @@ def expulsion(machine: BrokerClient) -> Iterator[Received | TimerFired]:
     """
     yield TimerFired("consumer heartbeat")
     pending = tuple(machine.session._pending.values())
-    for each in [each for each in pending if each.purpose == "heartbeat"][-1:]:
-        header = (each.request.client_id, each.request.correlation_id)
-        (response, _) = REFUSALS[type(each.request)]
-        yield Received(each.target, response(*header, Error.UNKNOWN_MEMBER_ID))
-    for each in pending:
-        if isinstance(request := each.request, ProduceRequest):
+    for heartbeat in [request for request in pending if request.purpose == "heartbeat"][-1:]:
+        header = (heartbeat.request.client_id, heartbeat.request.correlation_id)
+        (response, _) = REFUSALS[type(heartbeat.request)]
+        yield Received(heartbeat.target, response(*header, Error.UNKNOWN_MEMBER_ID))
+    for in_flight in pending:
+        if isinstance(request := in_flight.request, ProduceRequest):
             answers = tuple(PartitionProduceResponse(it.partition, Error.NONE, 0) for it in request.batches)
-            yield Received(each.target, ProduceResponse(request.client_id, request.correlation_id, partitions=answers))
+            yield Received(
+                in_flight.target, ProduceResponse(request.client_id, request.correlation_id, partitions=answers)
+            )

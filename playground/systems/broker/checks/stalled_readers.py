@@ -73,8 +73,8 @@ class Readers:
             settings = machine.session.settings
             committed = settings.isolation_level == "read_committed"
             patience = settings.metadata_max_age + settings.default_api_timeout
-            for each in () if machine.consumer.is_busy else machine.consumer.consumed_view():
-                yield _Place(client, client, each.partition, each.position, committed, patience)
+            for entry in () if machine.consumer.is_busy else machine.consumer.consumed_view():
+                yield _Place(client, client, entry.partition, entry.position, committed, patience)
         for node, request, _, _ in self._real.waiting(self._world.now):
             name = request.client_id
             committed = request.read_committed

@@ -116,7 +116,11 @@ class TransactionInvariants:
     def _completes(self, state: State, decided: TransactionState) -> None:
         markers = self._markers.pop((state.name, decided.producer_id), None)
         is_same = markers is not None and markers.decision == (decided.producer_epoch, marker_sequence(decided))
-        missing = [each for each in decided.partitions if not (markers and is_same and each in markers.confirmed)]
+        missing = [
+            partition
+            for partition in decided.partitions
+            if not (markers and is_same and partition in markers.confirmed)
+        ]
         if missing and not has_deleted_topics(state):
             what = f"completes the transaction of {decided.transactional_id} without a marker in {missing[0]}"
             self._broken(state.name, what, "KIP-98")
@@ -136,7 +140,7 @@ class TransactionInvariants:
                 self._broken(turn.node, f"{what}, but {_on_record(now)}", "KIP-98")
 
     def _markers_confirmed(self, turn: Turn, state: State, response: WriteTxnMarkersResponse) -> None:
-        done = [each.partition for each in response.partitions if each.error in MARKED]
+        done = [entry.partition for entry in response.partitions if entry.error in MARKED]
         for (coordinator, _), markers in self._markers.items():
             is_own = coordinator == turn.node and response.client_id == state.client_id
             if is_own and response.correlation_id in markers.asked:
@@ -148,8 +152,12 @@ class TransactionInvariants:
             replica = state.leading(partition)
             if coordinated.is_loading or replica is None or not state.enough_in_sync(replica):
                 continue
-            for name, each in coordinated.transactions.items():
-                if each.now.state == ONGOING and not each.is_pending and state.now - each.began > each.now.timeout:
+            for name, transaction in coordinated.transactions.items():
+                if (
+                    transaction.now.state == ONGOING
+                    and not transaction.is_pending
+                    and state.now - transaction.began > transaction.now.timeout
+                ):
                     self._broken(state.name, f"leaves the transaction of {name} open after its timeout", "KIP-98")
 
     def look(self, state: State) -> None:
@@ -161,12 +169,12 @@ class TransactionInvariants:
                 self._broken(state.name, what, "KIP-98")
                 continue
             is_written = replica.high_watermark >= replica.log.end_offset
-            for name, each in coordinated.transactions.items():
-                if coordinated.is_loading or each.is_pending:
+            for name, transaction in coordinated.transactions.items():
+                if coordinated.is_loading or transaction.is_pending:
                     if is_written:
                         what = f"still waits for a record of transactional id {name}, but its whole log is committed"
                         self._broken(state.name, what, "KIP-98")
-                elif each.is_decided and not self._world.timer(state.name, self._service, "transaction markers"):
+                elif transaction.is_decided and not self._world.timer(state.name, self._service, "transaction markers"):
                     self._broken(state.name, f"has no timer to request the markers of {name} again", "KIP-98")
                 elif not self._world.timer(state.name, self._service, "transaction check"):
                     self._broken(state.name, f"has no timer for the transaction timeout of {name}", "KIP-98")
@@ -187,7 +195,7 @@ def _wrong_step(last: TransactionState, now: TransactionState, version: int) -> 
         is_right = has == last.given
     if not is_right:
         return f", but epoch {has[1]} of producer {has[0]} must not follow epoch {had[1]} of producer {had[0]}"
-    dropped = [each for each in last.partitions if last.state == ONGOING and each not in now.partitions]
+    dropped = [partition for partition in last.partitions if last.state == ONGOING and partition not in now.partitions]
     return f" and forgets its partition {dropped[0]}" if dropped else ""
 
 
@@ -232,9 +240,9 @@ def _adds(
         if isinstance(request, AddPartitionsToTxnRequest)
         else (partition_of(state, GROUP, request.group),)
     )
-    for each in added:
-        if each not in now.partitions:
-            return f"that {each} is part of its transaction, but has no committed record of that"
+    for partition in added:
+        if partition not in now.partitions:
+            return f"that {partition} is part of its transaction, but has no committed record of that"
     return None
 
 
@@ -260,17 +268,16 @@ def _confirms_markers(
 ) -> str | None:
     """While a response waits for one partition, another may lose its records, or get the next marker."""
     is_direct = received(turn) == request
-    for each in response.partitions if is_direct or len(response.partitions) == 1 else ():
-        replica = state.replicas.get(each.partition)
-        if replica is None or each.error is not Error.NONE:
+    for entry in response.partitions if is_direct or len(response.partitions) == 1 else ():
+        replica = state.replicas.get(entry.partition)
+        if replica is None or entry.error is not Error.NONE:
             continue
         if replica.producers.epoch_of(request.producer_id) < request.producer_epoch:
-            return f"that {each.partition} has the marker of producer {request.producer_id}, but has not written it"
+            return f"that {entry.partition} has the marker of producer {request.producer_id}, but has not written it"
         for batch in replica.log.batches[replica.log.place_of(replica.high_watermark) :]:
             identity = batch.producer_id, batch.producer_epoch, batch.base_sequence
             is_it = batch.control and identity == (request.producer_id, request.producer_epoch, request.sequence)
             if is_it and state.settings.transaction_version == 2:
-                return (
-                    f"that {each.partition} has the marker of producer {request.producer_id}, but it is not committed"
-                )
+                producer = request.producer_id
+                return f"that {entry.partition} has the marker of producer {producer}, but it is not committed"
     return None

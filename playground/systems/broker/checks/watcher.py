@@ -39,7 +39,7 @@ class BrokerWatcher:
         self.harm = Harm()
         self._lost = LostRecords(world, service, self.harm)
         self._looked_at = self._searched_at = -LOOK
-        self.rules = sum(len(each.NAMES) for each in (groups, replication, isr_joins, stalled_readers))
+        self.rules = sum(len(module.NAMES) for module in (groups, replication, isr_joins, stalled_readers))
 
     @property
     def violations(self) -> tuple[str, ...]:

@@ -25,14 +25,14 @@ class WrittenValues:
 
     def produced(self, turn: Turn, request: ProduceRequest) -> None:
         """A broker has received this. A leader appends a batch in the turn in which it arrives, or not at all."""
-        for each in request.batches:
-            if type(each.batch) is not ExternalBatch:
-                for value in _values(each.batch):
+        for partition_batch in request.batches:
+            if type(partition_batch.batch) is not ExternalBatch:
+                for value in _values(partition_batch.batch):
                     self._is_written.setdefault(value, False)
-        for batch in (batch for each in turn.effects if type(each) is Append for batch in each.records):
+        for batch in (batch for effect in turn.effects if type(effect) is Append for batch in effect.records):
             if isinstance(batch, RecordBatch):
                 self._is_written.update(dict.fromkeys(_values(batch), True))
 
 
 def _values(batch: RecordBatch) -> list[str]:
-    return [each.value for each in batch.records if isinstance(each.value, str)]
+    return [record.value for record in batch.records if isinstance(record.value, str)]

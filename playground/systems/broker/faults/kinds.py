@@ -118,7 +118,11 @@ def _killed(who: Who, lasts: int) -> StepActions:
 
 def brokers_in(spec: Spec, service: str, draws: FaultDraws) -> tuple[str, ...]:
     """The servers that can hold replicas of this service."""
-    return next(faults_for(each, (), ()).brokers(draws) for each in spec.services if each.name == service)
+    return next(
+        faults_for(service_spec, (), ()).brokers(draws)
+        for service_spec in spec.services
+        if service_spec.name == service
+    )
 
 
 def faults_for(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> BrokerFaults:

@@ -48,11 +48,13 @@ class LiveBrokerFaults:
             node = Named(draws.any(brokers))
             return self._asked(ShutDown(node)), StepAction(OnNodes("restart", (node,)), lasts)
         if kind == "kill-coordinator":
-            found = (lookup.group_and_coordinator(world, service, each) for each in lookup.groups(world, service))
-            coordinators = [each[1] for each in found if each is not None]
+            found = (lookup.group_and_coordinator(world, service, group) for group in lookup.groups(world, service))
+            coordinators = [pair[1] for pair in found if pair is not None]
             return _killed(draws.any(coordinators), lasts) if coordinators else ()
         image = lookup.newest_image(world, service)
-        records = [each for each in image.partitions.values() if each.partition.topic not in INTERNAL] if image else []
+        records = (
+            [record for record in image.partitions.values() if record.partition.topic not in INTERNAL] if image else []
+        )
         if not records:
             return ()
         record = draws.any(records)
@@ -69,8 +71,8 @@ class LiveBrokerFaults:
 
 def operator_of(spec: Spec) -> str:
     """The first client that is neither a gateway nor the node of a program; empty if there is none."""
-    with_programs = {client.client for each in spec.services if each.kind in HOSTS for client in each.special}
-    return next((each for each in spec.clients if each not in (*spec.gateways, *with_programs)), "")
+    with_programs = {client.client for service in spec.services if service.kind in HOSTS for client in service.special}
+    return next((client for client in spec.clients if client not in (*spec.gateways, *with_programs)), "")
 
 
 def _killed(server: str, lasts: int) -> StepActions:

@@ -109,12 +109,12 @@ class BrokerRaces:
             return
         partition = record.partition
         first = record.leader
-        second, *others = picker.shuffled(tuple(each for each in record.in_sync_replicas if each != first))
+        second, *others = picker.shuffled(tuple(replica for replica in record.in_sync_replicas if replica != first))
         third = picker.any(others or [first])
         yield from self._prefer(partition, second)
         yield from self._commit_a_record(partition)  # Followers learn of that only with their next fetch.
-        for each, message in product(record.replicas, ("FetchResponse", "AlterPartitionRequest")):
-            yield from injector.hold(message, (each,), picker.present(), message)
+        for replica, message in product(record.replicas, ("FetchResponse", "AlterPartitionRequest")):
+            yield from injector.hold(message, (replica,), picker.present(), message)
         # A leader that returns has a longer tail of an old epoch than its successor had (KIP-279).
         hops = *[(third, second)] * 3, (first,), (first, second), (third, first, third), (third, first)
         for leader in (second, *picker.any(hops)):
@@ -134,11 +134,13 @@ class BrokerRaces:
         partition = record.partition
         controllers = lookup.controllers(self._world, self._service)
         # What the controller sends to itself crosses no link, so it gets neither part.
-        order = sorted(picker.shuffled(record.replicas), key=lambda each: (each in controllers, each != record.leader))
+        order = sorted(
+            picker.shuffled(record.replicas), key=lambda replica: (replica in controllers, replica != record.leader)
+        )
         leader, joiner = order[:2]
         if not (yield from self._elect(partition, leader)) or not (yield from self._prefer(partition, joiner)):
             return
-        others = tuple(each for each in picker.present() if each != leader)
+        others = tuple(node for node in picker.present() if node != leader)
         yield from injector.hold("request", (leader,), others, "AlterPartitionRequest")
         if not (yield from self._outlive_a_restart(partition, leader, joiner)):
             return
@@ -219,11 +221,11 @@ class BrokerRaces:
         yield from self._ask(StopConsuming(), member)
         yield from self._produce(partition)
         if (yield from self._until(lambda: bool(successors()) or self._committed(group, partition) > offset)):
-            for each in successors():
-                yield from self._ask(CommitOffsets(group), each)
+            for successor in successors():
+                yield from self._ask(CommitOffsets(group), successor)
             yield from self._until(lambda: self._committed(group, partition) > offset, 3 * ROUND_TRIP)
-        for each in self._members():  # Their next commit would cover the damage.
-            yield from injector.hold("next commit", (each,), picker.present(), "OffsetCommitRequest")
+        for consumer in self._members():  # Their next commit would cover the damage.
+            yield from injector.hold("next commit", (consumer,), picker.present(), "OffsetCommitRequest")
         yield from injector.wait(self._patience(DEPARTURE))
         yield from injector.end(("commit",))
         yield from self._ask(Consume(topics, group), member)
@@ -235,9 +237,9 @@ class BrokerRaces:
         """Without a `client`, one that can send at once is preferred: it waits for nothing, and has a producer id."""
         running = lookup.clients(self._world, self._service)
         among = (client,) if client else self._picker.shuffled(plain_producers(self._world, self._service))
-        idle = [each for each in among if each in running and not running[each].producer.has_unfinished]
-        for each in ([each for each in idle if running[each].producer.produced] or idle or among)[:1]:
-            yield from self._injector.do(Ask(request, each, self._service))
+        idle = [producer for producer in among if producer in running and not running[producer].producer.has_unfinished]
+        for sender in ([candidate for candidate in idle if running[candidate].producer.produced] or idle or among)[:1]:
+            yield from self._injector.do(Ask(request, sender, self._service))
 
     def _produce(self, partition: TopicPartition) -> Lines:
         """The record's key and value are unique, so compaction keeps it and the checks can tell it from all others."""
@@ -265,7 +267,7 @@ class BrokerRaces:
         record = self._record(partition)
         if record is None or broker not in record.replicas or record.adding or record.removing:
             return False
-        replicas = tuple(sorted(record.replicas, key=lambda each: each != broker))
+        replicas = tuple(sorted(record.replicas, key=lambda replica: replica != broker))
         if replicas != record.replicas:
             yield from self._ask(Reassign(partition, tuple(map(Named, replicas))))
         return (yield from self._until(lambda: (self._record(partition) or record).replicas == replicas))
@@ -295,7 +297,7 @@ class BrokerRaces:
         """Wait for the turn that sends such a message."""
 
         def sends(turn: Turn) -> bool:
-            messages = (each.message for each in turn.effects if type(each) is Send)
+            messages = (effect.message for effect in turn.effects if type(effect) is Send)
             return turn.service == self._service and any(map(is_awaited, messages))
 
         return self._steps.wait_for(self._injector, sends, self._patience(within))
@@ -306,7 +308,11 @@ class BrokerRaces:
         def healthy() -> list[PartitionRecord]:
             image = lookup.newest_image(self._world, self._service)
             records = image.of_topic(self._work.topic) if image is not None else ()
-            return [each for each in records if each.leader and len(each.in_sync_replicas) == len(each.replicas) > 1]
+            return [
+                record
+                for record in records
+                if record.leader and len(record.in_sync_replicas) == len(record.replicas) > 1
+            ]
 
         return self._picker.any(healthy()) if (yield from self._until(lambda: bool(healthy()))) else None
 
@@ -336,20 +342,20 @@ class BrokerRaces:
     def _members(self) -> dict[str, BrokerClient]:
         """The stable members that commit by themselves. A static one would keep its partitions when it stops."""
         return {
-            name: each
-            for name, each in lookup.clients(self._world, self._service).items()
-            if name in self._picker.cut_clients and each.consumer.state_word == "stable"
-            if each.session.settings.enable_auto_commit and not each.session.settings.transactional_id
-            if not each.consumer.instance_id
+            name: client
+            for name, client in lookup.clients(self._world, self._service).items()
+            if name in self._picker.cut_clients and client.consumer.state_word == "stable"
+            if client.session.settings.enable_auto_commit and not client.session.settings.transactional_id
+            if not client.consumer.instance_id
         }
 
     def _uncommitted(self, group: str = "") -> list[tuple[str, TopicPartition, int]]:
         """Member, partition and offset of each commit that is due in this group, or in any."""
         return [
-            (name, each.partition, each.offset)
+            (name, entry.partition, entry.offset)
             for name, machine in self._members().items()
-            for each in machine.consumer.positions_to_commit()
-            if each.partition.topic == self._work.topic and group in ("", machine.consumer.group)
+            for entry in machine.consumer.positions_to_commit()
+            if entry.partition.topic == self._work.topic and group in ("", machine.consumer.group)
         ]
 
     def _committed(self, group: str, partition: TopicPartition) -> int:
@@ -358,7 +364,7 @@ class BrokerRaces:
 
 
 def _is_about(message: AlterPartitionRequest | AlterPartitionResponse, partition: TopicPartition) -> bool:
-    return any(each.partition == partition for each in message.partitions)
+    return any(entry.partition == partition for entry in message.partitions)
 
 
 def _gets_an_answer(turn: Turn, partition: TopicPartition) -> bool:

@@ -35,7 +35,9 @@ Names = tuple[str, ...]
 SEQUENCE_KINDS = "kill", "bounce", "cut", "reorder", "reassign", "elect", "leave-group"
 """The kinds of faults that sequences and races use. To hold messages back is a form of `reorder`."""
 
-RECREATED, TRIMMED, COMPACTED = (TopicPartition(f"drill-{each}", 0) for each in ("recreated", "trimmed", "compacted"))
+RECREATED, TRIMMED, COMPACTED = (
+    TopicPartition(f"drill-{suffix}", 0) for suffix in ("recreated", "trimmed", "compacted")
+)
 MOVED = TopicPartition("drill-moved", 0)
 SAFE = TopicConfig(min_insync_replicas=2, flush_messages=1, cleanup_policy="delete", segment_bytes=128)
 TABLE = TopicConfig(
@@ -62,7 +64,7 @@ class FaultSequence:
         draws = self._draws
         partition = self._record.partition
         running = lookup.clients(self._world, self._service)
-        client = min(self._clients, key=lambda each: running[each].producer.produced)
+        client = min(self._clients, key=lambda client: running[client].producer.produced)
         self._produce(TopicPartition(partition.topic, 0 if partition.partition else 1), 1, client)
         self._wait(60, 120)
         self._links("cut", (client,), draws.servers, "ProduceRequest")
@@ -88,7 +90,7 @@ class FaultSequence:
         self._links("hold", servers, servers, "AlterPartitionRequest")
         self._do(OnNodes("restart", (Named(laggard),)))
         self._wait(300, 500)
-        partner = self._draws.any([each for each in self._brokers if each != laggard])
+        partner = self._draws.any([broker for broker in self._brokers if broker != laggard])
         self._ask(Reassign(MOVED, (Named(laggard), Named(partner))))
         self._produce(MOVED, 2)
         self._wait(50, 150)
@@ -134,7 +136,7 @@ class FaultSequence:
         self._produce(partition, 2, self._clients[0])
         self._wait(100, 200)
         needed = (*lookup.controllers(self._world, self._service), known.leader if known else "")
-        away = self._draws.any([each for each in self._brokers if each not in needed] or self._brokers)
+        away = self._draws.any([broker for broker in self._brokers if broker not in needed] or self._brokers)
         self._do(OnNodes("kill", (Named(away),)))
         return away
 
@@ -146,7 +148,7 @@ class FaultSequence:
         self._elect(partition, away, self._brokers)
 
     def _elect(self, partition: TopicPartition, leader: str, replicas: Names) -> None:
-        self._ask(Reassign(partition, tuple(map(Named, sorted(replicas, key=lambda each: each != leader)))))
+        self._ask(Reassign(partition, tuple(map(Named, sorted(replicas, key=lambda replica: replica != leader)))))
         for _ in range(2):  # The first request may overtake the move.
             self._wait(30, 60)
             self._ask(ElectLeader(partition))
@@ -233,7 +235,7 @@ class FaultsWithSequences:
             return ()
         sequence = FaultSequence(session, service, draws, record, draws.shuffled(clients))
         draws.any(SEQUENCES)(sequence)
-        lasts = sum(each.delay for each in sequence.actions)
+        lasts = sum(action.delay for action in sequence.actions)
         if session.world.now + lasts > self._end:
             return ()
         self._busy_until = session.world.now + min(lasts, 800 * MS)
@@ -242,16 +244,16 @@ class FaultsWithSequences:
 
 def together(one: StepActions, other: StepActions) -> StepActions:
     """Two sequences that begin at the same time, as one. Neither may use the name `it`."""
-    timed = (zip(accumulate(each.delay for each in actions), actions, strict=True) for actions in (one, other))
-    ordered = sorted((pair for each in timed for pair in each), key=lambda pair: pair[0])
+    timed = (zip(accumulate(action.delay for action in actions), actions, strict=True) for actions in (one, other))
+    ordered = sorted((pair for schedule in timed for pair in schedule), key=lambda pair: pair[0])
     earlier = (0, *(at for at, _ in ordered))
-    return tuple(replace(each, delay=at - last) for (at, each), last in zip(ordered, earlier, strict=False))
+    return tuple(replace(action, delay=at - last) for (at, action), last in zip(ordered, earlier, strict=False))
 
 
 def plain_producers(world: World, service: str) -> Names:
     """The running clients whose records are stored once, and belong to no transaction."""
     running = lookup.clients(world, service).items()
-    return tuple(name for name, each in running if _is_plain(each.session.settings))
+    return tuple(name for name, client in running if _is_plain(client.session.settings))
 
 
 def _is_plain(settings: BrokerClientSettings) -> bool:

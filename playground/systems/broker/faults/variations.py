@@ -12,7 +12,12 @@ RARE = (("initial_producer_epoch=32760",),)
 SMALL = (
     # Commits follow each other closely, so that they meet rebalances, elections and late copies of each other.
     ("", "client.auto_commit_interval=30ms"),
-    ("", "", "", *(f"client.partition_assignment_strategy={each}" for each in ("range", "round_robin", "sticky"))),
+    (
+        "",
+        "",
+        "",
+        *(f"client.partition_assignment_strategy={strategy}" for strategy in ("range", "round_robin", "sticky")),
+    ),
 )
 PROCESSORS = "polling-transactors"
 """The group of the clients whose transactions poll."""
@@ -26,10 +31,10 @@ def of_workload(service: str, workload: BrokerWorkload, clients: tuple[str, ...]
     if workload.kind == "open" and rate <= 30 and max(workload.batch, workload.records) <= 6:
         yield f"{service}.client.process_time=2ms"
     if workload.transactors:
-        yield from (f"{table}.stepwise={each}" for each in (50, 80))
+        yield from (f"{table}.stepwise={percent}" for percent in (50, 80))
     if not workload.transactors or workload.poll or not workload.until:
         return  # Only the end of the workload lets such consumers read what is left.
-    others = [each for each in workload.clients or clients if each not in workload.transactors]
+    others = [client for client in workload.clients or clients if client not in workload.transactors]
     yield _processors(service, workload, workload.transactors)
     if len(others) > 1:
         members = (*workload.transactors, others[-1])

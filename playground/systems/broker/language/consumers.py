@@ -56,8 +56,8 @@ def settings_of(service: ServiceSpec, client: str) -> BrokerClientSettings:
 def _about_to_consume(world: World, service: ServiceSpec) -> dict[str, bool]:
     """By client with a command that it has not taken yet: whether the last such command makes it a consumer."""
     questions = queued_commands(world, service.name)
-    changes = (each for each in questions if isinstance(each.command, Consume | StopConsuming))
-    return {each.node: isinstance(each.command, Consume) for each in changes}
+    changes = (question for question in questions if isinstance(question.command, Consume | StopConsuming))
+    return {question.node: isinstance(question.command, Consume) for question in changes}
 
 
 def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
@@ -66,7 +66,7 @@ def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
 
     Raises BadInput if none is free.
     """
-    taken = {each.name: each for each in consumers(world, service)}
+    taken = {consumer.name: consumer for consumer in consumers(world, service)}
     coming = _about_to_consume(world, service)
     if named in taken and coming.get(named, True):
         restart = "" if taken[named].up else f'; it is down, so use "restart {named}" to start it'
@@ -79,7 +79,7 @@ def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
 
 def _free_clients(world: World, service: ServiceSpec) -> list[str]:
     """The running clients that can become consumers, in the order in which they do."""
-    taken = {each.name for each in consumers(world, service)}
+    taken = {consumer.name for consumer in consumers(world, service)}
     coming = _about_to_consume(world, service)
     names = Timeline.of(world, service.name).servers.clients
     own = [name for name in names if settings_of(service, name).group_id]
@@ -104,24 +104,24 @@ def check_free(world: World, service: ServiceSpec, count: int) -> None:
 
 def group_for(world: World, service: ServiceSpec, client: str) -> str:
     """The group that a new consumer joins: the one in its settings, or else that of the other consumers."""
-    others = (each.group for each in consumers(world, service) if each.group)
+    others = (consumer.group for consumer in consumers(world, service) if consumer.group)
     return settings_of(service, client).group_id or next(others, USUAL_GROUP)
 
 
 def client_settings(service: ServiceSpec) -> list[BrokerClientSettings]:
     """The usual settings of the clients, and those of each client that has its own."""
-    return [settings_of(service, name) for name in ("", *(each.client for each in service.special))]
+    return [settings_of(service, name) for name in ("", *(client.client for client in service.special))]
 
 
 def subscribed_topics(service: ServiceSpec, group: str) -> tuple[str, ...]:
     """The topics that the settings give to members of the group."""
     everyone = client_settings(service)
-    return next((each.subscribe for each in everyone if each.group_id == group and each.subscribe), ())
+    return next((settings.subscribe for settings in everyone if settings.group_id == group and settings.subscribe), ())
 
 
 def _running_consumers(world: World, service: ServiceSpec) -> list[str]:
     """The consumers that are up, once the clients have taken the commands that wait for them."""
-    known = {each.name for each in consumers(world, service)}
+    known = {consumer.name for consumer in consumers(world, service)}
     coming = _about_to_consume(world, service)
     return [name for name in lookup.clients(world, service.name) if coming.get(name, name in known)]
 
@@ -137,7 +137,7 @@ def check_running(world: World, service: ServiceSpec, count: int) -> None:
 
 def leaving_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
     """The named consumer, or else the last one that is up. Raises BadInput if it cannot leave."""
-    known = {each.name: each for each in consumers(world, service)}
+    known = {consumer.name: consumer for consumer in consumers(world, service)}
     coming = _about_to_consume(world, service)
     if named is None:
         check_running(world, service, 1)

@@ -482,7 +482,7 @@ FORMS = Forms(
         ),
     ),
     places=("partition-leader", "partition-follower", "controller", "coordinator", "transaction-coordinator"),
-    rules=RULES.replace("%FLAGS%", "|".join(each.removeprefix("--") for each in FLAGS.amounts)),
+    rules=RULES.replace("%FLAGS%", "|".join(flag.removeprefix("--") for flag in FLAGS.amounts)),
     terminals={"BROKER_FLAG": "a flag like --partitions or --acks", "UNCLEAN_FLAG": "--unclean"},
     names={
         "topic create": (),

@@ -38,7 +38,7 @@ def _topics(inquiry: Inquiry, service: str) -> int:
 
 
 def _controller(inquiry: Inquiry, service: str) -> Nodes:
-    return Nodes(tuple(each.node for each in inquiry.session.state(inquiry.service(service)).leaders), True)
+    return Nodes(tuple(leader.node for leader in inquiry.session.state(inquiry.service(service)).leaders), True)
 
 
 def _fenced(inquiry: Inquiry, node: str) -> bool | None:
@@ -63,11 +63,11 @@ def _records(inquiry: Inquiry, topic: str) -> int | None:
 def _readable(replica: Replica) -> list[RecordBatch]:
     """The batches below the high watermark, without control batches."""
     below = replica.log.batches[: replica.log.place_of(replica.high_watermark)]
-    return [each for each in below if not each.control]
+    return [batch for batch in below if not batch.control]
 
 
 def _held(replica: Replica) -> int:
-    return sum([len(each.records) for each in _readable(replica)])
+    return sum([len(batch.records) for batch in _readable(replica)])
 
 
 def _key_records(inquiry: Inquiry, name: str, key: str) -> int | None:
@@ -116,7 +116,7 @@ def _unread(inquiry: Inquiry, group: str, partition: str = "") -> int | None:
 def _unread_each(inquiry: Inquiry, group: str, last: str = "") -> str | None:
     start = inquiry.world.now - _microseconds(last) if last else 0
     times = _unread_times(inquiry, group, start).values()
-    return f"{' '.join(str(each // MS) for each in times)} ms" if times else None
+    return f"{' '.join(str(duration // MS) for duration in times)} ms" if times else None
 
 
 def _microseconds(time: str) -> int:
@@ -167,8 +167,8 @@ def _owned(inquiry: Inquiry, name: str, client: str) -> Value:
     inquiry.node(client)
 
     def owned(group: Group) -> int | None:
-        members = [each for each in group.members.values() if each.client == client]
-        return sum(len(each.assignment) for each in members) if members else None
+        members = [member for member in group.members.values() if member.client == client]
+        return sum(len(member.assignment) for member in members) if members else None
 
     return _of_group(owned, inquiry, name)
 
@@ -177,7 +177,7 @@ def _partition_owner(inquiry: Inquiry, name: str, partition: str) -> Value:
     wanted = partition_named(partition)
 
     def owner(group: Group) -> str | None:
-        return next((each.client for each in group.members.values() if wanted in each.assignment), None)
+        return next((member.client for member in group.members.values() if wanted in member.assignment), None)
 
     return _of_group(owner, inquiry, name)
 
@@ -186,7 +186,7 @@ def _member_state(inquiry: Inquiry, name: str, client: str) -> Value:
     inquiry.node(client)
 
     def state(group: Group) -> str | None:
-        member = next((each for each in group.members.values() if each.client == client), None)
+        member = next((member for member in group.members.values() if member.client == client), None)
         if member is None:
             return None
         if member.consumer is not None:
@@ -203,7 +203,7 @@ def _of_member(read: Callable[[ConsumerMember], int], inquiry: Inquiry, name: st
 
     def found(group: Group) -> int | None:
         members = group.consumer.members if group.consumer is not None else ()
-        return next((read(each) for each in reversed(members) if each.client == client), None)
+        return next((read(member) for member in reversed(members) if member.client == client), None)
 
     return _of_group(found, inquiry, name)
 

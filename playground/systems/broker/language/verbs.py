@@ -320,7 +320,7 @@ def _produce(command: commands.ProduceRecord) -> str:
 
 def _consume(command: commands.Consume) -> str:
     group = f" --group {write_key(command.group)}" if command.group else ""
-    return f"consume {' '.join(write_key(each) for each in command.topics)}{group}"
+    return f"consume {' '.join(write_key(topic) for topic in command.topics)}{group}"
 
 
 def _reassign(command: Reassign) -> str:

@@ -40,14 +40,14 @@ def fair_share(
     A partition that is moving already is taken last, and keeps the replicas that it is gaining.
     """
     partitions = [replace(it, replicas=tuple(n for n in it.replicas if n not in it.removing)) for it in partitions]
-    replicas = Counter(name for each in partitions for name in each.replicas)
-    leaders = Counter(each.replicas[0] for each in partitions)
-    brokers = len({*active, node, *(name for each in partitions for name in each.adding)})
+    replicas = Counter(name for record in partitions for name in record.replicas)
+    leaders = Counter(record.replicas[0] for record in partitions)
+    brokers = len({*active, node, *(name for record in partitions for name in record.adding)})
     plan: dict[TopicPartition, tuple[str, ...]] = {}
     for number in range(max(1, replicas.total() // brokers)):
-        free = (each for each in partitions if not (each.partition in plan or node in each.replicas))
-        choices = [(each, donor) for each in free for donor in each.replicas if donor not in each.adding]
-        choices = [(each, donor) for each, donor in choices if _keeps_racks(each.replicas, donor, node, racks)]
+        free = (record for record in partitions if not (record.partition in plan or node in record.replicas))
+        choices = [(record, donor) for record in free for donor in record.replicas if donor not in record.adding]
+        choices = [(record, donor) for record, donor in choices if _keeps_racks(record.replicas, donor, node, racks)]
         if not choices:
             break
         leads = number < len(partitions) // brokers
@@ -81,9 +81,11 @@ def _racks(world: World, service: str) -> Zoning:
 def _as_asked(world: World, service: str, image: Image) -> list[PartitionRecord]:
     """The partitions, with the moves that have been asked for and have not begun. A second plan would undo those."""
     asked = [question.command for question in queued_commands(world, service)]
-    asked += [command for each in lookup.clients(world, service).values() for command in each.administration.commands]
-    targets = {each.partition: each.replicas for each in asked if isinstance(each, ReassignWhenReady)}
-    return [_moving_to(each, targets[key]) if key in targets else each for key, each in image.partitions.items()]
+    asked += [
+        command for client in lookup.clients(world, service).values() for command in client.administration.commands
+    ]
+    targets = {command.partition: command.replicas for command in asked if isinstance(command, ReassignWhenReady)}
+    return [_moving_to(record, targets[key]) if key in targets else record for key, record in image.partitions.items()]
 
 
 def _moving_to(record: PartitionRecord, target: tuple[str, ...]) -> PartitionRecord:
@@ -95,7 +97,7 @@ def welcome(world: World, service: str, node: str) -> Welcome:
     """The reassignments. Each is throttled to take about a second."""
     image = lookup.newest_image(world, service)
     asked = _as_asked(world, service, image) if image is not None else []
-    partitions = [each for each in asked if each.partition.topic not in INTERNAL]
+    partitions = [record for record in asked if record.partition.topic not in INTERNAL]
     plan = fair_share(partitions, image.active_brokers(), node, _racks(world, service)) if image is not None else {}
     if not plan:
         return Welcome(f"{node} registers as a broker. No partition can move to it now, but new topics will use it.")
@@ -109,8 +111,8 @@ def farewell(world: World, service: str, node: str, removed: Collection[str]) ->
     if (image := lookup.newest_image(world, service)) is None:
         return None
     targets = {
-        each.partition: tuple(name for name in each.replicas if name not in each.removing)
-        for each in _as_asked(world, service, image)
+        record.partition: tuple(name for name in record.replicas if name not in record.removing)
+        for record in _as_asked(world, service, image)
     }
     held = {partition: replicas for partition, replicas in targets.items() if node in replicas}
     load = Counter(name for replicas in targets.values() for name in replicas)

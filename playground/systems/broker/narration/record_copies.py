@@ -49,7 +49,9 @@ class Copies:
         self.is_committed = False
         self.synced: dict[str, bool] = {}
         """By broker: whether it has waited for its disk when it appended the record."""
-        leading = ((each.leader_epoch, each.leader) for each in self._replicas() if each.leading is not None)
+        leading = (
+            (replica.leader_epoch, replica.leader) for replica in self._replicas() if replica.leading is not None
+        )
         self._epoch, self.newest = max(leading, default=(-1, ""))
         """The leader of the newest epoch."""
 
@@ -94,23 +96,25 @@ class Copies:
             self._epoch = replica.leader_epoch
             self.newest = node
             self._takes_over(node, replica.leading.in_sync_replicas)
-        written = [each for each in turn.effects if type(each) is Append and each.journal == replica.log.journal]
+        written = [
+            effect for effect in turn.effects if type(effect) is Append and effect.journal == replica.log.journal
+        ]
         if type(turn.event) is Started or written:
             if node not in self.offsets:
-                self.synced[node] = any(each.sync for each in written)
+                self.synced[node] = any(append.sync for append in written)
             self._look_at_log(node, replica, type(turn.event) is Started)
         if node == self.leader and replica.leading is not None and node in self.offsets and not self.is_committed:
             self._look_at_watermark(node, replica, replica.leading.in_sync_replicas)
 
     def look_at_disks(self) -> None:
         """A copy can come and go without a turn of its replica: a disk gets room or is wiped, or a replica moves."""
-        for node in [each for each in self._unwritten if self._trail.can_write(each)]:
+        for node in [broker for broker in self._unwritten if self._trail.can_write(broker)]:
             del self._unwritten[node]
             if (replica := self.replica(node)) is not None:
                 self._look_at_log(node, replica, False)
-        for node in [each for each in self.offsets if self.replica(each) is None]:
+        for node in [broker for broker in self.offsets if self.replica(broker) is None]:
             disk = self._trail.world.node(node).disk
-            mark = disk.durable, disk.waiting, [each.written for each in disk.files.values()]
+            mark = disk.durable, disk.waiting, [file.written for file in disk.files.values()]
             if self._disks.get(node) == mark:
                 continue
             self._disks[node] = mark
@@ -186,13 +190,13 @@ class Copies:
             self._trail.tell(f"{node} appends the record at offset {self.offset}. {self._promise(node)}", node)
 
     def _how_confirmed(self, follower: str) -> str:
-        is_last = follower in self.in_sync and all(each in self.offsets for each in self.in_sync)
+        is_last = follower in self.in_sync and all(replica in self.offsets for replica in self.in_sync)
         leaders = self.replica(self.leader) if self.leader else None
         is_awaited = not self.is_committed and leaders is not None and leaders.leading is not None
         return " Followers confirm by fetching again." if is_last and is_awaited else ""
 
     def _promise(self, node: str) -> str:
-        followers = [each for each in self.in_sync if each != node]
+        followers = [replica for replica in self.in_sync if replica != node]
         if not followers:
             return "No other replica is in sync."
         if self._acks == ALL:
@@ -200,7 +204,7 @@ class Copies:
         return "With acks=1, it does not wait for a follower." if self._acks else "Nobody else has it."
 
     def _look_at_watermark(self, node: str, replica: Replica, in_sync: tuple[str, ...]) -> None:
-        if left := [each for each in self.in_sync if each not in in_sync]:
+        if left := [broker for broker in self.in_sync if broker not in in_sync]:
             text = f"{they(left, 'is', 'are')} no longer in sync, so {node} stops waiting for {listed(left)}."
             self._trail.tell(text, node, tone="waiting")
         self.in_sync = in_sync

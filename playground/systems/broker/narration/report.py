@@ -63,12 +63,12 @@ class UnreadTimes:
         if reading == before:
             return
         self._reading[client] = reading
-        for place in ((reading[0], each) for each in reading[1]):
+        for place in ((reading[0], partition) for partition in reading[1]):
             self._readers[place] = self._readers.get(place, 0) + 1
             gaps = self._gaps.setdefault(place, [])
             if place in self._since:
                 gaps.append((self._since.pop(place), now))
-        for place in ((before[0], each) for each in before[1]):
+        for place in ((before[0], partition) for partition in before[1]):
             self._readers[place] -= 1
             if not self._readers[place]:
                 self._since[place] = now
@@ -134,7 +134,7 @@ class BrokerLedger:
             self._unread.look(client, machine.consumer if machine and is_running else None, at)
             if self._world.machine(client, self._service) is None:
                 self._leave(client, at)
-                self._asked = {key: each for key, each in self._asked.items() if key[0] != client}
+                self._asked = {key: command for key, command in self._asked.items() if key[0] != client}
 
     def _turn(self, turn: Turn) -> None:
         if type(turn.event) is Asked:
@@ -149,11 +149,11 @@ class BrokerLedger:
     def _begin(self, client: str, request_id: int, command: Record) -> None:
         if isinstance(command, ProduceRecord | ProduceRecords | Transact):
             self._asked[client, request_id] = command
-            for each in (command,) if isinstance(command, ProduceRecord) else command.records:
-                self._sent.append((each.topic, each.value or "", 1))
+            for record in (command,) if isinstance(command, ProduceRecord) else command.records:
+                self._sent.append((record.topic, record.value or "", 1))
         if isinstance(command, ExternalProduce):
-            for each in (command.records[index] for index in command.retries):
-                self._sent.append((each.topic, each.value or "", -1))
+            for record in (command.records[index] for index in command.retries):
+                self._sent.append((record.topic, record.value or "", -1))
 
     def _end(self, turn: Turn, request_id: int, result: Record) -> None:
         if (command := self._asked.pop((turn.node, request_id), None)) is None:
@@ -234,9 +234,9 @@ class BrokerLedger:
             return None
         found: dict[str, int] = {}
         batches = (batch for replica in replicas.values() for batch in replica.log.batches if not batch.control)
-        for each in (record for batch in batches for record in batch.records):
-            if isinstance(each.value, str):
-                found[each.value] = found.get(each.value, 0) + 1
+        for message in (record for batch in batches for record in batch.records):
+            if isinstance(message.value, str):
+                found[message.value] = found.get(message.value, 0) + 1
         return found
 
     def lost(self, topic: str) -> tuple[AcknowledgedRecord, ...] | None:
@@ -245,11 +245,11 @@ class BrokerLedger:
         lost = []
         if held is None:
             return None
-        for each in self._due(topic):
-            if held.get(each.value or "", 0):
-                held[each.value or ""] -= 1
+        for record in self._due(topic):
+            if held.get(record.value or "", 0):
+                held[record.value or ""] -= 1
             else:
-                lost.append(each)
+                lost.append(record)
         return tuple(lost)
 
     def _due(self, topic: str) -> Iterator[AcknowledgedRecord]:
@@ -264,13 +264,13 @@ class BrokerLedger:
         topic_id = image.topic_id(topic) if image is not None else NO_TOPIC_ID
         compacted = "compact" in cleanup_policies(self._world, self._service).get(topic, "")
         records = enumerate(self.acknowledged if compacted else ())
-        last = {(each.partition, each.key): number for number, each in records}
-        for number, each in enumerate(self.acknowledged):
-            deleted = each.topic_id not in (NO_TOPIC_ID, topic_id)
-            dropped = deleted or 0 <= each.offset < starts.get(each.partition, 0)
-            replaced = each.value is None or (compacted and last[each.partition, each.key] != number)
-            if each.partition.topic == topic and not dropped and not replaced:
-                yield each
+        last = {(record.partition, record.key): number for number, record in records}
+        for number, record in enumerate(self.acknowledged):
+            deleted = record.topic_id not in (NO_TOPIC_ID, topic_id)
+            dropped = deleted or 0 <= record.offset < starts.get(record.partition, 0)
+            replaced = record.value is None or (compacted and last[record.partition, record.key] != number)
+            if record.partition.topic == topic and not dropped and not replaced:
+                yield record
 
     def doubled(self, topic: str) -> int | None:
         """The number of copies that the topic's leaders hold in excess of the records sent; None if unknown."""
@@ -394,7 +394,7 @@ def _topic(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
     assert image is not None, "the topic comes from an image"
     records = image.of_topic(topic)
     batches = [batch for record in records for batch in state.batches(record.partition, state.keeper_of(record))]
-    seats = [each for key, each in Timeline.of(world, service).shards.items() if key.topic == topic]
+    seats = [shard for key, shard in Timeline.of(world, service).shards.items() if key.topic == topic]
     replicas = max(len(record.replicas) for record in records)
     offline = sum(not record.leader for record in records)
     under_replicated = sum(len(record.in_sync_replicas) < len(record.replicas) for record in records)
@@ -424,8 +424,8 @@ def _lines(facts: BrokerFacts, now: int) -> tuple[str, ...]:
     return (
         f"{facts.brokers} brokers ({facts.fenced} fenced) and {who} after all faults were cleared; "
         f"{facts.consumed:,} records consumed",
-        *(_of_topic(each, now) for each in facts.topics[:MOST]),
-        *(_of_group(each) for each in facts.groups[:MOST]),
+        *(_of_topic(topic, now) for topic in facts.topics[:MOST]),
+        *(_of_group(group) for group in facts.groups[:MOST]),
     )
 
 
@@ -463,7 +463,7 @@ def _of_group(group: GroupFacts) -> str:
         clauses.append(
             f"rebalances left members without partitions for {write_duration(group.stopped_time // MS * MS)}"
         )
-    partition, longest = max(group.unread_times, key=lambda each: each[1], default=("", 0))
+    partition, longest = max(group.unread_times, key=lambda pair: pair[1], default=("", 0))
     if longest >= MS:
         clauses.append(f"{partition} had the longest gap in consumption, at {write_duration(longest // MS * MS)}")
     return "; ".join(clauses)

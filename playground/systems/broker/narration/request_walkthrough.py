@@ -60,15 +60,19 @@ class Readers:
         node = turn.node
         event = turn.event
         wanted = (partition, offset, self._command.key, self._command.value)
-        polls = [each.result for each in turn.effects if type(each) is Answer and isinstance(each.result, Polled)]
+        polls = [
+            effect.result for effect in turn.effects if type(effect) is Answer and isinstance(effect.result, Polled)
+        ]
         if any(
-            (each.partition, each.offset, each.key, each.value) == wanted for poll in polls for each in poll.records
+            (record.partition, record.offset, record.key, record.value) == wanted
+            for poll in polls
+            for record in poll.records
         ):
             self._delivered(node)
         for _, request in sends(turn, OffsetCommitRequest):
-            for each in request.offsets:
-                if each.partition == partition and each.offset > offset:
-                    self._commits[node, request.correlation_id] = request.group, each.offset
+            for offset_commit in request.offsets:
+                if offset_commit.partition == partition and offset_commit.offset > offset:
+                    self._commits[node, request.correlation_id] = request.group, offset_commit.offset
         if type(event) is Received and isinstance(event.message, OffsetCommitResponse):
             commit = self._commits.pop((node, event.message.correlation_id), None)
             if commit is not None and event.message.error is Error.NONE and commit[0] not in self.committed:
@@ -122,7 +126,9 @@ class Readers:
                 return f"{nodes.gap(name, leader)}, the leader of {where}."
             if (asked := client.session.leader(partition)) not in ("", leader):
                 return f"{name} still considers {asked} the leader of {where}."
-            position = next(each.position for each in client.consumer.consumed_view() if each.partition == partition)
+            position = next(
+                progress.position for progress in client.consumer.consumed_view() if progress.partition == partition
+            )
             if position > offset:
                 return f"{name} has skipped it."
             if client.session.settings.isolation_level == "read_committed" and replica.last_stable_offset <= offset:
@@ -134,7 +140,7 @@ class Readers:
 
     def uncommitted(self) -> list[str]:
         """The groups that have got the record, and are not past it."""
-        return [each for each in dict.fromkeys(self.groups.values()) if each and each not in self.committed]
+        return [group for group in dict.fromkeys(self.groups.values()) if group and group not in self.committed]
 
 
 class ProduceTracer(Tracer):
@@ -178,7 +184,7 @@ class ProduceTracer(Tracer):
             self._look_for_refusal(event.source, event.message)
         for target, request in sends(turn, ProduceRequest):
             self._look_for_record(target, request)
-        if type(event) is Asked and self._copies is None and not any(type(each) is Answer for each in turn.effects):
+        if type(event) is Asked and self._copies is None and not any(type(effect) is Answer for effect in turn.effects):
             text = f"{client} holds the record until it can send a batch of {shown(self.topic)} to its leader."
             self.trail.tell_once("holds", text, client)
 
@@ -186,7 +192,7 @@ class ProduceTracer(Tracer):
         client = self.trail.client
         command = self._command
         if self._copies is not None:
-            if self._copies.is_in([each.batch for each in request.batches]):
+            if self._copies.is_in([entry.batch for entry in request.batches]):
                 self._tries.add(request.correlation_id)
                 whom = (
                     f"{target} again" if target == self._target else _leader(self.trail, target, self._copies.partition)
@@ -195,11 +201,13 @@ class ProduceTracer(Tracer):
                 self.trail.tell_once(("retry", target), text, client, target, tone="waiting")
                 self._target = target
             return
-        for each in request.batches:
-            for record in reversed(each.batch.records):
-                if (each.partition.topic, record.key, record.value) == (command.topic, command.key, command.value):
-                    self._copies = Copies(self.trail, each.partition, record, request.acks, each.batch.is_transactional)
-                    self._first_try(target, request, each.partition)
+        for entry in request.batches:
+            for record in reversed(entry.batch.records):
+                if (entry.partition.topic, record.key, record.value) == (command.topic, command.key, command.value):
+                    self._copies = Copies(
+                        self.trail, entry.partition, record, request.acks, entry.batch.is_transactional
+                    )
+                    self._first_try(target, request, entry.partition)
                     return
 
     def _first_try(self, target: str, request: ProduceRequest, partition: TopicPartition) -> None:
@@ -227,7 +235,7 @@ class ProduceTracer(Tracer):
     def _error_in(self, message: Record) -> Error:
         assert isinstance(message, ProduceResponse), f"{message} answers no record."
         assert self._copies is not None, "The record has not been sent."
-        own = (each.error for each in message.partitions if each.partition == self._copies.partition)
+        own = (entry.error for entry in message.partitions if entry.partition == self._copies.partition)
         return next(own, message.error)
 
     def _look_for_refusal(self, source: str, message: Record) -> None:
@@ -244,10 +252,10 @@ class ProduceTracer(Tracer):
                 return self.label
             case ProduceResponse() if self._is_response(target, message):
                 return "ack" if self._error_in(message) is Error.NONE else "error"
-            case FetchResponse(partitions=fetched) if any(copies.is_in(each.batches) for each in fetched):
+            case FetchResponse(partitions=fetched) if any(copies.is_in(partition.batches) for partition in fetched):
                 return self.label
             case FetchRequest(partitions=wanted) if source in copies.offsets and not copies.is_committed:
-                return "has it" if any(each.partition == copies.partition for each in wanted) else None
+                return "has it" if any(entry.partition == copies.partition for entry in wanted) else None
             case _:
                 return "commit" if self._readers.is_commit(source, message) else None
 
@@ -331,10 +339,10 @@ class ProduceTracer(Tracer):
         if not copies.is_committed:
             return f"The record is above the high watermark. It is on {listed(self.holders(), 5)}."
         if readers := self._readers.expected():
-            who = they([shown(each) for each in readers], "has", "have")
+            who = they([shown(consumer) for consumer in readers], "has", "have")
             why = self._readers.hindrance(readers[0], copies.partition, copies.offset)
             return f"The record is below the high watermark, but {who} not read it. {why}".rstrip()
-        groups = [shown(each) for each in self._readers.uncommitted()]
+        groups = [shown(group) for group in self._readers.uncommitted()]
         return (
             f"{they(groups, 'has', 'have')} not committed the offset, and may read the record again." if groups else ""
         )
@@ -374,13 +382,13 @@ class ReadTracer(Tracer):
             )
 
     def _answers(self, node: str, response: FetchResponse) -> None:
-        for each in response.partitions:
-            if each.error is not Error.NONE:
-                self.trail.tell_once(each.error, f"{node} answers: {each.error.value}.", node, tone="waiting")
+        for partition in response.partitions:
+            if partition.error is not Error.NONE:
+                self.trail.tell_once(partition.error, f"{node} answers: {partition.error.value}.", node, tone="waiting")
                 continue
-            offsets = (offset for batch in each.batches if not batch.control for offset in batch.offsets())
+            offsets = (offset for batch in partition.batches if not batch.control for offset in batch.offsets())
             records = counted(sum(offset >= (self.index or 0) for offset in offsets), "record")
-            text = f"{node} returns {records}, and none from the high watermark ({each.high_watermark}) on."
+            text = f"{node} returns {records}, and none from the high watermark ({partition.high_watermark}) on."
             self.trail.tell_once(("returns", node), f"{text} The log keeps them.", node)
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
@@ -392,7 +400,10 @@ class ReadTracer(Tracer):
 
     def success(self, outcome: Record) -> tuple[str, str]:
         records = outcome.records if isinstance(outcome, Polled) else ()
-        last = [f"The last is {shown(each.key)}={shown(each.value)}, at offset {each.offset}." for each in records[-1:]]
+        last = [
+            f"The last is {shown(record.key)}={shown(record.value)}, at offset {record.offset}."
+            for record in records[-1:]
+        ]
         return counted(len(records), "record"), "".join(last)
 
 
@@ -410,16 +421,16 @@ class BrokerFollowing(Following):
     def sample(self, world: World, service: str, is_write: bool, number: int) -> str:
         """A record with the key x in the first topic, or the last records of that key's partition."""
         machines = (world.machine(name, service) for name in world.names)
-        states = [each.state for each in machines if isinstance(each, BrokerMachine)]
-        image = max((each.image for each in states), key=lambda image: image.offset, default=None)
+        states = [machine.state for machine in machines if isinstance(machine, BrokerMachine)]
+        image = max((state.image for state in states), key=lambda image: image.offset, default=None)
         topic = next((name for name in image.topics if name not in INTERNAL), "") if image is not None else ""
         if image is None or not topic:
             return f"produce orders {SAMPLE_KEY} {number}" if is_write else "consume orders/0"
         if is_write:
             return f'produce "{topic}" {SAMPLE_KEY} {number}'
         partition = TopicPartition(topic, partition_of_key(SAMPLE_KEY, len(image.of_topic(topic))))
-        replicas = [each.replicas[partition] for each in states if partition in each.replicas]
-        offset = max((max(each.log.start_offset, each.high_watermark - 3) for each in replicas), default=0)
+        replicas = [state.replicas[partition] for state in states if partition in state.replicas]
+        offset = max((max(replica.log.start_offset, replica.high_watermark - 3) for replica in replicas), default=0)
         return f"consume {topic}/{partition.partition} --offset {offset}"
 
 

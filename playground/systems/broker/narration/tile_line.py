@@ -55,7 +55,7 @@ def _writes_stopped(state: BrokerState, status: Status) -> Response:
     """A cause is given only if it holds of every partition that is counted."""
     leaderless = state.leaderless()
     needs_all = state.timeline.spec.client.acks == "all"
-    stopped = [each for each in state.partitions if each.partition in state.stuck] if needs_all else leaderless
+    stopped = [record for record in state.partitions if record.partition in state.stuck] if needs_all else leaderless
     count = len(stopped)
     are_stuck = _share(state, count, "is stuck", "are stuck")
     if not state.can_fail_over:

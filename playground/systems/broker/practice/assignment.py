@@ -99,14 +99,15 @@ def _assignment(draws: Draws, pitfall: str) -> Case | None:
         subscriptions[names[0]] = (draws.any(TOPICS),)
     members = tuple(JoinedMember(name, "", Subscription(wanted)) for name, wanted in subscriptions.items())
     shares = {
-        each.member_id: [f"{partition.topic}{partition.partition}" for partition in each.partitions]
-        for each in assign(group.assignor, members, topics)
+        assignment.member_id: [f"{entry.topic}{entry.partition}" for entry in assignment.partitions]
+        for assignment in assign(group.assignor, members, topics)
     }
     owners = sorted((partition, name) for name, partitions in shares.items() for partition in partitions)
-    counts = listed([f"{each.topic} has {counted(each.partitions, 'partition')}" for each in topics])
+    counts = listed([f"{entry.topic} has {counted(entry.partitions, 'partition')}" for entry in topics])
     return Case(
         picture=Table(
-            ("consumer", "subscribes to"), tuple((name, listed(each)) for name, each in subscriptions.items())
+            ("consumer", "subscribes to"),
+            tuple((name, listed(topic_names)) for name, topic_names in subscriptions.items()),
         ),
         given=(
             f"A Kafka consumer group with the {CLASSES[group.assignor]}. The members' ids sort as shown, and there "

@@ -162,8 +162,8 @@ class GroupDeliveries:
 
     def _take_stored(self, name: str, client: BrokerClient, stored: StoreOffset) -> None:
         records = self._prefetched.get((name, stored.partition), [])
-        self._deliver(name, client, tuple(each for each in records if each.offset < stored.offset))
-        records[:] = [each for each in records if each.offset >= stored.offset]
+        self._deliver(name, client, tuple(record for record in records if record.offset < stored.offset))
+        records[:] = [record for record in records if record.offset >= stored.offset]
 
     def _take_note(self, turn: Turn, note: Note) -> None:
         assert note.words is not None, "The broker's notes are made from rules."
@@ -205,7 +205,7 @@ class GroupDeliveries:
     def _seek(self, name: str, client: BrokerClient, view: ConsumedPartition) -> None:
         """An application that seeks back asks for these records anew, so getting them is no harm."""
         progress = self._progress_in(client, view.partition, view.position)
-        progress.got_before_seek.update(each for each in progress.got.items() if each[0] >= view.position)
+        progress.got_before_seek.update(entry for entry in progress.got.items() if entry[0] >= view.position)
         progress.got = {offset: value for offset, value in progress.got.items() if offset < view.position}
         progress.next = min(progress.next, view.position)
         self._jump(client, view, f"{name} skipped them with an explicit seek")
@@ -286,7 +286,7 @@ class GroupDeliveries:
     def _why_deleted(self, record: AcknowledgedRecord) -> str:
         cause = "they were deleted before they were read"
         deletions = self._deletions.get(record.partition, ())
-        deletion = next((each for each in deletions if each.offset > record.offset), None)
+        deletion = next((deletion for deletion in deletions if deletion.offset > record.offset), None)
         if deletion is None or deletion.is_on_request:
             return cause
         # A record is stamped a little before it is acknowledged.

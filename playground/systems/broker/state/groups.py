@@ -44,7 +44,7 @@ class GroupState:
         self.group = group
         self.name = group.name
         self.coordinator = coordinator.name
-        self.members = sorted(each.client for each in group.members.values())
+        self.members = sorted(member.client for member in group.members.values())
         """The clients that the coordinator counts on, whether they run or not."""
 
     @cached_property
@@ -62,7 +62,7 @@ class GroupState:
     @property
     def restarted(self) -> list[str]:
         """The clients of the `former` members."""
-        return sorted({each.client for each in self.group.members.values() if self.called(each) != each.client})
+        return sorted({member.client for member in self.group.members.values() if self.called(member) != member.client})
 
     @property
     def cannot_rebalance(self) -> bool:
@@ -88,24 +88,24 @@ class GroupState:
         """Whether a member that reaches all brokers has yet to learn where to read one of its partitions."""
         servers = self._servers
         running = list(filter(servers.runs, servers))
-        in_reach = (name for name in self.members if all(servers.talk(name, each) for each in running))
+        in_reach = (name for name in self.members if all(servers.talk(name, broker) for broker in running))
         clients = filter(None, (client_of(servers.world, name, servers.service) for name in in_reach))
-        return any(len(each.consumer.reading()) < each.consumer.partition_count for each in clients)
+        return any(len(client.consumer.reading()) < client.consumer.partition_count for client in clients)
 
     @cached_property
     def positions(self) -> dict[TopicPartition, int]:
         """Where the group reads on: at the position of the owner, or else at the committed offset or the start."""
         group = self.group
         servers = self._servers
-        topics = {each.topic for each in (*group.assigned(), *group.offsets)}
-        offers = (offer for each in group.members.values() for offer in each.protocols)
+        topics = {partition.topic for partition in (*group.assigned(), *group.offsets)}
+        offers = (offer for member in group.members.values() for offer in member.protocols)
         wanted = (topic for offer in offers for topic in offer.subscription.topics)
         topics = topics or set(wanted) or set(subscribed_topics(self._timeline.spec, self.name))
         found = {key: start for key, (start, _) in self._ends.items() if key.topic in topics}
-        known = [(key, each.offset) for key, each in group.offsets.items()]
+        known = [(key, commit.offset) for key, commit in group.offsets.items()]
         for client in (client_of(servers.world, name, servers.service) for name in self.members):
             if client is not None:
-                known += [(each.partition, each.position) for each in client.consumer.consumed_view()]
+                known += [(entry.partition, entry.position) for entry in client.consumer.consumed_view()]
         return found | {key: position for key, position in known if key in found and position >= 0}
 
     @cached_property
@@ -132,10 +132,10 @@ class GroupState:
         if self.cannot_rebalance:
             return Status(Health.DEGRADED, "rebalance is stuck", CANNOT_REBALANCE.format(self.name))
         # The session of a member that waits for the rebalance does not run out.
-        latest = {each.client: each for each in self.group.members.values()}
-        expiring = [each for each in latest.values() if each.client in self.absent and not each.is_waiting]
-        if absent := sorted(each.client for each in expiring):
-            first = min(expiring, key=lambda each: each.deadline)
+        latest = {member.client: member for member in self.group.members.values()}
+        expiring = [member for member in latest.values() if member.client in self.absent and not member.is_waiting]
+        if absent := sorted(member.client for member in expiring):
+            first = min(expiring, key=lambda member: member.deadline)
             session = first.client, first.deadline, first.session_timeout
             sentence, due = servers.wait("Coordinator", self.coordinator, *session)
             episode = "rebalance" if self.group.state in REBALANCING else DETECTING
@@ -160,9 +160,9 @@ class GroupState:
         world = self._servers.world
         service = self._servers.service
         members = self.group.consumer.members if self.group.consumer is not None else ()
-        behind = (each for each in members if not each.has_reached(self.group.generation))
-        timers = (world.timer(each.client, service, "consumer heartbeat") for each in behind)
-        return min((each.due for each in timers if each is not None), default=0)
+        behind = (member for member in members if not member.has_reached(self.group.generation))
+        timers = (world.timer(member.client, service, "consumer heartbeat") for member in behind)
+        return min((timer.due for timer in timers if timer is not None), default=0)
 
     def hindrance(self, leaders: Mapping[TopicPartition, str], names: Callable[[list[TopicPartition]], str]) -> str:
         """A sentence on a member that cannot fetch unread records from their leader; empty if all can."""
@@ -198,16 +198,16 @@ def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> st
     if group.consumer is not None:
         members = group.consumer.members
         epoch = group.consumer.assignment_epoch
-        if revoking := sorted({called(each): None for each in members if each.revoking}):
+        if revoking := sorted({called(member): None for member in members if member.revoking}):
             return f'The group "{group.name}" needs {listed(revoking, 3)} to revoke partitions.'
-        behind = sorted({called(each): None for each in members if not each.has_reached(epoch)})
+        behind = sorted({called(member): None for member in members if not member.has_reached(epoch)})
         return f'The group "{group.name}" needs a heartbeat from {listed(behind, 3)}.'
     if group.state == COMPLETING and group.is_writing:
         return f'The group "{group.name}" is replicating its new assignment.'
     if group.state == COMPLETING:
         leader = called(group.members[group.leader]) if group.leader in group.members else "a member"
         return f'The group "{group.name}" is waiting for {leader} to assign partitions.'
-    late = sorted({called(each): None for each in group.members.values() if each.joining is None})
+    late = sorted({called(member): None for member in group.members.values() if member.joining is None})
     if late:
         return f'The group "{group.name}" is waiting for {listed(late, 3)} to rejoin.'
     return f'The group "{group.name}" is waiting briefly for more members.'

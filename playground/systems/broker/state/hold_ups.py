@@ -49,6 +49,8 @@ def _blocked_brokers(client: BrokerClient, down: Collection[str], has_tcp: bool)
     `max_in_flight` such writes to stop the producer.
     """
     requests = client.producer.sender.requests.values()
-    stuck = [each.target for each in requests if any(write_partition(it.partition) in down for it in each.batches)]
+    stuck = [
+        request.target for request in requests if any(write_partition(it.partition) in down for it in request.batches)
+    ]
     limit = 1 if has_tcp else client.session.settings.max_in_flight
     return [broker for broker in stuck if stuck.count(broker) >= limit]

@@ -49,7 +49,7 @@ class BrokerHolders(Holders):
             return False
         self._consumers[turn.node] = mark
         if consumer is not None:
-            self._topics.setdefault(consumer.group, set()).update(each.topic for each in consumer.reading())
+            self._topics.setdefault(consumer.group, set()).update(partition.topic for partition in consumer.reading())
         return True
 
     def _consumer_on(self, name: str) -> Consumer | None:
@@ -58,19 +58,21 @@ class BrokerHolders(Holders):
 
     def holdings(self) -> Iterator[Holding]:
         state = PartitionState(self._timeline)
-        records = {write_partition(each.partition): each for each in state.partitions}
+        records = {write_partition(record.partition): record for record in state.partitions}
         if not records:
             return
-        holding = {name for each in state.partitions for name in each.replicas}
+        holding = {name for record in state.partitions for name in record.replicas}
         registered = (name for name in state.world.names if name in state.image.brokers)
         brokers = [name for name in registered if name in holding or state.image.is_active(name)]
         down = tuple(name for name in brokers if not state.servers.runs(name))
-        leaders = {item: (each.leader,) if state.servers.runs(each.leader) else () for item, each in records.items()}
-        unpreferred = sum(leaders[item] not in ((), each.replicas[:1]) for item, each in records.items())
+        leaders = {
+            item: (record.leader,) if state.servers.runs(record.leader) else () for item, record in records.items()
+        }
+        unpreferred = sum(leaders[item] not in ((), record.replicas[:1]) for item, record in records.items())
         leading = Holding.of(Held.LEADERS, brokers, leaders, down=down, unpreferred=unpreferred)
-        topic_ids = {item: state.image.topics[each.partition.topic].topic_id for item, each in records.items()}
-        for each in (_replicas(records, brokers, down), leading, *self._groups(records)):
-            yield each._replace(layout=topic_ids)
+        topic_ids = {item: state.image.topics[record.partition.topic].topic_id for item, record in records.items()}
+        for ownership in (_replicas(records, brokers, down), leading, *self._groups(records)):
+            yield ownership._replace(layout=topic_ids)
 
     def with_new_items(self, earlier: Holding, now: Holding) -> Holding:
         """A topic that has only the name of a deleted one has taken nothing over from it."""
@@ -93,7 +95,7 @@ class BrokerHolders(Holders):
             oldest_first = sorted(members.items(), key=lambda pair: pair[1].generation)
             readers = {key: (name,) for name, consumer in oldest_first for key in consumer.reading()}
             topics = {*self._topics.get(group, ()), *(key.topic for key in readers)}
-            wanted = {item: each.partition for item, each in records.items() if each.partition.topic in topics}
+            wanted = {item: record.partition for item, record in records.items() if record.partition.topic in topics}
             if wanted:
                 holders = {item: readers.get(key, ()) for item, key in wanted.items()}
                 names = [name for name in self._servers.clients if name in members or name in down]
@@ -118,8 +120,8 @@ class BrokerHolders(Holders):
     def lacking(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
         """Unlike Kafka's metric, this does not wait until the controller has noticed that a broker is gone."""
         state = PartitionState(self._timeline)
-        known = (each for name, each in state.states.items() if name in state.image.brokers)
-        away = {*state.gone, *(each.name for each in known if has_restarted(each, state.image))}
+        known = (broker for name, broker in state.states.items() if name in state.image.brokers)
+        away = {*state.gone, *(broker.name for broker in known if has_restarted(broker, state.image))}
         for record in state.partitions:
             good = [name for name in record.in_sync_replicas if name not in away]
             if len(good) < len(wanted := _without(record, record.adding)):
@@ -131,13 +133,13 @@ class BrokerHolders(Holders):
 
 
 def _replicas(records: Records, brokers: Sequence[str], down: tuple[str, ...]) -> Holding:
-    holders = {item: _without(each, each.adding) for item, each in records.items()}
+    holders = {item: _without(record, record.adding) for item, record in records.items()}
     holding = Holding.of(Held.REPLICAS, brokers, holders, down=down)
-    if not any(each.adding or each.removing for each in records.values()):
+    if not any(record.adding or record.removing for record in records.values()):
         return holding
-    coming = {item: _without(each, each.removing) for item, each in records.items()}
+    coming = {item: _without(record, record.removing) for item, record in records.items()}
     # A replica that has caught up is still not a holder while its reassignment waits for another one.
-    absent = {(item, name) for item, each in records.items() for name in each.adding}
+    absent = {(item, name) for item, record in records.items() for name in record.adding}
     return holding._replace(coming=coming, absent=absent)
 
 

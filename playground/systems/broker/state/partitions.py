@@ -87,7 +87,9 @@ class PartitionState(ServiceState):
         """The newest metadata. Brokers that have restarted have them only on their disks until a controller leads."""
         images = [state.image for name, state in self.states.items() if name not in self.diverged]
         if self.is_controller_unheard:  # Clients ask brokers, so its decisions count only once a broker has them.
-            images = [each.image for each in self.states.values() if each.is_broker and each.image.partitions] or images
+            images = [
+                state.image for state in self.states.values() if state.is_broker and state.image.partitions
+            ] or images
         if not self.leader and self.timeline.memory is not None:
             images.append(self.timeline.memory)
         return max(images, key=lambda image: image.offset, default=None) or Image()
@@ -107,7 +109,7 @@ class PartitionState(ServiceState):
             return []
         own = self.states[self.leader].image
         epoch = self.states[self.leader].active.epoch
-        images = ((name, each.image) for name, each in self.states.items() if each.raft.current_term <= epoch)
+        images = ((name, state.image) for name, state in self.states.items() if state.raft.current_term <= epoch)
         return [name for name, it in images if it.offset >= own.offset and it.brokers != own.brokers]
 
     @property
@@ -117,7 +119,7 @@ class PartitionState(ServiceState):
     @cached_property
     def partitions(self) -> list[PartitionRecord]:
         """The partitions of the users' topics."""
-        return [each for key, each in self.image.partitions.items() if key.topic not in INTERNAL]
+        return [record for key, record in self.image.partitions.items() if key.topic not in INTERNAL]
 
     @cached_property
     def gone(self) -> list[str]:
@@ -163,7 +165,7 @@ class PartitionState(ServiceState):
     @property
     def shard_leaders(self) -> dict[TopicPartition, str]:
         gone = self.gone if self.leader else self.servers.missing(list(self.image.brokers))
-        return {each.partition: "" if each.leader in gone else each.leader for each in self.partitions}
+        return {record.partition: "" if record.leader in gone else record.leader for record in self.partitions}
 
     @property
     def voters(self) -> tuple[str, ...]:
@@ -175,14 +177,14 @@ class PartitionState(ServiceState):
         """Each partition's first offset, and the highest high watermark that lies within the leader's log."""
         last = self.timeline.progress_before(0)  # Records stay unread although the brokers that knew of them are down.
         found = {}
-        for each in self.partitions:
-            key = each.partition
-            is_led = self.acts_as_leader(each)
+        for record in self.partitions:
+            key = record.partition
+            is_led = self.acts_as_leader(record)
             up = {name: state.replicas[key] for name, state in self.states.items() if key in state.replicas}
             up = {name: it for name, it in up.items() if not self.image.is_deleted(key.topic, it.topic_id)}
-            start = max(self.start_of(key, name) for name in ([each.leader] if is_led else up or each.replicas[:1]))
+            start = max(self.start_of(key, name) for name in ([record.leader] if is_led else up or record.replicas[:1]))
             end = max([0 if is_led else last.get(key, 0), *(it.high_watermark for it in up.values())])
-            found[key] = start, min(end, self.end_of(key, each.leader)) if is_led else end
+            found[key] = start, min(end, self.end_of(key, record.leader)) if is_led else end
         return found
 
     @property
@@ -207,7 +209,7 @@ class PartitionState(ServiceState):
         for record in self.image.of_topic(OFFSETS_TOPIC):
             if self.states and not self.acts_as_leader(record):
                 logs = (self.batches(record.partition, name) for name in record.in_sync_replicas)
-                log = max(filter(None, logs), key=lambda each: each[-1].next_offset, default=())
+                log = max(filter(None, logs), key=lambda batches: batches[-1].next_offset, default=())
                 found |= stored_in(next(iter(self.states.values())), log)
         return {name: group for name, group in found.items() if group.generation}
 
@@ -253,8 +255,12 @@ class PartitionState(ServiceState):
     def consumers(self) -> dict[str, tuple[str, str]]:
         """The state and the group of each client that wants to read in a group."""
         clients = {name: client_of(self.world, name, self.service) for name in self.servers.clients}
-        consumers = {name: each.consumer for name, each in clients.items() if each is not None and each.consumer.group}
-        return {name: (each.state_word, each.group) for name, each in consumers.items() if each.state_word}
+        consumers = {
+            name: client.consumer for name, client in clients.items() if client is not None and client.consumer.group
+        }
+        return {
+            name: (consumer.state_word, consumer.group) for name, consumer in consumers.items() if consumer.state_word
+        }
 
     @property
     def behind(self) -> tuple[str, ...]:
@@ -284,7 +290,7 @@ class PartitionState(ServiceState):
     @cached_property
     def restarting(self) -> list[str]:
         """The brokers that the metadata still name as leaders, but that have restarted and lead nothing."""
-        named = sorted({each.leader: None for each in self.partitions if each.leader in self.states})
+        named = sorted({record.leader: None for record in self.partitions if record.leader in self.states})
         return [name for name in named if has_restarted(self.states[name], self.image)]
 
     @cached_property
@@ -320,8 +326,8 @@ class PartitionState(ServiceState):
 
     @cached_property
     def _without_leader(self) -> list[PartitionRecord]:
-        found = (each for each in self.partitions if each.partition not in self.zombies)
-        return [each for each in found if not self.servers.runs(each.leader) or each.leader in self.restarting]
+        found = (record for record in self.partitions if record.partition not in self.zombies)
+        return [record for record in found if not self.servers.runs(record.leader) or record.leader in self.restarting]
 
     def awaited(self, record: PartitionRecord) -> list[str]:
         """The in-sync replicas that the partition's leader cannot talk to. A new record needs them to commit."""
@@ -329,9 +335,11 @@ class PartitionState(ServiceState):
 
     def blocked(self) -> list[PartitionRecord]:
         """The partitions that are leaderless, or wait for a replica that is out of reach."""
-        leaderless = {each.partition for each in self.leaderless()}
+        leaderless = {record.partition for record in self.leaderless()}
         return [
-            each for each in self.partitions if each.partition in leaderless or (each.leader and self.awaited(each))
+            record
+            for record in self.partitions
+            if record.partition in leaderless or (record.leader and self.awaited(record))
         ]
 
     def under_replicated(self) -> list[PartitionRecord]:
@@ -349,9 +357,9 @@ class PartitionState(ServiceState):
     def too_few(self) -> list[PartitionRecord]:
         """The partitions that refuse writes with acks=all, because too few of their replicas are in sync."""
         # A replica that a reassignment adds counts too, so a partition with one replica refuses while it moves.
-        lacking = (each for each in self.partitions if len(each.in_sync_replicas) < len(each.replicas))
-        thin = (each for each in lacking if each.partition not in self.zombies)
-        return [each for each in thin if len(each.in_sync_replicas) < self.needed(each)]
+        lacking = (record for record in self.partitions if len(record.in_sync_replicas) < len(record.replicas))
+        thin = (record for record in lacking if record.partition not in self.zombies)
+        return [record for record in thin if len(record.in_sync_replicas) < self.needed(record)]
 
     def needed(self, record: PartitionRecord) -> int:
         """The in-sync replicas without which the partition refuses writes with acks=all."""
@@ -362,7 +370,7 @@ class PartitionState(ServiceState):
     @cached_property
     def stuck(self) -> set[TopicPartition]:
         """The partitions in which no write with acks=all can commit."""
-        return {each.partition for each in (*self.blocked(), *self.too_few())}
+        return {record.partition for record in (*self.blocked(), *self.too_few())}
 
     @property
     def has_stuck_shards(self) -> bool:
@@ -375,7 +383,7 @@ class PartitionState(ServiceState):
 
     def moving(self) -> list[PartitionRecord]:
         """The partitions that are being reassigned."""
-        return [each for each in self.partitions if each.adding or each.removing]
+        return [record for record in self.partitions if record.adding or record.removing]
 
     def end_of(self, partition: TopicPartition, broker: str) -> int:
         """The end of this broker's log of the partition; 0 if it has none."""
@@ -392,7 +400,7 @@ class PartitionState(ServiceState):
         """How many records deletion and compaction have left in this broker's log."""
         start = self.start_of(partition, broker)
         batches = self.batches(partition, broker)
-        return sum(len(each.records) - bisect_left(each.offsets(), start) for each in batches)
+        return sum(len(batch.records) - bisect_left(batch.offsets(), start) for batch in batches)
 
     def batches(self, partition: TopicPartition, broker: str) -> Sequence[RecordBatch]:
         """This broker's log of the partition: from its memory, or from its disk if it is down."""
@@ -403,13 +411,15 @@ class PartitionState(ServiceState):
     def names(self, partitions: Iterable[TopicPartition]) -> str:
         """`p2 and p4` while there is one topic, else `orders/2 and orders/4`; `7 partitions` if that gets long."""
         is_alone = sum(topic not in INTERNAL for topic in self.image.topics) == 1
-        names = [f"p{each.partition}" if is_alone else f"{each.topic}/{each.partition}" for each in sorted(partitions)]
+        names = [
+            f"p{entry.partition}" if is_alone else f"{entry.topic}/{entry.partition}" for entry in sorted(partitions)
+        ]
         text = listed(names, len(names))
         return text if len(text) <= LONGEST_LIST or len(names) == 1 else f"{len(names)} partitions"
 
     def listed(self, records: Sequence[PartitionRecord]) -> str:
         """The `names` of these partitions."""
-        return self.names(each.partition for each in records)
+        return self.names(record.partition for record in records)
 
     @cached_property
     def can_fail_over(self) -> bool:

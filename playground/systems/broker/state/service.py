@@ -34,7 +34,7 @@ class BrokerState(PartitionState):
 
     @property
     def shards(self) -> Collection[str]:
-        return [write_partition(each.partition) for each in self.partitions]
+        return [write_partition(record.partition) for record in self.partitions]
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
         return down_partitions(self, is_read)
@@ -56,16 +56,16 @@ class BrokerState(PartitionState):
 
     @property
     def contacts(self) -> Mapping[str, str]:
-        return {write_partition(each.partition): each.leader for each in self.partitions if each.leader}
+        return {write_partition(record.partition): record.leader for record in self.partitions if record.leader}
 
     def stoppages(self) -> list[Stoppage]:
         return AllPartitions(self.timeline).stoppages()
 
     def servers_of(self, shard: str) -> list[str]:
         """A write waits for the leader, and with acks=all for each in-sync replica."""
-        records = (each for each in self.partitions if shard in (WHOLE, write_partition(each.partition)))
+        records = (record for record in self.partitions if shard in (WHOLE, write_partition(record.partition)))
         needs_all = self.timeline.spec.client.acks == "all"
-        needed = {name for each in records for name in (each.in_sync_replicas if needs_all else (each.leader,))}
+        needed = {name for record in records for name in (record.in_sync_replicas if needs_all else (record.leader,))}
         return [name for name in self.servers.names if name in needed] or self.servers.names
 
     @property
@@ -103,7 +103,7 @@ class BrokerState(PartitionState):
             or self.hindered_consumers()
             or self._at_risk()
             or self._missing_controller()
-            or next(filter(None, (each.backlog() for each in self.groups.values())), None)
+            or next(filter(None, (group.backlog() for group in self.groups.values())), None)
             or Status(Health.OK, "healthy", self._calm())
         )
 
@@ -156,18 +156,18 @@ class BrokerState(PartitionState):
                 who = they(self.restarting, "has", "have", 2)
                 sentence = f"{who} restarted and must register before leading."
                 episode = "fail-over"
-            elif back := sorted({name for each in lost for name in each.in_sync_replicas} - {*self.gone}):
+            elif back := sorted({name for record in lost for name in record.in_sync_replicas} - {*self.gone}):
                 sentence = f"The controller has not unfenced {listed(back, 3)} yet."
             return Status(self._health, self._stuck_headline, sentence, episode)
         if blocked := self.blocked():
             leader = blocked[0].leader
             awaited = self.awaited(blocked[0])
-            alike = [each for each in blocked if (each.leader, self.awaited(each)) == (leader, awaited)]
+            alike = [record for record in blocked if (record.leader, self.awaited(record)) == (leader, awaited)]
             sentence = f"{self.servers.gap(leader, *awaited)}, which blocks {self.listed(alike)}."
             return Status(self._health, self._stuck_headline, sentence, "repair")
         if short := self.too_few():
             sentence = f"Writes (acks=all) to {self.listed(short)} need more in-sync replicas."
-            if any(each.cannot_rebalance for each in self.groups.values()):
+            if any(group.cannot_rebalance for group in self.groups.values()):
                 sentence = "Writes (acks=all) and the rebalance need more in-sync replicas."
             episode = "repair" if any(name not in self.gone for name in self.outside_isr(short)) else ""
             return Status(self._health, self._stuck_headline, sentence, episode)
@@ -182,7 +182,7 @@ class BrokerState(PartitionState):
                 continue
             if client.producer.has_unfinished and not self.partitions:
                 return Status(Health.DEGRADED, "no topic", f"{name} is trying to write, but no topic exists.")
-            for key in dict.fromkeys(each.partition for each in client.producer.accumulator.unfinished):
+            for key in dict.fromkeys(batch.partition for batch in client.producer.accumulator.unfinished):
                 record = self.image.partitions.get(key)
                 if record is not None and record.leader and not self.servers.talk(name, record.leader):
                     sentence = f"{self.servers.gap(name, record.leader)}, the leader of {self.names([key])}."
@@ -194,7 +194,7 @@ class BrokerState(PartitionState):
         return key is not None and key in self.image.partitions and not self.image.partitions[key].leader
 
     def _rebalance(self) -> Status | None:
-        if found := next(filter(None, (each.rebalance() for each in self.groups.values())), None):
+        if found := next(filter(None, (group.rebalance() for group in self.groups.values())), None):
             return found
         for client, (word, name) in self.consumers.items():
             if not self.servers.runs(client):
@@ -217,18 +217,22 @@ class BrokerState(PartitionState):
     def _reassignment(self) -> Status | None:
         if not (moving := self.moving()):
             return None
-        pairs = [(each, name) for each in moving for name in each.adding]
-        keepers = {name: None for each in moving for name in each.replicas if name not in each.removing}
-        cut = [self.servers.gap(name, each.leader) for each, name in pairs if not self.servers.talk(each.leader, name)]
+        pairs = [(record, name) for record in moving for name in record.adding]
+        keepers = {name: None for record in moving for name in record.replicas if name not in record.removing}
+        cut = [
+            self.servers.gap(name, record.leader)
+            for record, name in pairs
+            if not self.servers.talk(record.leader, name)
+        ]
         if (absent := [name for name in self.gone if name in keepers]) or cut:
             sentence = f"The reassignment is blocked: {self.servers.absence(absent) if absent else cut[0]}."
             return Status(Health.DEGRADED, "reassignment is stuck", sentence)
         sentence = f"Moving {self.listed(moving)} needs more in-sync replicas."
         progress = None
-        if taker := min((name for each, name in pairs if name not in each.in_sync_replicas), default=""):
-            own = {each.partition: each.leader for each, name in pairs if name == taker}
+        if taker := min((name for record, name in pairs if name not in record.in_sync_replicas), default=""):
+            own = {record.partition: record.leader for record, name in pairs if name == taker}
             copied = sum(max(0, self.end_of(key, taker) - self.start_of(key, own[key])) for key in own)
-            records = sum(max(0, self.end_of(*each) - self.start_of(*each)) for each in own.items())
+            records = sum(max(0, self.end_of(*pair) - self.start_of(*pair)) for pair in own.items())
             sentence = f"{taker} is not listed as in sync yet."
             if copied < records:
                 sentence = f"{taker} is copying {self.names(own)}: {copied} of {counted(records, 'record')}."
@@ -238,14 +242,16 @@ class BrokerState(PartitionState):
 
     def hindered_consumers(self) -> Status | None:
         """None unless a group is behind because a member cannot fetch from a leader."""
-        causes = (each.hindrance(self.shard_leaders, self.names) for each in self.groups.values() if each.is_behind)
+        causes = (group.hindrance(self.shard_leaders, self.names) for group in self.groups.values() if group.is_behind)
         return next((Status(Health.DEGRADED, "consumers lagging", cause) for cause in causes if cause), None)
 
     def _at_risk(self) -> Status | None:
         if thin := self.under_replicated():
             headline = f"{len(thin)} under-replicated"
-            pairs = [(each.leader, name) for each in thin for name in self.out_of_sync([each]) if name not in self.gone]
-            if pairs and not any(self.servers.talk(*each) for each in pairs):
+            pairs = [
+                (record.leader, name) for record in thin for name in self.out_of_sync([record]) if name not in self.gone
+            ]
+            if pairs and not any(self.servers.talk(*pair) for pair in pairs):
                 return Status(Health.DEGRADED, headline, f"{self.servers.gap(*pairs[0])}, which is not in sync.")
             if back := sorted({name for leader, name in pairs if self.servers.talk(leader, name)}):
                 sentence = f"{they(back, 'is', 'are', 3)} out of sync for at least one partition."

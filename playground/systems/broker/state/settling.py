@@ -67,10 +67,10 @@ def _reading_time(world: World, service: str) -> int:
     """
     is_deployed = _has_deployed_consumers(world, service)
     times = [0]
-    for each in lookup.clients(world, service).values():
-        if each.consumer.group:
-            settings = each.session.settings
-            backlog = _backlog(world, service, each.consumer.group)
+    for client in lookup.clients(world, service).values():
+        if client.consumer.group:
+            settings = client.session.settings
+            backlog = _backlog(world, service, client.consumer.group)
             polling = backlog // settings.max_poll_records * settings.heartbeat_interval
             times.append(polling + (settings.process_time if is_deployed else 0) * backlog)
     return max(times)
@@ -134,8 +134,8 @@ def unrest(world: World, service: str) -> str:
             return f"{record.partition} has no leader"
         if len(record.in_sync_replicas) < len(record.replicas) or record.adding or record.removing:
             return f"{record.partition} has {len(record.in_sync_replicas)} of {len(record.replicas)} replicas in sync"
-    moving = (each for each in lookup.groups(world, service).values() if _moves(world, service, each))
-    unsettled = (f"group {each.name} is {each.state}" for each in moving)
+    moving = (group for group in lookup.groups(world, service).values() if _moves(world, service, group))
+    unsettled = (f"group {group.name} is {group.state}" for group in moving)
     return next(unsettled, "") or _apart(world, service, image) or _lagging_controller(world, service, image)
 
 
@@ -154,8 +154,8 @@ def _moves(world: World, service: str, group: Group) -> bool:
     if group.state in ("Stable", "Empty"):
         return False
     found = lookup.group_and_coordinator(world, service, group.name)
-    silent = (each for each in group.members.values() if not each.is_waiting)
-    is_real = any(isinstance(it.subscription, ExternalSubscription) for each in silent for it in each.protocols)
+    silent = (member for member in group.members.values() if not member.is_waiting)
+    is_real = any(isinstance(it.subscription, ExternalSubscription) for member in silent for it in member.protocols)
     return not (is_real and found is not None and lookup.brokers(world, service)[found[1]].now <= group.next_deadline())
 
 
@@ -172,9 +172,9 @@ def _apart(world: World, service: str, image: Image) -> str:
             replicas.append(states[name].replicas[record.partition])
         if states[record.leader].leading(record.partition) is None:
             return f"{record.leader} does not know yet that it leads {record.partition}"
-        if len({each.log.end_offset for each in replicas}) > 1:
+        if len({replica.log.end_offset for replica in replicas}) > 1:
             return f"the replicas of {record.partition} are not equal yet"
-        if any(each.leading is not None and each.high_watermark < each.log.end_offset for each in replicas):
+        if any(replica.leading is not None and replica.high_watermark < replica.log.end_offset for replica in replicas):
             return f"{record.leader} does not know yet that all of {record.partition} is committed"
     return ""
 
@@ -206,7 +206,7 @@ class BrokerSettling:
         world = self._session.world
         service = self._service
         settings: Any = spec.settings
-        clients = (each.session.settings for each in lookup.clients(world, service).values())
+        clients = (client.session.settings for client in lookup.clients(world, service).values())
         slowest = max((_client_wait(client, settings) for client in clients), default=0)
         return _broker_wait(settings) + 2 * slowest + repair_time(world, service)
 
@@ -233,9 +233,9 @@ class BrokerSettling:
                 return f"{name} is {view.consumer_state} in group {view.group}"
         open_ones = (
             name
-            for name, (each, coordinator) in lookup.transactions(world, service).items()
-            if each.now.state not in ("Empty", "CompleteCommit", "CompleteAbort")
-            and not self._is_left_to_its_program(each, coordinator)
+            for name, (transaction, coordinator) in lookup.transactions(world, service).items()
+            if transaction.now.state not in ("Empty", "CompleteCommit", "CompleteAbort")
+            and not self._is_left_to_its_program(transaction, coordinator)
         )
         unfinished = next(open_ones, "")
         if unfinished:
@@ -254,7 +254,7 @@ class BrokerSettling:
         world = self._session.world
         service = self._service
         now = transaction.now
-        simulated = (each.view().producer_id for each in lookup.clients(world, service).values())
+        simulated = (client.view().producer_id for client in lookup.clients(world, service).values())
         if not self._session.spec.gateways or now.state != ONGOING or now.producer_id in simulated:
             return False
         return lookup.brokers(world, service)[coordinator].now - transaction.began <= now.timeout
@@ -283,7 +283,7 @@ class BrokerSettling:
             client = lookup.client_of(world, member.client, service)
             if client is None or (client.consumer.group, client.consumer.member_id) != (group.name, member.member_id):
                 continue
-            if sorted(each.partition for each in client.consumer.consumed_view()) != [*member.assignment]:
+            if sorted(entry.partition for entry in client.consumer.consumed_view()) != [*member.assignment]:
                 return f"{member.client} does not have its partitions in group {group.name} yet"
         return ""
 
@@ -291,10 +291,10 @@ class BrokerSettling:
         world = self._session.world
         service = self._service
         for name, machine in lookup.clients(world, service).items():
-            for each in machine.view().consumed if machine.consumer.group else ():
-                replica = lookup.leading_replica(world, service, each.partition)
-                if replica is not None and each.position < replica.last_stable_offset:
-                    return f"{name} has not read all of {each.partition}"
+            for entry in machine.view().consumed if machine.consumer.group else ():
+                replica = lookup.leading_replica(world, service, entry.partition)
+                if replica is not None and entry.position < replica.last_stable_offset:
+                    return f"{name} has not read all of {entry.partition}"
         return ""
 
     def why_not(self) -> str:

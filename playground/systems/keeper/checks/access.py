@@ -92,7 +92,7 @@ class AccessRules:
         history = self._sequence.histories[path]
         known_as = self._known.get(client, ())
         states = history.states[bisect_right(history.zxids, since) : bisect_right(history.zxids, until)]
-        return any(each is not None and not permits(each.acl, "r", known_as) for each in states)
+        return any(version is not None and not permits(version.acl, "r", known_as) for version in states)
 
     # ------------------------------------------------------------ events and replies
 
@@ -135,7 +135,7 @@ class AccessRules:
         if not isinstance(operation, GetAcl):
             return "" if permits(held.acl, "r", known_as) else "data that only others may read"
         shown = reply.result.acl if isinstance(reply.result, AclIs) else ()
-        hidden = all(each.id.endswith(":x") for each in shown if each.scheme == "digest")
+        hidden = all(entry.id.endswith(":x") for entry in shown if entry.scheme == "digest")
         if not permits(held.acl, "r", known_as) and not permits(held.acl, "a", known_as):
             return "the ACL, which only others may read,"
         return "" if hidden or permits(held.acl, "a", known_as) else "the hashes of others' passwords in the ACL"

@@ -40,17 +40,18 @@ def _of_leader(state: State, leadership: Leadership) -> Iterator[str]:
 def _of_connections(state: State) -> Iterator[str]:
     serves = state.zab.serves
     forwarded = 0
-    for each in state.connections.values():
-        if each.waiting:
-            forwarded += sum(request.forwarded for request in each.waiting)
-        if not each.session_id:
+    for connection in state.connections.values():
+        if connection.waiting:
+            forwarded += sum(request.forwarded for request in connection.waiting)
+        if not connection.session_id:
             continue
-        if each.read_only == serves:
-            yield f"keeps {each.peer} {'read-only though it has a leader' if serves else 'connected without a leader'}"
-        elif serves and each.session_id not in state.tree.sessions:
-            yield f"keeps {each.peer} connected, though its session has ended"
-        elif state.by_session.get(each.session_id) is not each:
-            yield f"keeps an outdated connection of {each.peer}"
+        if connection.read_only == serves:
+            problem = "read-only though it has a leader" if serves else "connected without a leader"
+            yield f"keeps {connection.peer} {problem}"
+        elif serves and connection.session_id not in state.tree.sessions:
+            yield f"keeps {connection.peer} connected, though its session has ended"
+        elif state.by_session.get(connection.session_id) is not connection:
+            yield f"keeps an outdated connection of {connection.peer}"
     if forwarded != state.in_flight:
         yield f"counts {state.in_flight} outstanding requests, but actually has {forwarded}"
     elif state.late and forwarded < state.settings.max_in_flight:
@@ -59,7 +60,7 @@ def _of_connections(state: State) -> Iterator[str]:
 
 def unanswered(state: State, leader: State) -> Iterator[str]:
     """The clients that wait at a server although its leader, perhaps the server itself, has nothing more to say."""
-    waiting = [each.peer for each in state.connections.values() if each.waiting or each.attempt]
+    waiting = [connection.peer for connection in state.connections.values() if connection.waiting or connection.attempt]
     if waiting and state.zab.serves and leader.zab.leads and _is_quiet(state, leader):
         yield f"lets {waiting[0]} wait for the leader's answer, but no answer is in flight"
 
@@ -103,5 +104,7 @@ def of_client(client: Client, timer: Callable[[str], object], unwatched: Contain
     if client.requests.sent or client.requests.waiting:
         return
     for recipe in client.working.values():
-        if recipe.waits_for not in unwatched and all(each.path != recipe.waits_for for each in client.watches.to_set()):
+        if recipe.waits_for not in unwatched and all(
+            watch.path != recipe.waits_for for watch in client.watches.to_set()
+        ):
             yield f"waits for the {recipe.name} {recipe.path} with no request and no watch that could wake it"

@@ -224,12 +224,14 @@ class FailureRules:
     def begun(self, client: str, command: Record) -> None:
         if isinstance(command, Delete | Multi):
             parts = command.operations if isinstance(command, Multi) else (command,)
-            self._by_hand.update({parent_of(each.path): None for each in parts if isinstance(each, Delete)})
+            self._by_hand.update(
+                {parent_of(operation.path): None for operation in parts if isinstance(operation, Delete)}
+            )
         elif isinstance(command, Entering | Leaving):
             key = client, RECIPES[type(command)], command.path
             place = self._places[key]
             self._check(key)
-            is_leaving = any(isinstance(each, Unlock | Resign | Leave) for each in place.open)
+            is_leaving = any(isinstance(open_command, Unlock | Resign | Leave) for open_command in place.open)
             if isinstance(command, Entering) and is_leaving and len(place.open) == 1:
                 self._unhindered = command
             if place.open:
@@ -275,7 +277,7 @@ class FailureRules:
             return found.path if (found := tree.get(child_of(command.path, client))) is not None else ""
         directory = tree.get(command.path)
         children = (tree.get(child_of(command.path, name)) for name in (directory.children if directory else ()))
-        return next((each.path for each in children if each is not None and each.czxid.number == outcome.value), "")
+        return next((child.path for child in children if child is not None and child.czxid.number == outcome.value), "")
 
     def _check(self, key: tuple[str, str, str]) -> None:
         """Only the end of the session may remove the znode around a command that has failed."""

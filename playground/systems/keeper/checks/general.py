@@ -95,7 +95,11 @@ def persistent(state: State) -> Mapping[str, object]:
         "accepted epoch": zab.accepted_epoch,
         "current epoch": zab.current_epoch,
         "snapshot": zab.snapshot,
-        "log": {each.zxid: each.txn for each in zab.log.transactions if each.zxid > zab.snapshot_zxid},
+        "log": {
+            transaction.zxid: transaction.txn
+            for transaction in zab.log.transactions
+            if transaction.zxid > zab.snapshot_zxid
+        },
         "resources": state.resources.held,
     }
 
@@ -107,9 +111,9 @@ def derived(state: State) -> Iterator[Derived]:
     spare = DataTree(state.settings.system_znodes)
     if zab.snapshot is not None and isinstance(zab.snapshot.contents, Contents):
         spare.restore(zab.snapshot.contents)
-    for each in zab.log.transactions:
-        if zab.snapshot_zxid < each.zxid <= zab.last_committed and isinstance(each.txn, Txn):
-            spare.apply(each.txn, each.zxid)
+    for transaction in zab.log.transactions:
+        if zab.snapshot_zxid < transaction.zxid <= zab.last_committed and isinstance(transaction.txn, Txn):
+            spare.apply(transaction.txn, transaction.zxid)
     contents = tree.contents()
     yield Derived("tree", _znodes(contents), _znodes(spare.contents()))
     yield Derived("sessions", tree.sessions, spare.sessions)
@@ -124,24 +128,24 @@ def outstanding(state: State, leadership: Leadership) -> Iterator[Derived]:
     zab = state.zab.state
     spare = DataTree(state.settings.system_znodes)
     spare.restore(state.tree.contents())
-    for each in zab.log.between(zab.last_committed, zab.last_logged):
-        if isinstance(each.txn, Txn):
-            spare.apply(each.txn, each.zxid)
-    rebuilt = {each.path: Expected(False) for each in state.tree.walk()} | {
-        each.path: Expected(
-            True, each.version, each.aversion, each.created, len(each.children), each.ephemeral_owner, each.acl
+    for transaction in zab.log.between(zab.last_committed, zab.last_logged):
+        if isinstance(transaction.txn, Txn):
+            spare.apply(transaction.txn, transaction.zxid)
+    rebuilt = {znode.path: Expected(False) for znode in state.tree.walk()} | {
+        znode.path: Expected(
+            True, znode.version, znode.aversion, znode.created, len(znode.children), znode.ephemeral_owner, znode.acl
         )
-        for each in spare.walk()
+        for znode in spare.walk()
     }
     yield Derived("expected tree", {path: leadership.processor.expected(path) for path in rebuilt}, rebuilt)
 
 
 def _znodes(contents: Contents) -> Mapping[str, object]:
-    return {each.path: each for each in contents.znodes}
+    return {znode.path: znode for znode in contents.znodes}
 
 
 def _children(tree: DataTree) -> Mapping[str, object]:
-    return {each.path: tree.children_of(each) for each in tree.walk()}
+    return {znode.path: tree.children_of(znode) for znode in tree.walk()}
 
 
 # ---------------------------------------------------------------- timers

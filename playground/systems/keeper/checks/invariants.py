@@ -51,7 +51,7 @@ class Life:
         """The end of its log before that turn."""
         self.phase = zab.phase
         self.leases = Leases(state)
-        self.fences = {name: each.token for name, each in state.resources.held.items()}
+        self.fences = {name: resource.token for name, resource in state.resources.held.items()}
         self.written: dict[str, deque[WriteResource]] = {}
         """By resource: the last writes that it has decided on, and must recognise."""
         self.acks: dict[str, Zxid] = {}
@@ -152,13 +152,13 @@ class KeeperInvariants(ProtocolInvariants[State]):
 
     def _logs(self, turn: Turn, state: State, life: Life) -> None:
         log = state.zab.state.log
-        if len(log.transactions) < life.logged and not any(type(each) in (Append, Trim) for each in turn.effects):
+        if len(log.transactions) < life.logged and not any(type(effect) in (Append, Trim) for effect in turn.effects):
             self.broken(turn.node, "truncates its log in memory, but not on disk", "ZOOKEEPER-1154")
         if state.leadership is not None:
-            for each in log.transactions[life.logged :]:
-                if type(each.txn) is Txn and each.zxid > life.end:
-                    self._report(turn.node, life.leases.proposed(state.leadership, each.txn), SESSIONS)
-                    self._expects(state, state.leadership, each.txn)
+            for transaction in log.transactions[life.logged :]:
+                if type(transaction.txn) is Txn and transaction.zxid > life.end:
+                    self._report(turn.node, life.leases.proposed(state.leadership, transaction.txn), SESSIONS)
+                    self._expects(state, state.leadership, transaction.txn)
         life.logged = len(log.transactions)
         life.end = log.last_zxid
 
@@ -243,7 +243,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
         if held is None or held.token < newest:
             what = f"forgets that the resource {request.name} has seen the token {zxid_of(newest)}"
             self.broken(turn.node, what, "Kleppmann 2016")
-        elif any(type(each) is Save for each in turn.effects):
+        elif any(type(effect) is Save for effect in turn.effects):
             self._recognises(turn.node, state, request)
 
     def _recognises(self, name: str, state: State, request: WriteResource) -> None:
@@ -252,20 +252,20 @@ class KeeperInvariants(ProtocolInvariants[State]):
         written.append(request)
         spare = Resources(state.resources.fencing)
         spare.held = dict(state.resources.held)
-        if any(type(each) is Save for each in spare.write(name, written[0])):
+        if any(type(effect) is Save for effect in spare.write(name, written[0])):
             self.broken(name, f"would not recognise a late copy of a write to {request.name}", "Kleppmann 2016")
 
     # ------------------------------------------------------------ epochs
 
     def _promises_once(self, turn: Turn, epoch: int) -> None:
         """Two leaders may propose the same epoch. If a voter's promise counted for both, both could get a majority."""
-        answers = (each.segment.carried for each in sent(turn, PeerSegment))
-        is_new = any(type(each) is Save and each.cell == EPOCHS for each in turn.effects)
-        if not is_new and any(type(each) is AckEpoch and each.counts for each in answers):
+        answers = (message.segment.carried for message in sent(turn, PeerSegment))
+        is_new = any(type(effect) is Save and effect.cell == EPOCHS for effect in turn.effects)
+        if not is_new and any(type(response) is AckEpoch and response.counts for response in answers):
             self.broken(turn.node, f"promises epoch {epoch}, which it had accepted before", "Zab, phase 1")
 
     def _chooses(self, state: State, leading: Leading) -> None:
-        infos = {name: each.info for name, each in leading.learners.items()}
+        infos = {name: learner.info for name, learner in leading.learners.items()}
         self._needs_majority(
             state, "proposes", [state.name, *(name for name in infos if infos[name].accepted_epoch < leading.epoch)],
             "reported an epoch older than",
@@ -287,7 +287,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
     def _needs_majority(self, state: State, step: str, names: list[str], done: str) -> None:
         """If the leader is not among the `names`, the step began before the checking did."""
         zab = state.zab.state
-        voters = [each for each in zab.voters if each in names]
+        voters = [voter for voter in zab.voters if voter in names]
         if state.name in voters and 2 * len(voters) <= len(zab.voters):
             what = f"{step} epoch {zab.accepted_epoch}, though only {', '.join(voters)} {done} it"
             self.broken(state.name, what, "Zab, section 4")
@@ -302,14 +302,14 @@ class KeeperInvariants(ProtocolInvariants[State]):
 
     def _joins(self, turn: Turn, epoch: int, last: Zxid) -> None:
         initial = self._initial.get(epoch, ZERO)
-        later = dropwhile(lambda each: not (type(each) is Save and each.cell == EPOCHS), turn.effects)
+        later = dropwhile(lambda effect: not (type(effect) is Save and effect.cell == EPOCHS), turn.effects)
         if last < initial or _logs_up_to(later, initial):
             self.broken(turn.node, f"saves epoch {epoch} before it has logged up to {initial}", "Zab, phase 2")
 
 
 def _logs_up_to(effects: Iterable[Effect], zxid: Zxid) -> bool:
-    logged = (each for write in effects if type(write) is Append for each in write.records)
-    return any(type(each) is Transaction and each.zxid <= zxid for each in logged)
+    logged = (record for write in effects if type(write) is Append for record in write.records)
+    return any(type(record) is Transaction and record.zxid <= zxid for record in logged)
 
 
 class Leases:
@@ -344,7 +344,7 @@ class Leases:
             return
         owners = leadership.tracker.owner
         if isinstance(message, Touched):
-            own = (each for each in message.session_ids if owners.get(each, source) == source)
+            own = (session_id for session_id in message.session_ids if owners.get(session_id, source) == source)
             yield from self.must_be_renewed(leadership, own)
             return
         session = state.tree.sessions.get(message.session_id)
@@ -363,9 +363,9 @@ class Leases:
 
     def must_be_renewed(self, leadership: Leadership, session_ids: Iterable[int]) -> Iterator[str]:
         """Each of these sessions that is alive must have its whole timeout left."""
-        for each in session_ids:
-            session = self._state.tree.sessions.get(each)
-            expiry = leadership.tracker.expires_at.get(each)
+        for session_id in session_ids:
+            session = self._state.tree.sessions.get(session_id)
+            expiry = leadership.tracker.expires_at.get(session_id)
             if session is not None and expiry is not None and expiry != self._state.now + session.timeout:
                 yield f"does not restart the timeout of {session.client}'s session"
 

@@ -142,7 +142,7 @@ class LockRules:
             if mine is None or theirs is None:
                 continue
             grants = self._granted_with(other, recipe, command.path, theirs[1].token)
-            limits = [each.permits for each in grants if not (each.shared and grant.shared)]
+            limits = [other_grant.permits for other_grant in grants if not (other_grant.shared and grant.shared)]
             if not limits:
                 continue
             if not (self._is_valid(*mine) and self._is_valid(*theirs)):
@@ -155,7 +155,7 @@ class LockRules:
                 self._findings.add(check, f"{what}, and {alive}", (client, other))
 
     def _granted_with(self, client: str, recipe: str, path: str, token: object) -> list[Grant]:
-        return [each for each in self._grants.get((client, recipe, path), ()) if each.token == token]
+        return [grant for grant in self._grants.get((client, recipe, path), ()) if grant.token == token]
 
     def _leads(self, client: str, path: str, token: int) -> None:
         """Check that the leader's token is larger than those of all earlier leaders."""
@@ -194,8 +194,8 @@ class LockRules:
                 self._holds(operation.path, Holder(client, znode, held.stat.czxid, bool(found[1])))
 
     def _holds(self, path: str, new: Holder) -> None:
-        holders = self._holders[path] = [each for each in self._holders.get(path, ()) if self._is_there(each)]
-        if not self._is_there(new) or any(each.znode == new.znode for each in holders):
+        holders = self._holders[path] = [holder for holder in self._holders.get(path, ()) if self._is_there(holder)]
+        if not self._is_there(new) or any(holder.znode == new.znode for holder in holders):
             return
         self.granted += 1
         for other in holders:
@@ -239,7 +239,7 @@ class LockRules:
 
     def _forget_unsynced(self, server: str, saved: Saved) -> None:
         """A power loss may take back a token that was not synced, unless a client was told of its acceptance."""
-        on_disk = {each.value.name: each.value for each in saved.cells if isinstance(each.value, Held)}
+        on_disk = {cell.value.name: cell.value for cell in saved.cells if isinstance(cell.value, Held)}
         for name, newest in self._newest.items():
             held = on_disk.get(name, Held(name, "", 0))
             if newest.server == server and held.token < newest.token and not newest.is_acknowledged:
@@ -279,7 +279,7 @@ class ResourceRules:
         values = self._values[turn.node]
         recent = self._recent[turn.node]
         answer = next(sent(turn, ResourceResponse), None)
-        saved = [each.value for each in turn.effects if type(each) is Save and type(each.value) is Held]
+        saved = [effect.value for effect in turn.effects if type(effect) is Save and type(effect.value) is Held]
         if type(request) is WriteResource and answer is not None and saved:
             if not answer.rejected:
                 values[name] = request.value

@@ -89,8 +89,8 @@ class LogRules:
     def _booted(self, node: str, state: State) -> None:
         zab = state.zab.state
         self._logs[node] = [
-            HeldEntry(index, each.zxid.number, each.txn)
-            for index, each in enumerate(zab.log.transactions, zab.log.first_index)
+            HeldEntry(index, transaction.zxid.number, transaction.txn)
+            for index, transaction in enumerate(zab.log.transactions, zab.log.first_index)
         ]
         self._snapshots[node] = zab.snapshot_zxid.number
         order = self._sequence.order
@@ -114,9 +114,9 @@ class LogRules:
                 self._excused[turn.node] = min(gone.zxid, self._excused.get(turn.node, gone.zxid))
                 if accepted_epoch >= self._epoch_of_commit(gone.zxid):
                     self._gone(turn, gone, "dropped" if new is None else "overwrote")
-        for index, each in enumerate(append.records, append.index):
-            assert isinstance(each, Transaction), f"a keeper's log holds {each}"
-            log.append(HeldEntry(index, each.zxid.number, each.txn))
+        for index, record in enumerate(append.records, append.index):
+            assert isinstance(record, Transaction), f"a keeper's log holds {record}"
+            log.append(HeldEntry(index, record.zxid.number, record.txn))
 
     def _epoch_of_commit(self, zxid: int) -> int:
         return max((epoch for epoch, first in self._first_commits.items() if first <= zxid), default=0)

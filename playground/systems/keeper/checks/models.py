@@ -123,7 +123,7 @@ class Server:
         del self.owners[path]
         event = WatchEvent(EventType.NODE_DELETED, path, ZERO)
         self.effects += [Send(client, event) for client in self.alive if (path, client) in self.watches]
-        self.watches = {each for each in self.watches if each[0] != path}
+        self.watches = {watch for watch in self.watches if watch[0] != path}
 
     def _fail(self, what: str, client: str) -> None:
         if client in self.alive and what == DISCONNECT:
@@ -163,7 +163,7 @@ class Contender:
                 commands.resource_replied(client, response)
             case Received(_, message):
                 self.keeper.from_server(message)
-        has_succeeded = any(isinstance(each, Answer) and isinstance(each.result, Ok) for each in effects)
+        has_succeeded = any(isinstance(effect, Answer) and isinstance(effect.result, Ok) for effect in effects)
         if self.program and (has_succeeded or isinstance(event, Started)):
             commands.begin(client, 4 - len(self.program), self.program.pop(0))
         while pending := client.requests.next(1):  # Replies come in order, so they need no numbers of their own.
@@ -177,11 +177,11 @@ class Contender:
 def fact(machine: Machine) -> Hashable:
     """Of the server, the live sessions and the tokens of accepted writes; of a client, its session and its recipe."""
     if isinstance(machine, Server):
-        answers = (each for held in machine.resources.held.values() for each in held.answered)
-        return tuple(machine.alive), tuple(each.token for each in answers if not each.rejected)
+        answers = (response for held in machine.resources.held.values() for response in held.answered)
+        return tuple(machine.alive), tuple(response.token for response in answers if not response.rejected)
     assert isinstance(machine, Contender)
     client = machine.keeper.state
-    return client.session_id, next((each.state for each in client.recipes.values()), "")
+    return client.session_id, next((recipe.state for recipe in client.recipes.values()), "")
 
 
 def broken_lock(situation: Situation) -> str:
@@ -226,7 +226,7 @@ def lock(title: str, count: int, fencing: bool = True, guid: bool = True, **own:
         title=f"the lock recipe: {title}",
         machines={
             SERVER: partial(Server, clients, fencing),
-            **{each: partial(Contender, each, guid) for each in clients},
+            **{client: partial(Contender, client, guid) for client in clients},
         },
         violation=broken_lock,
         fact=fact,

@@ -33,7 +33,7 @@ class Endings:
             if observation.node in self._clients and observation.service == self._service:
                 self._turn(observation)
         elif isinstance(observation, Booted):
-            self._asked = {key: each for key, each in self._asked.items() if key[0] != observation.node}
+            self._asked = {key: command for key, command in self._asked.items() if key[0] != observation.node}
 
     def _turn(self, turn: Turn) -> None:
         if type(turn.event) is Asked:

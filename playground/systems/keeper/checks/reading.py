@@ -29,7 +29,7 @@ class KeeperReading(history.Reading):
             case commands.Look(name):
                 return f, name, None
             case commands.Multi(operations):
-                return f, " ".join(each.path for each in operations), None
+                return f, " ".join(operation.path for operation in operations), None
             case commands.Enqueue(path, item):
                 return f, path, item
             case _:

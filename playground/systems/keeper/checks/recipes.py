@@ -84,7 +84,9 @@ class RecipeRules:
             case Delete(path):
                 self._by_hand[path] = None
             case Multi(operations):
-                self._by_hand.update({each.path: None for each in operations if isinstance(each, Delete)})
+                self._by_hand.update(
+                    {operation.path: None for operation in operations if isinstance(operation, Delete)}
+                )
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
         match command:
@@ -106,7 +108,11 @@ class RecipeRules:
         """The clients at the barrier at this zxid, with the czxid of each one's znode."""
         names = self._sequence.children(path, zxid)
         found = {name: self._sequence.held(child_of(path, name), zxid) for name in names if name != READY}
-        return {name: each.stat.czxid.number for name, each in found.items() if each and each.stat.ephemeral_owner}
+        return {
+            name: version.stat.czxid.number
+            for name, version in found.items()
+            if version and version.stat.ephemeral_owner
+        }
 
     def _entered(self, client: str, path: str, size: int) -> None:
         """Check that enough clients were at the barrier at some moment since this one arrived."""
@@ -114,8 +120,8 @@ class RecipeRules:
         history = self._sequence.histories.get(path)
         if came is None or history is None:
             return  # Its session has ended, and it got the outcome late.
-        moments = [came, *(each for each in history.zxids if each > came)]
-        most = max(len(self._there(path, each)) for each in moments)
+        moments = [came, *(zxid for zxid in history.zxids if zxid > came)]
+        most = max(len(self._there(path, zxid)) for zxid in moments)
         if most < size:
             what = f"{client} entered {path}, a barrier for {size}, when at most {most} had arrived"
             self._findings.add(BARRIERS, what, (client,), f"its znode was created at {zxid_of(came)}")
@@ -168,7 +174,7 @@ class RecipeRules:
         self._look_at_transactions()
         self._dequeuing[client, path] -= 1
         taken = self._removed.get(client, [])
-        mine = [each for each in taken if each.startswith(f"{path} ")]
+        mine = [znode for znode in taken if znode.startswith(f"{path} ")]
         if isinstance(outcome, Ok):
             item = f"{path} {outcome.value}"
             if item in taken:
@@ -194,11 +200,11 @@ class RecipeRules:
         now = self._world.now
         before = self._complaints
         in_contact = self._contacts.look()
-        found = {each: each[2] for each in self._blocked_locks()} | self._stuck()
+        found = {blockage: blockage[2] for blockage in self._blocked_locks()} | self._stuck()
         self._complaints = {}
         for complaint, clients in found.items():
             since, time = before.get(complaint, Age(now, 0))
-            if complaint in before and all(each in in_contact for each in clients):
+            if complaint in before and all(client in in_contact for client in clients):
                 time += now - self._looked_at
             self._complaints[complaint] = Age(since, time)
         self._looked_at = now
@@ -218,8 +224,8 @@ class RecipeRules:
             directory = self._sequence.tree.get(path)
             children = directory.children if directory is not None else ()
             for wants in (LockRecipe.rivals, ElectionRecipe.rivals):
-                for place, each in enumerate(contenders(children, *wants)):
-                    why = self._why_blocked(child_of(path, each.name), place == 0)
+                for place, contender in enumerate(contenders(children, *wants)):
+                    why = self._why_blocked(child_of(path, contender.name), place == 0)
                     if why:
                         found.append(why)
         return found
@@ -229,7 +235,7 @@ class RecipeRules:
         machine = self._owner(stored.ephemeral_owner) if stored is not None else None
         if machine is None:
             return None
-        recipe = next((each for each in machine.state.recipes.values() if each.znode == znode), None)
+        recipe = next((candidate for candidate in machine.state.recipes.values() if candidate.znode == znode), None)
         name = machine.state.name
         what = ""
         if recipe is None:
@@ -253,13 +259,17 @@ class RecipeRules:
         """
         found: dict[Complaint, tuple[str, ...]] = {}
         for path, size in self._barriers.items():
-            at_it = {name: each for name in self._clients if (each := self._at_barrier(name, path)) is not None}
-            waiting = tuple(name for name, each in at_it.items() if each.state == "waiting" and each.request_id)
-            leaving = tuple(name for name, each in at_it.items() if each.state == "leaving")
-            others = [self._owner(each) for each in self._sequence.tree.ephemerals if self._is_at(each, path)]
-            if None in others or any(each.state == "inside" for each in at_it.values()):
+            at_it = {name: barrier for name in self._clients if (barrier := self._at_barrier(name, path)) is not None}
+            waiting = tuple(name for name, recipe in at_it.items() if recipe.state == "waiting" and recipe.request_id)
+            leaving = tuple(name for name, recipe in at_it.items() if recipe.state == "leaving")
+            others = [
+                self._owner(session_id)
+                for session_id in self._sequence.tree.ephemerals
+                if self._is_at(session_id, path)
+            ]
+            if None in others or any(recipe.state == "inside" for recipe in at_it.values()):
                 continue  # A client is inside, or its znode counts until its session ends.
-            everybody = (*at_it, *(each.state.name for each in others if each is not None))
+            everybody = (*at_it, *(client.state.name for client in others if client is not None))
             if leaving:
                 what = f"{' and '.join(leaving)} cannot leave {path}, though no client is inside"
                 found[BARRIERS, what, leaving] = everybody
@@ -273,9 +283,9 @@ class RecipeRules:
         return machine.state.recipes.get(("barrier", path)) if machine is not None and machine.state.is_up else None
 
     def _is_at(self, session_id: int, path: str) -> bool:
-        return any(parent_of(each) == path for each in self._sequence.tree.ephemerals[session_id])
+        return any(parent_of(znode) == path for znode in self._sequence.tree.ephemerals[session_id])
 
 
 def _deleted(txn: Txn) -> list[str]:
     parts = txn.body.txns if isinstance(txn.body, MultiTxn) else (txn.body,)
-    return [each.path for each in parts if isinstance(each, DeleteTxn)]
+    return [sub_txn.path for sub_txn in parts if isinstance(sub_txn, DeleteTxn)]

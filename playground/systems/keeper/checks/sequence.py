@@ -137,13 +137,13 @@ class Sequence:
 
     def children(self, path: str, zxid: int) -> list[str]:
         """The names of the znode's children after the transaction `zxid`."""
-        return sorted(name_of(each) for each in self._below.get(path, ()) if self.held(each, zxid))
+        return sorted(name_of(child) for child in self._below.get(path, ()) if self.held(child, zxid))
 
     def count_below(self, path: str, zxid: int) -> int:
         """The number of the znode's descendants after the transaction `zxid`."""
         found = [path]
         for above in found:
-            found += [each for each in self._below.get(above, ()) if self.held(each, zxid)]
+            found += [child for child in self._below.get(above, ()) if self.held(child, zxid)]
         return len(found) - 1
 
     def ephemerals(self, session_id: int, zxid: int) -> list[str]:
@@ -177,7 +177,7 @@ class Sequence:
             if event in (EventType.NODE_CREATED, EventType.NODE_DELETED):
                 sign = 1 if event is EventType.NODE_CREATED else -1
                 self._children[parent_of(path)] += sign * name_hash(name_of(path))
-        touched = [txn.body.path] if isinstance(txn.body, SetAclTxn) else [each.path for each in changes]
+        touched = [txn.body.path] if isinstance(txn.body, SetAclTxn) else [change.path for change in changes]
         for path in dict.fromkeys(touched):
             self._keep(zxid, path)
 
@@ -231,7 +231,7 @@ class Sequence:
                 mine = tree.paths_of(txn.session_id)
                 if paths == mine:
                     return ""
-                deleted, owned = (" ".join(each) or "nothing" for each in (paths, mine))
+                deleted, owned = (" ".join(group) or "nothing" for group in (paths, mine))
                 return f"it ends session {txn.session_id:#x} and deletes {deleted}, but that session owns {owned}"
             case _:
                 return ""

@@ -36,7 +36,7 @@ class ServerRules:
         self._world = world
         self._service = service
         self._findings = findings
-        system_znodes = any(each.settings.system_znodes for each in servers(world, service).values())
+        system_znodes = any(server.settings.system_znodes for server in servers(world, service).values())
         self.sequence = Sequence(findings, histories, system_znodes)
         self.logs = LogRules(self.sequence, findings)
         self.origins = EventOrigins(world)
@@ -102,15 +102,17 @@ class ServerRules:
         log = self._logs.setdefault(node, [])
         while log and log[-1][0] >= append.index:
             log.pop()
-        for index, each in enumerate(append.records, append.index):
-            assert isinstance(each, Transaction), f"a keeper's log holds {each}"
-            first = self._proposed.setdefault(each.zxid.number, each.txn)  # type: ignore[arg-type]
-            if first is not each.txn and first != each.txn:
-                what = f"{node} logged {value_words(each.txn)} as {each.zxid}, which was {value_words(first)} before"
+        for index, record in enumerate(append.records, append.index):
+            assert isinstance(record, Transaction), f"a keeper's log holds {record}"
+            first = self._proposed.setdefault(record.zxid.number, record.txn)  # type: ignore[arg-type]
+            if first is not record.txn and first != record.txn:
+                what = (
+                    f"{node} logged {value_words(record.txn)} as {record.zxid}, which was {value_words(first)} before"
+                )
                 self._findings.add(ZXIDS, what, (node,))
-            log.append((index, each))
-            if each.zxid.number > self.newest_proposal:
-                self.newest_proposal = each.zxid.number
+            log.append((index, record))
+            if record.zxid.number > self.newest_proposal:
+                self.newest_proposal = record.zxid.number
 
     def _booted(self, node: str, state: State) -> None:
         zab = state.zab.state
@@ -139,15 +141,17 @@ class ServerRules:
             return
         log = self._logs.get(node, [])
         # The server may take a snapshot of its own after the leader's. That one ends at a transaction of its log.
-        saved = [each.value.zxid for each in turn.effects if type(each) is Save and type(each.value) is Snapshot]
+        saved = [
+            effect.value.zxid for effect in turn.effects if type(effect) is Save and type(effect.value) is Snapshot
+        ]
         for end in (*saved, state.zab.state.log.floor):
-            if end.number > before and not any(each.zxid == end for _, each in log):
+            if end.number > before and not any(transaction.zxid == end for _, transaction in log):
                 self._must_be_known(node, end.number)
                 before = end.number
         while log and (zxid := log[0][1].zxid.number) <= now:
-            _, each = log.pop(0)
+            _, delivered = log.pop(0)
             if zxid > before:
-                self._deliver(node, before, each)
+                self._deliver(node, before, delivered)
                 before = zxid
 
     def _must_be_known(self, node: str, zxid: int) -> None:
@@ -157,10 +161,10 @@ class ServerRules:
                 TOTAL_ORDER, f"{node} has a snapshot up to {zxid_of(zxid)}, which no server has delivered", (node,)
             )
 
-    def _deliver(self, node: str, before: int, each: Transaction) -> None:
+    def _deliver(self, node: str, before: int, transaction: Transaction) -> None:
         sequence = self.sequence
-        zxid = each.zxid.number
-        txn = each.txn
+        zxid = transaction.zxid.number
+        txn = transaction.txn
         assert isinstance(txn, Txn), f"a keeper's log holds {txn}"
         place = sequence.place.get(zxid)
         if place is None:
@@ -169,11 +173,13 @@ class ServerRules:
             return
         there = sequence.txns[place]
         if there is not txn and there != txn:
-            what = f"{node} delivered {value_words(txn)} as {each.zxid}, but others delivered {value_words(there)}"
+            what = (
+                f"{node} delivered {value_words(txn)} as {transaction.zxid}, but others delivered {value_words(there)}"
+            )
             self._findings.add(TOTAL_ORDER, what, (node,))
         previous = sequence.order[place - 1] if place else sequence.floor
         if previous != before:
-            what = f"{node} delivered {each.zxid} right after {zxid_of(before)}"
+            what = f"{node} delivered {transaction.zxid} right after {zxid_of(before)}"
             self._findings.add(TOTAL_ORDER, f"{what}, but others delivered it after {zxid_of(previous)}", (node,))
 
     def _first(self, node: str, before: int, zxid: int, txn: Txn) -> None:
@@ -239,9 +245,9 @@ def _durable_on(disk: Disk, service: str, zxid: Zxid) -> bool:
     if isinstance(snapshot, Snapshot) and snapshot.zxid >= zxid:
         return True
     journal = disk.durable.journals.get((service, LOG))
-    for each in reversed(journal.records if journal is not None else ()):
-        if isinstance(each, Transaction) and each.zxid <= zxid:
-            if each.zxid == zxid:
+    for record in reversed(journal.records if journal is not None else ()):
+        if isinstance(record, Transaction) and record.zxid <= zxid:
+            if record.zxid == zxid:
                 return True
             break
     return any(_holds(write, zxid) for owner, write in disk.lied_about() if owner == service)
@@ -250,7 +256,7 @@ def _durable_on(disk: Disk, service: str, zxid: Zxid) -> bool:
 def _holds(write: object, zxid: Zxid) -> bool:
     match write:
         case Append(_, _, records):
-            return any(isinstance(each, Transaction) and each.zxid == zxid for each in records)
+            return any(isinstance(record, Transaction) and record.zxid == zxid for record in records)
         case Save(_, Snapshot() as snapshot):
             return snapshot.zxid >= zxid
         case _:

@@ -70,8 +70,8 @@ def single_reads(operation: Record, reply: Reply) -> list[tuple[READING, Reply]]
     if not (isinstance(operation, MultiRead) and isinstance(reply.result, ReadsAre)):
         return [(operation, reply)] if isinstance(operation, READING) else []
     replies = (
-        Reply(reply.xid, reply.zxid, each.error) if isinstance(each, ReadFailed) else replace(reply, result=each)
-        for each in reply.result.results
+        Reply(reply.xid, reply.zxid, result.error) if isinstance(result, ReadFailed) else replace(reply, result=result)
+        for result in reply.result.results
     )
     return list(zip(operation.operations, replies, strict=False))
 
@@ -255,7 +255,7 @@ class SessionRules:
 
     def _ephemerals(self, client: str, prefix: str, paths: tuple[str, ...], zxid: int) -> None:
         owned = [
-            each for each in self._sequence.ephemerals(self.of(client).session_id, zxid) if each.startswith(prefix)
+            path for path in self._sequence.ephemerals(self.of(client).session_id, zxid) if path.startswith(prefix)
         ]
         if list(paths) != owned:
             what = f"{client} read its ephemerals at {zxid_of(zxid)} as {' '.join(paths) or 'none'}"
@@ -317,11 +317,11 @@ class ReadOnlyRules:
             self._pings.pop(name, None)
             return
         client = machine.state
-        sends = [each for each in turn.effects if type(each) is Send]
+        sends = [effect for effect in turn.effects if type(effect) is Send]
         if client.settings.checks_before_guarded_write and _begins_guarded_write(turn, sends):
             what = f"{name} wrote under its lock while its server {client.server} was read-only"
             self._findings.add(READ_ONLY, what, (name, client.server))
-        if any(type(each.message) is Segment and each.target != client.server for each in sends):
+        if any(type(send.message) is Segment and send.target != client.server for send in sends):
             self._pings.pop(name, None)
         elif turn.event == TimerFired("ping") and len(client.servers) > 1:
             self._pings[name] = self._pings.get(name, 0) + 1
@@ -340,7 +340,7 @@ class ReadOnlyRules:
 
 def _begins_guarded_write(turn: Turn, sends: list[Send]) -> bool:
     """A write that began earlier may be sent again."""
-    begun = (each for each in (turn.event, *turn.effects) if isinstance(each, Asked | Invoke))
-    return any(type(each.command) is Guarded for each in begun) and any(
-        type(each.message) is WriteResource for each in sends
+    begun = (event for event in (turn.event, *turn.effects) if isinstance(event, Asked | Invoke))
+    return any(type(event.command) is Guarded for event in begun) and any(
+        type(send.message) is WriteResource for send in sends
     )

@@ -30,8 +30,8 @@ NUMBERED = (Mode.PERSISTENT_SEQUENTIAL, Mode.EPHEMERAL_SEQUENTIAL, Mode.PERSISTE
 
 def permits(acl: tuple[Acl, ...], letter: str, credentials: Credentials) -> bool:
     """Whether the ACL gives this permission to a client with these credentials. An empty one is unknown, and does."""
-    for each in acl:
-        if letter in each.perms and (each.scheme == "world" or _names(each, credentials)):
+    for entry in acl:
+        if letter in entry.perms and (entry.scheme == "world" or _names(entry, credentials)):
             return True
     return not acl
 
@@ -150,9 +150,9 @@ class Draft:
         """The scheme `auth` stands for the client's logins."""
         if len(acl) == 1 and acl[0].scheme != "auth":
             return acl
-        logins = [each for each in self._credentials if each[0] != "ip"]
-        named = ((each, logins if each.scheme == "auth" else [(each.scheme, each.id)]) for each in acl)
-        return tuple(dict.fromkeys(Acl(*who, each.perms) for each, whom in named for who in whom))
+        logins = [credential for credential in self._credentials if credential[0] != "ip"]
+        named = ((entry, logins if entry.scheme == "auth" else [(entry.scheme, entry.id)]) for entry in acl)
+        return tuple(dict.fromkeys(Acl(*who, entry.perms) for entry, whom in named for who in whom))
 
 
 _LETTERS: dict[type, str] = {SetData: "w", SetAcl: "a", Check: "r"}

@@ -62,7 +62,7 @@ class TenancyRules:
             self._directories[command.path] = ENTERING[type(command)]
         elif isinstance(command, OnChildren):
             parts = command.operations if isinstance(command, Multi) else (command,)
-            self._by_hand.update({each.path.rpartition("/")[0] or "/": None for each in parts})
+            self._by_hand.update({operation.path.rpartition("/")[0] or "/": None for operation in parts})
         elif isinstance(command, SetAcl):
             self._by_hand[command.path] = None
         elif isinstance(command, Members) and (client := self._client(name)) is not None:
@@ -117,10 +117,10 @@ class TenancyRules:
         if recipe is None or above in self._by_hand or directory is None or directory.acl != OPEN_ACL:
             return
         if name == client.name:
-            if not any(each.path == above for each in client.recipes.values()):
+            if not any(recipe.path == above for recipe in client.recipes.values()):
                 what = f"{client.name} owns {path}, but is not in the {recipe} and does not try to join or leave it"
                 self._add(BARRIERS if recipe == "barrier" else GROUPS, client, what)
-        elif name.startswith(f"{client.name}.") and not any(each.znode == path for each in client.recipes.values()):
+        elif name.startswith(f"{client.name}.") and not any(recipe.znode == path for recipe in client.recipes.values()):
             what = f"{client.name} owns {path} but neither holds the lock nor waits for it, so it blocks all others"
             self._add(MOVES_ON, client, what)
 
@@ -129,10 +129,10 @@ class TenancyRules:
         sequence = self._sequence
         until = client.last_zxid.number
         history = sequence.histories.get(path)
-        moments = [since, *(each for each in (history.zxids if history else ()) if since < each <= until)]
-        groups = [self._members(path, each) for each in moments]
+        moments = [since, *(zxid for zxid in (history.zxids if history else ()) if since < zxid <= until)]
+        groups = [self._members(path, zxid) for zxid in moments]
         for name in dict.fromkeys((*groups[0], *names)):
-            if not any((name in each) == (name in names) for each in groups):
+            if not any((name in group) == (name in names) for group in groups):
                 told = "is" if name in names else "is not"
                 self._add(GROUPS, client, f"{client.name} was wrongly told that {name} {told} a member of {path}")
 

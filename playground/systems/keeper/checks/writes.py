@@ -93,7 +93,8 @@ class WriteRules:
         if events == draft.events:
             return ""
         found_words, wanted_words = (
-            ", ".join(f"{path} {event.value}" for event, path in each) or "no change" for each in (events, draft.events)
+            ", ".join(f"{path} {event.value}" for event, path in changes) or "no change"
+            for changes in (events, draft.events)
         )
         return f"announces {found_words} instead of {wanted_words}"
 

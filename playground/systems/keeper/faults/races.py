@@ -129,7 +129,7 @@ class KeeperRaces:
         followers = voters[1:]
         client = self._client()
         winner = max(followers, key=zab.voters.index)  # Of equal histories, the last in the ensemble wins.
-        others = tuple(each for each in followers if each != winner)
+        others = tuple(follower for follower in followers if follower != winner)
 
         def votes_for_the_winner(turn: Turn) -> bool:
             state = self._zab(turn.node) if turn.node in others else None
@@ -165,7 +165,7 @@ class KeeperRaces:
         yield from self._ask(client, Reconnect(leader), *self._write())
         yield from injector.end(stale)
         yield from self._ask(client, Reconnect(self._picker.any(stale)), GetChildren("/"), within=2 * ROUND_TRIP)
-        return Sides(stale, leader, tuple(each for each in current if each != leader))
+        return Sides(stale, leader, tuple(server for server in current if server != leader))
 
     def _synchronise_until(self, message: type[Record], leader: str, stale: Names) -> Lines:
         """Begin an epoch with the stale servers. Their disks stall, and the first of them gets this message."""
@@ -195,7 +195,7 @@ class KeeperRaces:
         """The client that has seen least goes first, because a server refuses one that has seen a lost write."""
         yield from self._wait_until(lambda: bool(self._leader(servers)), PATIENCE)
         clients = self._clients()
-        for client in sorted(clients, key=lambda each: clients[each].last_zxid)[:2]:
+        for client in sorted(clients, key=lambda name: clients[name].last_zxid)[:2]:
             if leader := self._leader(servers):
                 yield from self._ask(client, Reconnect(leader), *self._write(), GetChildren("/"), within=3 * ROUND_TRIP)
 
@@ -215,7 +215,7 @@ class KeeperRaces:
 
     def _leader(self, among: Names) -> str:
         leaders = self._picker.session.state(self._service).in_role("leader")
-        return next((each for each in leaders if each in among), "")
+        return next((leader for leader in leaders if leader in among), "")
 
     def _voters(self) -> Names:
         """The leader, and then the others in a random order. Empty if no race can begin."""
@@ -223,7 +223,7 @@ class KeeperRaces:
         zab = self._zab(leader) if leader else None
         if zab is None or len(zab.voters) < 3 or not all(map(self._zab, zab.voters)):
             return ()
-        return leader, *(each for each in self._picker.shuffled(zab.voters) if each != leader)
+        return leader, *(voter for voter in self._picker.shuffled(zab.voters) if voter != leader)
 
     def _clients(self) -> dict[str, KeeperClientView]:
         """The clients that are up and may be disturbed."""
@@ -249,7 +249,7 @@ class KeeperRaces:
             return machine is None or (machine.state.is_up and not machine.state.requests)
 
         if client:
-            yield from self._injector.do(*(Ask(each, client, self._service) for each in commands))
+            yield from self._injector.do(*(Ask(command, client, self._service) for command in commands))
             yield from self._injector.wait(MS)
             yield from self._wait_until(is_served, within)
 

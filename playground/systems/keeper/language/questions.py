@@ -113,7 +113,7 @@ def _believers(inquiry: Inquiry, path: str) -> Nodes:
 
 
 def _believes(view: KeeperClientView, path: str) -> bool:
-    return any(each.path == path and each.state in ("held", "leading") for each in view.recipes)
+    return any(recipe.path == path and recipe.state in ("held", "leading") for recipe in view.recipes)
 
 
 ANSWERS: dict[str, Answer] = {

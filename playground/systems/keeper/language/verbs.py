@@ -124,7 +124,7 @@ class Verbs(Words):
 
     def auth(self, scheme: Token, *credentials: Token) -> commands.AddAuth:
         first = credentials[0]
-        text = ":".join(str(each) for each in credentials) if first.type != "STRING" else self.quoted(first)
+        text = ":".join(str(credential) for credential in credentials) if first.type != "STRING" else self.quoted(first)
         if scheme != "digest":
             raise GrammarError(scheme, f'unknown authentication scheme "{scheme}"; use digest')
         if ":" not in text.strip(":"):
@@ -199,7 +199,7 @@ def _path(token: Token, sequential: bool = False) -> Token:
 
 
 def _mode(flags: Flags) -> Mode:
-    clash = [each for each in ("ephemeral", "container", "ttl") if each in flags]
+    clash = [flag for flag in ("ephemeral", "container", "ttl") if flag in flags]
     if len(clash) > 1:
         raise GrammarError(flags[clash[1]][0], f"a znode cannot be both --{clash[0]} and --{clash[1]}")
     sequential = "sequential" in flags
@@ -244,13 +244,13 @@ def _acl(token: Token, text: Any) -> tuple[Acl, ...]:
     """`world:anyone:r,digest:bob:HASH:cdrwa`: scheme, id and letters; the id may hold colons."""
     if not isinstance(text, str):
         raise GrammarError(token, f'--acl must be quoted, like "world:anyone:r", not {getattr(text, "us", text)}')
-    return tuple(_one_acl(token, each) for each in text.split(","))
+    return tuple(_one_acl(token, entry) for entry in text.split(","))
 
 
 def _one_acl(token: Token, text: str) -> Acl:
     scheme, _, rest = text.partition(":")
     who, colon, perms = rest.rpartition(":")
-    if not scheme or not colon or not perms or any(each not in PERMS for each in perms):
+    if not scheme or not colon or not perms or any(letter not in PERMS for letter in perms):
         raise GrammarError(
             token,
             f'invalid ACL "{text}"; expected a scheme, an id and permissions from {PERMS}, such as "world:anyone:r"',
@@ -326,7 +326,7 @@ def _recursive(mode: WatchMode) -> str:
 
 
 def _written(acl: tuple[Acl, ...]) -> str:
-    return quote(",".join(f"{each.scheme}:{each.id}:{each.perms}" for each in acl))
+    return quote(",".join(f"{entry.scheme}:{entry.id}:{entry.perms}" for entry in acl))
 
 
 REQUESTS: dict[type[Record], Request] = {
@@ -343,7 +343,7 @@ REQUESTS: dict[type[Record], Request] = {
     ),
     commands.Sync: _on_path("sync"),
     commands.Multi: _request(
-        "multi", lambda command: f"multi {'; '.join(_write(each) for each in command.operations)}"
+        "multi", lambda command: f"multi {'; '.join(_write(operation) for operation in command.operations)}"
     ),
     commands.AddWatch: _request("watch", lambda command: f"watch {command.path}{_recursive(command.mode)}"),
     commands.RemoveWatches: _on_path("unwatch"),

@@ -46,7 +46,7 @@ class KeeperLedger:
     @property
     def leaders(self) -> dict[int, str]:
         """The leader of each epoch."""
-        return {each.term: each.node for each in Timeline.of(self._world, self._service).elected}
+        return {leadership.term: leadership.node for leadership in Timeline.of(self._world, self._service).elected}
 
     @property
     def without_leader(self) -> int:
@@ -62,8 +62,8 @@ class KeeperLedger:
     def _turn(self, turn: Turn, state: State) -> None:
         committed = state.zab.state.last_committed
         if committed > self._frontier:
-            for each in state.zab.state.log.between(self._frontier, committed):
-                self._delivered(each.txn)  # type: ignore[arg-type]
+            for transaction in state.zab.state.log.between(self._frontier, committed):
+                self._delivered(transaction.txn)  # type: ignore[arg-type]
             self._frontier = committed
         if type(turn.event) is Received and type(turn.event.message) is WriteResource:
             self._written(turn, turn.event.message)
@@ -78,9 +78,9 @@ class KeeperLedger:
                 self.last_expired.append(txn.session_id)
 
     def _written(self, turn: Turn, request: WriteResource) -> None:
-        answers = (each.message for each in turn.effects if isinstance(each, Send))
-        answer = next((each for each in answers if isinstance(each, ResourceResponse)), None)
-        if answer is None or not any(isinstance(each, Save) for each in turn.effects):
+        answers = (effect.message for effect in turn.effects if isinstance(effect, Send))
+        answer = next((message for message in answers if isinstance(message, ResourceResponse)), None)
+        if answer is None or not any(isinstance(effect, Save) for effect in turn.effects):
             return  # A duplicate of a write does not count.
         if answer.rejected:
             self.rejected += 1
@@ -126,7 +126,7 @@ def section_of(world: World, service: str, ledger: KeeperLedger) -> Section | No
     states = lookup.servers(world, service).values()
     facts = KeeperFacts(
         leaders[0].node if leaders else "",
-        max(each.zab.state.current_epoch for each in states),
+        max(state.zab.state.current_epoch for state in states),
         len(ledger.leaders),
         ledger.without_leader,
         ledger.transactions,
@@ -136,7 +136,7 @@ def section_of(world: World, service: str, ledger: KeeperLedger) -> Section | No
         len(state.tree.sessions),
         ledger.opened,
         ledger.expired,
-        sum(len(each.watches.listed()) for each in states),
+        sum(len(state.watches.listed()) for state in states),
         notifications(world, service),
         ledger.accepted,
         ledger.rejected,

@@ -77,7 +77,9 @@ class ZabLogs(Logs):
             trail.tell(f"{client} sends the {noun} to {self.server}, which hosts its session.", client, self.server)
 
     def places(self, node: str) -> tuple[int, ...]:
-        return tuple(each.zxid.number for each in self._state(node).log.transactions if self.is_ours(each))
+        return tuple(
+            transaction.zxid.number for transaction in self._state(node).log.transactions if self.is_ours(transaction)
+        )
 
     def committed(self, node: str) -> int:
         return self._state(node).last_committed.number
@@ -109,7 +111,7 @@ def _label(command: Write) -> str:
 
 
 def _sent(turn: Turn) -> list[tuple[str, Record | None]]:
-    return [(each.target, carried(each.message)) for each in turn.effects if type(each) is Send]
+    return [(effect.target, carried(effect.message)) for effect in turn.effects if type(effect) is Send]
 
 
 class WriteTracer(Tracer):
@@ -272,7 +274,7 @@ class KeeperFollowing(Following):
     def sample(self, world: World, service: str, is_write: bool, number: int) -> str:
         """The read sets a watch, which the next write fires."""
         machines = (world.machine(name, service) for name in world.names)
-        exists = any(isinstance(each, KeeperMachine) and each.state.tree.get(SAMPLE) for each in machines)
+        exists = any(isinstance(machine, KeeperMachine) and machine.state.tree.get(SAMPLE) for machine in machines)
         if is_write:
             return f"{'set' if exists else 'create'} {SAMPLE} {number}"
         return f"{'get' if exists else 'exists'} {SAMPLE} --watch"

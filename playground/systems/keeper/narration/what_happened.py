@@ -46,9 +46,9 @@ class KeeperNarrator(ElectionNarrator):
         tracked = machine.state.leadership.tracker.expires_at
         sessions = machine.state.tree.sessions
         for client in (client for number, client in self._expiring.items() if number not in sessions):
-            which = "An old" if any(each.client == client for each in sessions.values()) else "The"
+            which = "An old" if any(session.client == client for session in sessions.values()) else "The"
             text = f"{which} session of {client} expires, releasing its locks and ephemeral znodes."
             self.say(text, (state.leader, client), Health.DEGRADED, kind=LineKind.SESSION_EXPIRED, subjects=[client])
         due = sessions if turn is not None and cites(turn, rules.SESSION_EXPIRED) else self._expiring
-        self._expiring = {key: each.client for key, each in sessions.items() if key in due and key not in tracked}
+        self._expiring = {key: session.client for key, session in sessions.items() if key in due and key not in tracked}
         self.is_expecting |= bool(self._expiring)

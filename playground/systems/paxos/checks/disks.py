@@ -73,9 +73,9 @@ def _held_elsewhere(disk: Disk, service: str, slot: int, value: Value) -> Ballot
 def _ballot_of(records: Iterable[object], slot: int, value: Value) -> Ballot | None:
     """The ballot of the first such proposal. Search from the end, because a value that has just been chosen is near
     it."""
-    for each in records:
-        if type(each) is Proposal and each.slot == slot and each.value == value:
-            return each.ballot
+    for record in records:
+        if type(record) is Proposal and record.slot == slot and record.value == value:
+            return record.ballot
     return None
 
 
@@ -83,4 +83,4 @@ def promised_on(disk: Disk, service: str) -> Ballot:
     """The promise that is durable on the disk, or that the disk claims is."""
     found = [disk.durable.cells.get((service, "acceptor"))]
     found += [write.value for owner, write in disk.lied_about() if owner == service and isinstance(write, Save)]
-    return max((each.promised for each in found if isinstance(each, AcceptorState)), default=NO_BALLOT)
+    return max((state.promised for state in found if isinstance(state, AcceptorState)), default=NO_BALLOT)

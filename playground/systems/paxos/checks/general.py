@@ -15,7 +15,7 @@ def _promises(turn: Turn, state: State, disk: Held, promise: Promise) -> str | N
     saved = disk.cell("acceptor")
     if type(saved) is not AcceptorState or saved.promised < promise.ballot:
         return f"that it has promised {promise.ballot}, but has not synced that promise"
-    reported = {each.slot for each in promise.accepted}
+    reported = {proposal.slot for proposal in promise.accepted}
     last = (promise.next_slot or state.acceptor.last_slot + 1) - 1
     for slot in range(max(promise.first_slot, promise.commit_index + 1), last + 1):
         if slot in state.accepted and slot not in reported and state.preparation is None:
@@ -33,7 +33,7 @@ def _accepts(turn: Turn, state: State, disk: Held, accepted: Accepted) -> str | 
 
 
 def _teaches(turn: Turn, state: State, disk: Held, chosen: Chosen) -> str | None:
-    last = max([chosen.commit_index, *(each.slot for each in chosen.proposals)])
+    last = max([chosen.commit_index, *(proposal.slot for proposal in chosen.proposals)])
     return f"that slot {last} is chosen, but does not know that" if last > state.commit_index else None
 
 
@@ -42,7 +42,7 @@ CLAIMS = {Promise: _promises, Accepted: _accepts, Chosen: _teaches}
 
 def persistent(state: State) -> Mapping[str, object]:
     """The promise, the snapshot, and the proposals that it does not cover."""
-    proposals = {slot: each for slot, each in state.accepted.items() if slot > state.snapshot_index}
+    proposals = {slot: proposal for slot, proposal in state.accepted.items() if slot > state.snapshot_index}
     return {"promise": state.promised, "snapshot": state.snapshot, "log": proposals}
 
 
@@ -50,7 +50,9 @@ def derived(state: State) -> Iterator[Derived]:
     """The last slot, the newest configuration, and the state machine."""
     acceptor = state.acceptor
     yield Derived("last slot", acceptor.last_slot, max([acceptor.base_slot, *acceptor.accepted]))
-    applied = [(each.slot, each.value) for each in acceptor.proposals(state.snapshot_index + 1, state.last_applied)]
+    applied = [
+        (proposal.slot, proposal.value) for proposal in acceptor.proposals(state.snapshot_index + 1, state.last_applied)
+    ]
     if state.snapshot is not None:
         chosen = [value for _, value in applied if type(value) is Configuration]
         newest = chosen[-1] if chosen else state.snapshot.configurations[-1].configuration

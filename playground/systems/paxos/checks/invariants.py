@@ -138,10 +138,11 @@ class PaxosInvariants(ReadInvariants[State]):
         self._counted[pair] = state.ballot
         if promise.ballot != state.ballot:
             self.broken(turn.node, f"counts a promise of {promise.ballot} for {state.ballot}", f"{PAPER} 2.2")
-        for each in promise.accepted if self._leading.get(turn.node) != state.ballot else ():
-            adopted = preparation.adopted.get(each.slot)
-            if adopted is not None and adopted.ballot < each.ballot:
-                what = f"keeps the proposal of {adopted.ballot} for slot {each.slot}, though {each.ballot} is reported"
+        for proposal in promise.accepted if self._leading.get(turn.node) != state.ballot else ():
+            adopted = preparation.adopted.get(proposal.slot)
+            if adopted is not None and adopted.ballot < proposal.ballot:
+                slot = proposal.slot
+                what = f"keeps the proposal of {adopted.ballot} for slot {slot}, though {proposal.ballot} is reported"
                 self.broken(turn.node, what, f"{PAPER}, P2c")
 
     def turn(self, turn: Turn, state: State) -> None:
@@ -160,7 +161,7 @@ class PaxosInvariants(ReadInvariants[State]):
 
     def _speaks_up(self, turn: Turn, state: State) -> None:
         """Even a server that is no acceptor must ask. It may have become one, and no leader may be left to say so."""
-        asked = [each.target for each in turn.effects if type(each) is Send]
+        asked = [effect.target for effect in turn.effects if type(effect) is Send]
         for name in _counting(state) if not state.relieved else ():
             if name != turn.node and name not in asked:
                 self.broken(turn.node, f"times out, but does not contact the acceptor {name}", f"{PAPER} 2.4")
@@ -178,15 +179,17 @@ class PaxosInvariants(ReadInvariants[State]):
 
     def _must_propose_what_was_reported(self, name: str, state: State, leading: Leading) -> None:
         """A value may also come from a higher ballot that an acceptor outside the quorum has reported."""
-        reports = [(source, each) for (source, _), part in self._reported.pop(name).items() for each in part]
+        reports = [(source, proposal) for (source, _), part in self._reported.pop(name).items() for proposal in part]
         if state.preparation is None or state.settings.allow_broken_quorums:
             return
-        reported = [each for _, each in reports]
-        for source, each in reports:
-            if source in state.preparation.promised and each.slot > state.commit_index:
-                higher = [other.value for other in reported if other.slot == each.slot and other.ballot >= each.ballot]
-                if leading.values.get(each.slot) not in higher:
-                    what = f"does not propose in slot {each.slot} the value that {source} has reported for it"
+        reported = [proposal for _, proposal in reports]
+        for source, proposal in reports:
+            if source in state.preparation.promised and proposal.slot > state.commit_index:
+                higher = [
+                    other.value for other in reported if other.slot == proposal.slot and other.ballot >= proposal.ballot
+                ]
+                if leading.values.get(proposal.slot) not in higher:
+                    what = f"does not propose in slot {proposal.slot} the value that {source} has reported for it"
                     self.broken(name, what, f"{PAPER}, P2c")
 
     def committed(self, turn: Turn, state: State, before: int) -> None:
@@ -202,4 +205,4 @@ class PaxosInvariants(ReadInvariants[State]):
 
 def _counting(state: State) -> list[str]:
     """The acceptors of all slots that are not known to be chosen."""
-    return [name for each in state.configurations.since(state.commit_index + 1) for name in each.acceptors]
+    return [name for config in state.configurations.since(state.commit_index + 1) for name in config.acceptors]

@@ -114,8 +114,10 @@ class PaxosRules:
         self._from_the_start = world.now == 0
         for name in world.names:
             self._begin(name)
-        preset = (each.value for watched in self._watched.values() for each in watched.state.accepted.values())
-        self._asked.update((each.client_id, each.sequence) for each in preset if isinstance(each, ClientCommand))
+        preset = (proposal.value for watched in self._watched.values() for proposal in watched.state.accepted.values())
+        self._asked.update(
+            (command.client_id, command.sequence) for command in preset if isinstance(command, ClientCommand)
+        )
 
     def _begin(self, name: str) -> None:
         """Start to track the current life of `name`, if it runs a Paxos server."""
@@ -198,8 +200,8 @@ class PaxosRules:
 
     def _check_answer(self, turn: Turn, watched: ServerState, message: Prepare | Accept) -> None:
         """Rule P1a: nothing below the promise is promised or accepted."""
-        told = [each.message for each in turn.effects if isinstance(each, Send)]
-        if any(isinstance(each, Promise | Accepted) and each.ballot == message.ballot for each in told):
+        told = [effect.message for effect in turn.effects if isinstance(effect, Send)]
+        if any(isinstance(response, Promise | Accepted) and response.ballot == message.ballot for response in told):
             what = "accepts" if isinstance(message, Accept) else "promises"
             sentence = f"{turn.node} {what} {message.ballot}, having promised {watched.promised}"
             self.findings.add(KEPT, sentence, (turn.node, message.ballot.proposer))
@@ -249,8 +251,8 @@ class PaxosRules:
         for configuration in state.configurations.since(state.commit_index + 1):
             acceptors = configuration.acceptors
             needed = state.quorums_among(configuration).phase_1
-            disks = {each: self.world.node(each).disk for each in acceptors if each in self.world.nodes}
-            promised = [each for each, disk in disks.items() if promised_on(disk, self.service) >= ballot]
+            disks = {acceptor: self.world.node(acceptor).disk for acceptor in acceptors if acceptor in self.world.nodes}
+            promised = [acceptor for acceptor, disk in disks.items() if promised_on(disk, self.service) >= ballot]
             if len(promised) < needed:
                 sentence = f"{name} leads in {ballot}, which only {', '.join(promised) or 'no acceptor'} has promised"
                 self.findings.add(QUORUM, f"{sentence}; a quorum is {needed} of {len(acceptors)}", (name,))
@@ -261,8 +263,8 @@ class PaxosRules:
         command = message.request.command
         if not isinstance(command, kv.Get) or ballot <= watched.state.ballot:
             return
-        told = [each.message for each in turn.effects if isinstance(each, Send)]
-        if any(isinstance(each, ClientResponse) and each.status == "ok" for each in told):
+        told = [effect.message for effect in turn.effects if isinstance(effect, Send)]
+        if any(isinstance(response, ClientResponse) and response.status == "ok" for response in told):
             what = f"{turn.node} serves a read of {command.key} by its lease of ballot {watched.state.ballot}"
             cause = f"{ballot.proposer} was promised {ballot} by {since / 1e6:.3f} s, before the lease had ended"
             leader = ballot.proposer
@@ -292,18 +294,18 @@ class PaxosRules:
         if state.commit_index > self._frontier:
             self._frontier = state.commit_index
             standing = state.configurations.since(state.commit_index + 1)
-            self._acceptors = dict.fromkeys(name for each in standing for name in each.acceptors)
+            self._acceptors = dict.fromkeys(name for config in standing for name in config.acceptors)
             if self._frontier >= self._floor + SWEEP:
                 self._forget_compacted()
 
     def _forget_compacted(self) -> None:
         """Forget the slots that no acceptor's log has any more, or memory would grow for as long as the world runs."""
-        counted = [each for each in self._watched.values() if each.name in self._acceptors]
-        floor = min((each.state.acceptor.base_slot for each in counted), default=0)
+        counted = [server for server in self._watched.values() if server.name in self._acceptors]
+        floor = min((server.state.acceptor.base_slot for server in counted), default=0)
         if floor > self._floor:
             self._floor = floor
-            self._chosen = {slot: each for slot, each in self._chosen.items() if slot >= floor}
-            self._proposed = {key: each for key, each in self._proposed.items() if key[1] >= floor}
+            self._chosen = {slot: choice for slot, choice in self._chosen.items() if slot >= floor}
+            self._proposed = {key: value for key, value in self._proposed.items() if key[1] >= floor}
             for name, slots in self._durable.items():
                 self._durable[name] = {slot: None for slot in slots if slot >= floor}
 
@@ -316,9 +318,9 @@ class PaxosRules:
         acceptors = state.configuration_for(slot).acceptors
         needed = state.quorums_for(slot).phase_2
         having = self._disks.holders(acceptors, slot, value)
-        for each, accepted_in in having.items():
+        for acceptor, accepted_in in having.items():
             if accepted_in >= ballot:  # One that has it from an older ballot may still accept another value.
-                self._durable.setdefault(each, {})[slot] = None
+                self._durable.setdefault(acceptor, {})[slot] = None
         if len(having) < needed:
             there = ", ".join(having) or "nobody"
             sentence = f"{name} considers slot {slot} chosen by {ballot}, but only {there} has its value on disk"

@@ -43,7 +43,7 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
             chosen += [_prepare_the_same_round] * 3
         if "members" in picker.own_kinds():
             chosen += [_overtake_a_change] * 8
-    return [partial(each, Cluster(stage, service)) for each in chosen]
+    return [partial(race, Cluster(stage, service)) for race in chosen]
 
 
 class Cluster:
@@ -75,18 +75,18 @@ class Cluster:
 
     def wait_until(self, among: Names, holds: Callable[[State], bool], within: int = PATIENCE) -> Found:
         def found() -> str:
-            return next((each for each in among if (state := self.state(each)) and holds(state)), "")
+            return next((server for server in among if (state := self.state(server)) and holds(state)), "")
 
         yield from self.injector.wait_until(found, within, GLANCE // 2)
         return found()
 
     def write(self, client: str, count: int) -> Generator[Line, None, Writes]:
-        writes = [kv.Put(f"race-{client}-{each}", str(self.injector.now)) for each in range(count)]
-        yield from self.injector.do(*(Ask(each, client, self._service) for each in writes))
+        writes = [kv.Put(f"race-{client}-{number}", str(self.injector.now)) for number in range(count)]
+        yield from self.injector.do(*(Ask(put, client, self._service) for put in writes))
         return writes
 
     def read(self, client: str, writes: Writes) -> Lines:
-        yield from self.injector.do(*(Ask(kv.Get(each.key), client, self._service) for each in writes))
+        yield from self.injector.do(*(Ask(kv.Get(put.key), client, self._service) for put in writes))
         yield from self.injector.wait(4 * ROUND_TRIP)
 
     def change(self, client: str, acceptors: Names) -> Lines:
@@ -94,21 +94,21 @@ class Cluster:
 
 
 def _without(servers: Names, *others: str) -> Names:
-    return tuple(each for each in servers if each not in others)
+    return tuple(server for server in servers if server not in others)
 
 
 def _has_applied(writes: Writes, state: State) -> bool:
-    return all(state.store.apply(kv.Get(each.key)) == each.value for each in writes)
+    return all(state.store.apply(kv.Get(put.key)) == put.value for put in writes)
 
 
 def _proposes(writes: Writes, state: State) -> bool:
     values = state.leading.values.values() if state.leading else ()
-    return any(isinstance(each, ClientCommand) and each.command in writes for each in values)
+    return any(isinstance(value, ClientCommand) and value.command in writes for value in values)
 
 
 def _has_a_change_open(state: State) -> bool:
     open_slots = state.acceptor.proposals(state.commit_index + 1, state.acceptor.last_slot)
-    return any(isinstance(each.value, Configuration) for each in open_slots)
+    return any(isinstance(proposal.value, Configuration) for proposal in open_slots)
 
 
 def _leads(state: State) -> bool:
@@ -150,8 +150,8 @@ def _report_two_values(cluster: Cluster) -> Lines:
     rest = (*sides.middle, *sides.other)
     clients = picker.cut_clients
     yield from cluster.stage.split(old, rest)
-    for each in rest:
-        yield from injector.hold("acceptances", (each,), _without(rest, each), "Accepted")
+    for server in rest:
+        yield from injector.hold("acceptances", (server,), _without(rest, server), "Accepted")
     yield from cluster.write(clients[0], 4)
     writes = yield from cluster.write(clients[1], 2)
     successor = yield from cluster.wait_until(rest, partial(_proposes, writes))
@@ -193,14 +193,14 @@ def _prepare_the_same_round(cluster: Cluster) -> Lines:
     yield from injector.end(voters)
     if settings.reads == "lease":  # A restarted server waits for a lease that it may have granted.
         yield from injector.wait(settings.election_timeout_shortest)
-    for each in rivals:
-        yield from injector.hold(f"ballot of {each}", (each,), middle, "Prepare")
+    for rival in rivals:
+        yield from injector.hold(f"ballot of {rival}", (rival,), middle, "Prepare")
     yield from injector.end(rivals)
-    for each in rivals:
-        yield from cluster.wait_until((each,), lambda it: it.role == "preparing", 2 * ROUND_TRIP)
+    for rival in rivals:
+        yield from cluster.wait_until((rival,), lambda it: it.role == "preparing", 2 * ROUND_TRIP)
     yield from injector.wait(2 * GLANCE)  # A Prepare leaves only after a sync.
-    for each in rivals:
-        yield from injector.end((f"ballot of {each}",))
+    for rival in rivals:
+        yield from injector.end((f"ballot of {rival}",))
         yield from injector.wait(MOMENT)
     yield from injector.cut("copies", rivals[:1], middle, message="Prepare")  # Their refusal would end the ballot.
     first = yield from cluster.write(clients[0], 1)
@@ -226,15 +226,15 @@ def _overtake_a_change(cluster: Cluster) -> Lines:
     future = sides.other
     client = picker.any(picker.cut_clients)
     leaving = (*sides.one[1:], *sides.middle)
-    for each in picker.cut_clients:
-        yield from injector.hold(f"requests of {each}", (each,), leader, "ClientRequest")
+    for cut_client in picker.cut_clients:
+        yield from injector.hold(f"requests of {cut_client}", (cut_client,), leader, "ClientRequest")
     writes = yield from cluster.write(client, 2)
     yield from injector.wait(ROUND_TRIP)
     yield from injector.hold("acceptances", future, leader, "Accepted")
     yield from injector.cut("change", leader, leaving, message="Accept")
     yield from cluster.change(client, future)
-    for each in future:
-        yield from cluster.wait_until((each,), _has_a_change_open, PATIENCE // 4 // len(future) + ROUND_TRIP)
+    for server in future:
+        yield from cluster.wait_until((server,), _has_a_change_open, PATIENCE // 4 // len(future) + ROUND_TRIP)
     for kind in ("Accept", "Chosen", "InstallSnapshot"):
         yield from injector.cut("news", (*leader, *leaving), future, message=kind)
     yield from injector.end(("change", f"requests of {client}"))

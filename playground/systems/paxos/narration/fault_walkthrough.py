@@ -98,9 +98,9 @@ class PaxosReaction(QuorumReaction):
             self.merge(turn, (rule, node), lambda _: text, rule=note.rule)
         elif rule == rules.STOP_LEADING or (rule == rules.ABANDON_BALLOT and self._was_hopeful(node, note)):
             self.merge_note(turn, note, tone="waiting")
-        elif rule.id in (each.id for each in REFUSALS) and "candidate" in values(note):
+        elif rule.id in (rejection.id for rejection in REFUSALS) and "candidate" in values(note):
             self._tell_refusal(turn, note)
-        elif rule.id in (each.id for each in TOLD_AS_NOTED):
+        elif rule.id in (noted_rule.id for noted_rule in TOLD_AS_NOTED):
             self.merge_note(turn, note)
 
     def _proposers(self, note: Note) -> Sequence[str]:
@@ -201,7 +201,7 @@ class PaxosReaction(QuorumReaction):
         if not self._slot:
             return
         slot = self._slot
-        if not is_leader and any(self._is_first(each) for _, each in sends(turn, Accepted)):
+        if not is_leader and any(self._is_first(message) for _, message in sends(turn, Accepted)):
 
             def sentence(nodes: Sequence[str]) -> str:
                 reason = f"{listed(nodes)} had promised no higher ballot than {ballot}"
@@ -234,8 +234,8 @@ class PaxosReaction(QuorumReaction):
         return message.ballot == self._ballot and message.first_slot <= self._slot <= last
 
     def _is_accept_under_way(self) -> bool:
-        packets = (each for each in self.trail.world.agenda.packets() if each.service == self.trail.service)
-        return any(isinstance(each.message, Accept) and self._is_first(each.message) for each in packets)
+        packets = (packet for packet in self.trail.world.agenda.packets() if packet.service == self.trail.service)
+        return any(isinstance(packet.message, Accept) and self._is_first(packet.message) for packet in packets)
 
     # ------------------------------------------------------------ how things stand
 
@@ -255,8 +255,8 @@ class PaxosReaction(QuorumReaction):
 
     def _leaders(self) -> list[State]:
         """The servers that take themselves for the leader, the highest ballot first."""
-        leaders = (each for each in self._working().values() if each.leading is not None)
-        return sorted(leaders, key=lambda each: each.ballot, reverse=True)
+        leaders = (server for server in self._working().values() if server.leading is not None)
+        return sorted(leaders, key=lambda leader: leader.ballot, reverse=True)
 
     def _leader(self) -> State | None:
         return next(filter(self._reaches_quorum, self._leaders()), None)
@@ -278,8 +278,8 @@ class PaxosReaction(QuorumReaction):
             return f"{name} has not finished the {'change of acceptors' if leader.leading.change else 'handover'}."
         if self._goal[0] != leader.ballot:
             self._goal = leader.ballot, leader.commit_index
-        reached = (servers[each] for each in self._reach(leader))
-        if behind := [each.name for each in reached if not self._has_caught_up(each, leader)]:
+        reached = (servers[node] for node in self._reach(leader))
+        if behind := [server.name for server in reached if not self._has_caught_up(server, leader)]:
             return f"{they(behind, 'has', 'have')} not caught up with the leader {name} yet."
         is_new = self.trail.world.now - self._won_at < WAIT_FOR_A_COMMAND
         if self._ballot == leader.ballot and (self._slot or is_new) and not self.is_repeating:
@@ -295,7 +295,7 @@ class PaxosReaction(QuorumReaction):
             return "No server is running, so there can be no leader."
         if any(map(self._reaches_quorum, servers)):
             return "No leader is in touch with a quorum, and no ballot has won one yet."
-        best = max(servers, key=lambda each: len(self._reach(each)))
+        best = max(servers, key=lambda server: len(self._reach(server)))
         quorums = best.quorums_for(best.commit_index + 1)
         return shortage(
             len(self._reach(best)), self._acceptors(best), "acceptors", max(quorums.phase_1, quorums.phase_2)
@@ -308,7 +308,7 @@ class PaxosReaction(QuorumReaction):
         reached = self._reach(leader)
         acceptors = self._acceptors(leader)
         leads = f"{leader.name} leads in ballot {leader.ballot}"
-        if missing := [each for each in acceptors if each not in reached]:
+        if missing := [acceptor for acceptor in acceptors if acceptor not in reached]:
             count = f"{len(reached)} of the {len(acceptors)} acceptors"
             return f"{leads}: without {listed(missing)} it reaches {count}, which is a quorum."
         return f"{leads}, and all acceptors follow it."
@@ -329,5 +329,5 @@ class PaxosReaction(QuorumReaction):
         return None
 
     def remarks(self) -> Sequence[Remark]:
-        waiting = (each for each in self._working().values() if each.role == "follower" and each.leader is None)
-        return [Remark(each.name, f"promised {each.promised}") for each in waiting if each.promised.round]
+        waiting = (server for server in self._working().values() if server.role == "follower" and server.leader is None)
+        return [Remark(server.name, f"promised {server.promised}") for server in waiting if server.promised.round]

@@ -36,7 +36,10 @@ class PaxosLedger:
     @property
     def led(self) -> list[tuple[int, Ballot]]:
         """When each leader began to lead."""
-        return [(each.since, Ballot(each.term, each.node)) for each in Timeline.of(self._world, self._service).elected]
+        return [
+            (leadership.since, Ballot(leadership.term, leadership.node))
+            for leadership in Timeline.of(self._world, self._service).elected
+        ]
 
     def observe(self, observation: Observation) -> None:
         if type(observation) is not Turn or observation.service != self._service:
@@ -75,10 +78,10 @@ class PaxosFacts(Record, frozen=True):
 
 def section_of(world: World, service: str, ledger: PaxosLedger) -> Section:
     """The section at the end of a run."""
-    views = [each for each in log_views(world, service).values() if isinstance(each, PaxosView)]
+    views = [view for view in log_views(world, service).values() if isinstance(view, PaxosView)]
     ballots = {*ledger.prepared, *(ballot for _, ballot in ledger.led)}
     highest = str(max(ballots)) if ballots else "-"
-    chosen = max((each.commit_index for each in views), default=0)
+    chosen = max((view.commit_index for view in views), default=0)
     facts = PaxosFacts(len(ledger.led), len(ballots), highest, ledger.refused, chosen, len(ledger.no_ops))
     vacancy = vacancy_section(world, service)
     lines = (_leaders(ledger), _slots(facts), *(vacancy.lines if vacancy else ()))

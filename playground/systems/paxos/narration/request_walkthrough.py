@@ -53,7 +53,7 @@ class PaxosLogs(StoreLogs):
             case Accept(values=values):
                 return values
             case Chosen(proposals=proposals) | Promise(accepted=proposals):
-                return [each.value for each in proposals]
+                return [proposal.value for proposal in proposals]
             case _:
                 return ()
 

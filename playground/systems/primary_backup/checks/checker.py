@@ -151,7 +151,7 @@ class PrimaryBackupChecker:
         if isinstance(request.command, kv.Get):
             return
         write = self._writes.setdefault((request.client_id, request.sequence), Write(words(request.command), []))
-        if not any(self._is_made_from(place, each) for each in write.places):
+        if not any(self._is_made_from(place, ancestor) for ancestor in write.places):
             write.places.append(place)
 
     def _client(self, turn: Turn) -> None:
@@ -167,8 +167,8 @@ class PrimaryBackupChecker:
 
     def _forget_old(self) -> None:
         """Of the older writes keep the last of each leadership: a state that lacks an earlier one lacks it, too."""
-        old = [each for each in list(self._acknowledged)[:-KEPT] if len(self._writes[each].places) == 1]
-        in_order = sorted((self._writes[each].places[0], each) for each in old)
+        old = [write_id for write_id in list(self._acknowledged)[:-KEPT] if len(self._writes[write_id].places) == 1]
+        in_order = sorted((self._writes[write_id].places[0], write_id) for write_id in old)
         for (place, identity), (next_place, _) in pairwise(in_order):
             if place[:2] == next_place[:2]:
                 del self._acknowledged[identity], self._writes[identity]
@@ -196,11 +196,11 @@ class PrimaryBackupChecker:
     def _is_made_from(self, state: Place, older: Place) -> bool:
         """Whether `state` is derived from `older` by further writes only."""
         lineage = [state]
-        for each in lineage:
-            if each[:2] == older[:2] and each[2] >= older[2]:
+        for ancestor in lineage:
+            if ancestor[:2] == older[:2] and ancestor[2] >= older[2]:
                 return True
-            origins = self._made_from.get(each[:2], ())
-            lineage += [origin for origin in origins if origin[2] <= each[2] and origin not in lineage]
+            origins = self._made_from.get(ancestor[:2], ())
+            lineage += [origin for origin in origins if origin[2] <= ancestor[2] and origin not in lineage]
         return False
 
 

@@ -39,15 +39,17 @@ def cluster() -> Spec:
 
 def two_winners(situation: Situation) -> str:
     """Only one client can be the first to write a key."""
-    responses = {each.target: each.message for each in situation.messages}
-    won = [name for name, each in responses.items() if isinstance(each, ClientResponse) and each.value is True]
+    responses = {envelope.target: envelope.message for envelope in situation.messages}
+    won = [
+        name for name, response in responses.items() if isinstance(response, ClientResponse) and response.value is True
+    ]
     return f"{' and '.join(won)} were both told that they are the first to write x" if len(won) > 1 else ""
 
 
 def within(machine: Machine) -> bool:
     """The second epoch is enough for a split brain, and a backup that is given up stays so."""
     assert isinstance(machine, PrimaryBackupMachine)
-    return machine.state.epoch <= 2 and all(each.silent <= GIVEN_UP for each in machine.backups.values())
+    return machine.state.epoch <= 2 and all(backup.silent <= GIVEN_UP for backup in machine.backups.values())
 
 
 def state_of(machine: Machine) -> Hashable:

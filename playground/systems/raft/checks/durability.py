@@ -36,9 +36,9 @@ def _has_voted(world: World, service: str, name: str, candidate: str, term: int)
     disk = world.nodes[name].disk
     found = [disk.durable.cells.get((service, "hard_state"))]
     found += [write.value for owner, write in disk.lied_about() if owner == service and isinstance(write, Save)]
-    states = [each for each in found if isinstance(each, HardState)]
+    states = [state for state in found if isinstance(state, HardState)]
     return any(
-        each.current_term > term or (each.current_term == term and each.voted_for == candidate) for each in states
+        state.current_term > term or (state.current_term == term and state.voted_for == candidate) for state in states
     )
 
 

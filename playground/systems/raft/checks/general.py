@@ -104,7 +104,7 @@ def derived(state: State, has_all_applied: bool) -> Iterator[Derived]:
         yield Derived("configuration", log.configuration, configuration)
     if has_all_applied:
         applied = [
-            (index, each.payload) for index, each in entries if state.snapshot_index < index <= state.last_applied
+            (index, entry.payload) for index, entry in entries if state.snapshot_index < index <= state.last_applied
         ]
         yield from replayed(state, state.snapshot.contents if state.snapshot else None, applied)
 

@@ -84,7 +84,7 @@ class RaftProtocolInvariants(ReadInvariants[State]):
 
     def electorates(self, state: State) -> Electorates:
         configuration = state.configuration
-        return [(each, len(each) // 2 + 1) for each in (configuration.voters, configuration.old_voters) if each]
+        return [(voters, len(voters) // 2 + 1) for voters in (configuration.voters, configuration.old_voters) if voters]
 
     def booted(self, name: str, state: State) -> None:
         super().booted(name, state)
@@ -127,7 +127,9 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if state.role == "follower" and _may_be_needed(state):
             self.broken(turn.node, "does not campaign, though its vote may still count", "Ongaro's dissertation 4.2.2")
         elif state.role in ("candidate", "pre_candidate"):
-            asked = [each.target for each in turn.effects if type(each) is Send and type(each.message) is RequestVote]
+            asked = [
+                effect.target for effect in turn.effects if type(effect) is Send and type(effect.message) is RequestVote
+            ]
             for name in (*state.configuration.voters, *state.configuration.old_voters):
                 if name != turn.node and name not in asked:
                     self.broken(turn.node, f"campaigns without asking the voter {name}", "Raft 5.2")
@@ -175,7 +177,10 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if request.term > state.current_term:
             self._compares_terms(turn, state, request)
         elif request.term < state.current_term:
-            if any(each.round or each.next_offset or each.installed for each in sent(turn, InstallSnapshotResponse)):
+            if any(
+                response.round or response.next_offset or response.installed
+                for response in sent(turn, InstallSnapshotResponse)
+            ):
                 self.broken(turn.node, f"takes a snapshot from the leader of the old term {request.term}", "Raft 5.1")
         elif state.commit_index > self.commit_indexes[turn.node]:
             index = request.last_included_index
@@ -261,21 +266,21 @@ class RaftProtocolInvariants(ReadInvariants[State]):
     def _commits_jointly(self, name: str, index: int, matched: Mapping[str, int]) -> None:
         joint = self._configurations[name]
         for voters in (joint.voters, joint.old_voters):
-            if 2 * sum(matched.get(each, index) >= index for each in voters) <= len(voters):
+            if 2 * sum(matched.get(voter, index) >= index for voter in voters) <= len(voters):
                 self.broken(name, f"commits {index} without a majority of {' '.join(voters)}", "Raft 6")
 
     def _reconfigures(self, name: str, new: Configuration, committed: Configuration) -> None:
         """Two configurations that may be in effect at once must have majorities that overlap."""
-        if all(len({*committed.voters} ^ {*each}) > 1 for each in (new.voters, new.old_voters) if each):
+        if all(len({*committed.voters} ^ {*voters}) > 1 for voters in (new.voters, new.old_voters) if voters):
             self.broken(name, f"appends the voters {describe(new)} while {describe(committed)} may decide", "Raft 6")
 
 
 def _may_be_needed(state: State) -> bool:
     """Whether this server votes in a configuration that may still count. A wiped server cannot tell."""
     counting = state.log.configurations_since(state.commit_index)
-    votes = any(state.name in each.voters or state.name in each.old_voters for each in counting)
+    votes = any(state.name in config.voters or state.name in config.old_voters for config in counting)
     return votes and state.log.last_index >= state.joins_at
 
 
 def _resets_election(turn: Turn) -> bool:
-    return any(type(each) is SetTimer and each.name == "election" for each in turn.effects)
+    return any(type(effect) is SetTimer and effect.name == "election" for effect in turn.effects)

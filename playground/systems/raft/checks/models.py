@@ -32,7 +32,7 @@ SERVERS = ("n1", "n2", "n3")
 
 def on_disk(term: int, *terms: int) -> Saved:
     """A server in `term`, whose log holds no-ops of these terms."""
-    log = Journal("log", 1, tuple(Entry(each, NoOp()) for each in terms))
+    log = Journal("log", 1, tuple(Entry(entry_term, NoOp()) for entry_term in terms))
     return Saved((Cell("hard_state", HardState(term)),), (log,))
 
 
@@ -49,7 +49,7 @@ def standing(machine: Machine) -> Hashable:
     """What the safety properties speak of."""
     assert isinstance(machine, RaftMachine)
     state = machine.state
-    terms = tuple(each.term for each in state.log.slice(1, state.log.last_index))
+    terms = tuple(entry.term for entry in state.log.slice(1, state.log.last_index))
     return ServerTerms(state.role == "leader", state.current_term, terms[: state.commit_index], terms)
 
 
@@ -146,7 +146,7 @@ def two_changes(title: str, settings: RaftSettings, fails: str = "") -> Model:
     wanted = {"c1": SERVERS, "c2": ("n2", "n3", "n4")}
     clients = tuple(ClientSpec(client, LogClientSettings(stick_to=voters[0])) for client, voters in wanted.items())
     raft = msgspec.structs.replace(service_of("raft"), settings=settings, special=clients)
-    votes = (f"n1 RequestVoteResponse {each}" for each in SERVERS)
+    votes = (f"n1 RequestVoteResponse {server}" for server in SERVERS)
     return cluster(
         title,
         settings,

@@ -194,5 +194,5 @@ COLLECTION = Collection(
         ),
         *FOUND_ELSEWHERE,
     ),
-    ("acknowledged-before-the-sync", "read-before-the-no-op", *(each.name for each in FOUND_ELSEWHERE)),
+    ("acknowledged-before-the-sync", "read-before-the-no-op", *(mutation.name for mutation in FOUND_ELSEWHERE)),
 )

@@ -81,7 +81,8 @@ def _rule_result(rule: Rule, violations: list[Violation]) -> CheckResult:
     if not violations:
         return CheckResult(name, "pass", SOURCES[rule])
     findings = tuple(
-        Finding(each.sentence.removesuffix("."), each.at, each.nodes, each.cause) for each in violations[:MOST]
+        Finding(violation.sentence.removesuffix("."), violation.at, violation.nodes, violation.cause)
+        for violation in violations[:MOST]
     )
     detail = f"{findings[0]} [{SOURCES[rule]}]{in_total(len(violations))}"
     return CheckResult(name, "fail", detail, findings, promise=SOURCES[rule], total=len(violations))

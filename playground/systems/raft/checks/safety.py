@@ -223,8 +223,10 @@ class RaftInvariants:
         term, leader, since = self._newest_leader
         if not isinstance(message, ClientRequest) or not isinstance(message.request.command, kv.Get):
             return
-        told = [each.message for each in turn.effects if isinstance(each, Send)]
-        if term > state.current_term and any(isinstance(each, ClientResponse) and each.status == "ok" for each in told):
+        told = [effect.message for effect in turn.effects if isinstance(effect, Send)]
+        if term > state.current_term and any(
+            isinstance(response, ClientResponse) and response.status == "ok" for response in told
+        ):
             what = f"{turn.node} serves a read of {message.request.command.key} by its lease of term"
             sentence = f"{what} {state.current_term}, and {leader} leads term {term}."
             cause = f"{leader} was elected at {since / 1e6:.3f} s, before the lease had ended by {turn.node}'s clock"
@@ -263,7 +265,7 @@ class RaftInvariants:
             index += 1
 
     def _mismatch(self, name: str, index: int, entry: Entry, before: int, known: tuple[int, Entry]) -> None:
-        others = [each.name for each in self._watched.values() if each.state.log.term_at(index) == entry.term]
+        others = [server.name for server in self._watched.values() if server.state.log.term_at(index) == entry.term]
         nodes = [name, *(other for other in others if other != name)]
         if known[1] != entry:
             what = f"{value_words(known[1].payload)} in one log and {value_words(entry.payload)} in the other"
@@ -281,7 +283,9 @@ class RaftInvariants:
         """
         log = state.log
         term = state.current_term
-        binding = max((index for each, (index, _) in self._committed_in.items() if each <= term), default=0)
+        binding = max(
+            (index for commit_term, (index, _) in self._committed_in.items() if commit_term <= term), default=0
+        )
         for index in range(max(first, log.first_index), min(watched.last_index, binding) + 1):
             entry = self._committed.get(index)
             if entry is not None and watched.term_at(index) == entry.term != log.term_at(index):
@@ -369,13 +373,13 @@ class RaftInvariants:
     def _forget_compacted(self) -> None:
         """Forget the entries that no log has any more, or memory would grow for as long as the world runs."""
         voters = members(self._configuration) if self._configuration is not None else ()
-        counted = [each for each in self._watched.values() if each.name in voters] or [*self._watched.values()]
-        floor = min(each.state.log.base_index for each in counted)
+        counted = [server for server in self._watched.values() if server.name in voters] or [*self._watched.values()]
+        floor = min(server.state.log.base_index for server in counted)
         if floor > self._floor:
             self._floor = floor
-            self._seen = {key: each for key, each in self._seen.items() if key[0] >= floor}
-            self._committed = {index: each for index, each in self._committed.items() if index >= floor}
-            self._snapshots = {index: each for index, each in self._snapshots.items() if index >= floor}
+            self._seen = {key: sighting for key, sighting in self._seen.items() if key[0] >= floor}
+            self._committed = {index: entry for index, entry in self._committed.items() if index >= floor}
+            self._snapshots = {index: snapshot for index, snapshot in self._snapshots.items() if index >= floor}
 
     def _check_base(self, name: str, state: State) -> None:
         """State Machine Safety for the last entry in the snapshot."""
@@ -387,7 +391,9 @@ class RaftInvariants:
     def _differ(self, name: str, index: int, committed: int, term: int) -> None:
         """Report a violation of State Machine Safety."""
         others = [
-            each.name for each in self._watched.values() if each.state.commit_index >= index and each.name != name
+            server.name
+            for server in self._watched.values()
+            if server.state.commit_index >= index and server.name != name
         ]
         sentence = (
             f"{name} commits an entry from term {term} at index {index}, "
@@ -424,7 +430,7 @@ class RaftInvariants:
         index = snapshot.last_included_index
         first = self._snapshots.setdefault(index, snapshot)
         if first is not snapshot and first.contents.store != snapshot.contents.store:
-            others = [each.name for each in self._watched.values() if each.state.snapshot_index == index]
+            others = [server.name for server in self._watched.values() if server.state.snapshot_index == index]
             nodes = [name, *(other for other in others if other != name)]
             self._tell(
                 Rule.STATE_MACHINE_SAFETY, nodes, f"{name}'s store after entry {index} differs from the others'."

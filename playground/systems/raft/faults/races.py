@@ -43,8 +43,10 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
     verbs = ("kill", "cut", "partition", "hold")
     if not isinstance(settings, RaftSettings) or len(clients) < 2 or stage.injector.permits(*verbs) != verbs:
         return []
-    owns = (service.client_settings(each) for each in clients[:2])
-    if settings.reads == "local" or not all(isinstance(each, LogClientSettings) and each.sessions for each in owns):
+    owns = (service.client_settings(client) for client in clients[:2])
+    if settings.reads == "local" or not all(
+        isinstance(config, LogClientSettings) and config.sessions for config in owns
+    ):
         return []  # The races' own requests would not be linearizable.
     # A retried request can change the leader after the last write. Without a no-op, the new one never applies it.
     changes = "members" in stage.picker.own_kinds() and settings.no_op_on_election
@@ -123,7 +125,7 @@ def _return_with_a_long_log(raft: RaftStage, voters: Names) -> Lines:
 def _strand_writes(raft: RaftStage, one: Names, voters: Names, count: int) -> Outcome:
     """The leader's minority alone gets these writes, and goes down. Their client cannot retry them elsewhere."""
     injector = raft.injector
-    others = tuple(each for each in voters if each not in one)
+    others = tuple(voter for voter in voters if voter not in one)
     yield from raft.send(raft.old_client, kv.Append(raft.key, "old "))
     if not (yield from raft.wait_until(one[0], partial(_has_appended, raft.key), raft.timeout)):
         return False
@@ -143,7 +145,7 @@ def _has_appended(key: str, state: State) -> bool:
 
 def _sides_without(raft: RaftStage, one: Names, voters: Names) -> Sides:
     """The first of the other minority can win an election without `one`."""
-    others = raft.ranked(tuple(each for each in voters if each not in one))
+    others = raft.ranked(tuple(voter for voter in voters if voter not in one))
     return Sides(one, others[len(one) :], others[: len(one)])
 
 
@@ -195,8 +197,8 @@ def _deliver_old_votes(raft: RaftStage, voters: Names) -> Lines:
     yield from raft.nominate(late, voters)
     if not (yield from raft.wait_until(late, lambda it: it.role == "candidate", raft.timeout)):
         return
-    for each in others:
-        yield from injector.hold(f"{LATE} {each}", (each,), (late,), "RequestVoteResponse")
+    for voter in others:
+        yield from injector.hold(f"{LATE} {voter}", (voter,), (late,), "RequestVoteResponse")
     if raft.settings.pre_vote:  # The next campaign needs pre-votes, which nobody would give after a write.
         yield from raft.wait_for_a_timeout(late)
     yield from injector.wait(ROUND_TRIP)
@@ -207,7 +209,7 @@ def _deliver_old_votes(raft: RaftStage, voters: Names) -> Lines:
     if not (yield from raft.elect(others[0], others)) or not (yield from raft.write()):
         return
     yield from injector.begin("restart", others[:1])
-    yield from injector.end((LOST, *(f"{LATE} {each}" for each in others[: minority_of(voters)])))
+    yield from injector.end((LOST, *(f"{LATE} {voter}" for voter in others[: minority_of(voters)])))
     yield from injector.wait(MOMENT)
     yield from injector.end()
     yield from raft.read()

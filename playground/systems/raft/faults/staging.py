@@ -44,8 +44,10 @@ class RaftStage:
         leader = next(filter(self.leads, self.picker.present()), "")
         if not self.has(leader, lambda it: not it.configuration.old_voters and leader in it.configuration.voters):
             return ()
-        followers = self.ranked(tuple(each for each in self.voters(leader) if each != leader))
-        is_ready = len(followers) > 1 and all(each in self.picker.present() and self.state(each) for each in followers)
+        followers = self.ranked(tuple(voter for voter in self.voters(leader) if voter != leader))
+        is_ready = len(followers) > 1 and all(
+            follower in self.picker.present() and self.state(follower) for follower in followers
+        )
         return (leader, *followers) if is_ready else ()
 
     def state(self, server: str) -> State | None:
@@ -89,7 +91,7 @@ class RaftStage:
         The others are down until then, so that they neither raise their terms nor remember a leader.
         """
         injector = self.injector
-        rivals = tuple(each for each in among if each != candidate)
+        rivals = tuple(server for server in among if server != candidate)
         yield from injector.end((RIVALS, candidate))
         yield from injector.begin("kill", rivals)
         restarted = (candidate,) if self.leads(candidate) else ()
@@ -117,20 +119,20 @@ class RaftStage:
     # ------------------------------------------------------------ requests
 
     def send(self, client: str, *requests: Record) -> Lines:
-        return self.injector.do(*(Ask(each, client, self.service) for each in requests))
+        return self.injector.do(*(Ask(request, client, self.service) for request in requests))
 
     def ask(self, command: kv.Command) -> Outcome:
         """Let the second client send this, and wait for the outcome."""
 
         def has_ended(turn: Turn) -> bool:
-            if turn.node != self.new_client or not any(type(each) is Answer for each in turn.effects):
+            if turn.node != self.new_client or not any(type(effect) is Answer for effect in turn.effects):
                 return False
             view = self.picker.session.world.view(turn.node, self.service)
-            return isinstance(view, LogClientView) and all(each.command != command for each in view.outstanding)
+            return isinstance(view, LogClientView) and all(request.command != command for request in view.outstanding)
 
         yield from self.send(self.new_client, command)
         turn = yield from self.stage.steps.wait_for(self.injector, has_ended, 2 * self.timeout)
-        return turn is not None and any(type(each) is Answer and type(each.result) is Ok for each in turn.effects)
+        return turn is not None and any(type(effect) is Answer and type(effect.result) is Ok for effect in turn.effects)
 
     def write(self) -> Outcome:
         """Append to the race's key. The first try can find its session expired."""
@@ -144,7 +146,7 @@ class RaftStage:
 
     def fill_the_log(self, count: int) -> Lines:
         """Each of these writes has its own key, because concurrent writes to one key are expensive to check."""
-        return self.send(self.old_client, *(kv.Put(f"filler{each}", self.injector.now) for each in range(count)))
+        return self.send(self.old_client, *(kv.Put(f"filler{number}", self.injector.now) for number in range(count)))
 
     def ask_for_voters(self, voters: Names) -> Lines:
         return self.send(self.old_client, Members(tuple(map(Named, sorted(voters)))))

@@ -25,7 +25,7 @@ class RaftKey(KeyObserver):
             case ClientCommand(command=command) | ClientRequest(ClientCommand(command=command)):
                 return command.key == self.key
             case AppendEntries(entries=entries):
-                return any(self.concerns(each.payload) for each in entries)
+                return any(self.concerns(entry.payload) for entry in entries)
             case _:
                 return False
 
@@ -70,12 +70,12 @@ class RaftKey(KeyObserver):
         if not isinstance(state, State):
             return []
         value = state.store.apply(kv.Get(self.key))
-        furthest = max(states.values(), key=lambda each: each.commit_index)
+        furthest = max(states.values(), key=lambda state: state.commit_index)
         is_newest = kv.same(value, furthest.store.apply(kv.Get(self.key)))
         stored = Fact(f"{value_words(self.key)}={value_words(value)}", "good" if is_newest else "plain", is_value=True)
         payloads = (state.log.entry(index).payload for index in range(state.commit_index + 1, state.log.last_index + 1))
         writes = (self.written(it.command) for it in payloads if isinstance(it, ClientCommand) and self.concerns(it))
-        waiting = [Fact(f"{each} waits in its log", "waiting") for each in writes if each is not None]
+        waiting = [Fact(f"{write} waits in its log", "waiting") for write in writes if write is not None]
         return [Fact("no value") if value is None else stored, *waiting[-1:]]
 
 

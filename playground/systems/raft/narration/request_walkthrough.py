@@ -51,7 +51,7 @@ class RaftLogs(StoreLogs):
 
     def quorums(self, node: str) -> Sequence[tuple[Sequence[str], int]]:
         configuration = self._state(node).configuration
-        return [(each, len(each) // 2 + 1) for each in (configuration.old_voters, configuration.voters) if each]
+        return [(voters, len(voters) // 2 + 1) for voters in (configuration.old_voters, configuration.voters) if voters]
 
     def has_another(self, node: str, place: int) -> bool:
         return place >= self._state(node).log.first_index and place not in self.places(node)

@@ -43,7 +43,7 @@ class History:
 
     def others(self, name: str, least: int, most: int) -> list[str]:
         """Some servers other than this one."""
-        return self.draws.some(self.draws.between(least, most), (each for each in SERVERS if each != name))
+        return self.draws.some(self.draws.between(least, most), (server for server in SERVERS if server != name))
 
     # ------------------------------------------------------------ steps
 

@@ -165,11 +165,11 @@ def _commit(draws: Draws, pitfall: str) -> Case | None:
         return None
     matches = leader.leading.match_indexes()
     on_majority = sorted(matches.values())[-MAJORITY]
-    stored = sorted(_common_length(history.log(name), history.log(each)) for each in SERVERS)
+    stored = sorted(_common_length(history.log(name), history.log(server)) for server in SERVERS)
     # If the logs showed more than the leader has heard, the picture and the numbers would suggest different answers.
     if stored[-MAJORITY] != on_majority or pitfall not in _commit_pitfalls(history, leader, matches, elected_with):
         return None
-    remarks = {each: f"matchIndex {matches[each]}" for each in SERVERS}
+    remarks = {server: f"matchIndex {matches[server]}" for server in SERVERS}
     remarks[name] = f"leader in term {leader.current_term}"
     return Case(
         picture=history.picture(remarks),

@@ -83,10 +83,10 @@ class ReadInvariants(ProtocolInvariants[S]):
             tenure.follow(state)
         must_prove = tenure is not None and bool(tenure.reads)
         if must_prove or self._reads[node] or node in self._changing:
-            for each in turn.effects:
-                if type(each) is Send and type(each.message) is ClientResponse:
-                    is_passed_back = each.message is getattr(turn.event, "message", None)
-                    self._answers(node, state, each.message, is_passed_back)
+            for effect in turn.effects:
+                if type(effect) is Send and type(effect.message) is ClientResponse:
+                    is_passed_back = effect.message is getattr(turn.event, "message", None)
+                    self._answers(node, state, effect.message, is_passed_back)
         if must_prove:
             self.tenures[node].electorates = self.electorates(state)
         if node in self._heard_at and (self.world.nodes[node].clock.wrong or turn.event == TIMED_OUT):

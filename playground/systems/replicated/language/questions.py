@@ -17,16 +17,16 @@ def _number(read: Callable[[LogView], int], inquiry: Inquiry, subject: str, serv
     world = inquiry.world
     if inquiry.subject(subject) not in world.names:
         return max(map(read, log_views(world, subject).values()), default=None)
-    views = (world.view(subject, each) for each in inquiry.services(service))
+    views = (world.view(subject, service_name) for service_name in inquiry.services(service))
     return next((read(view) for view in views if isinstance(view, LogView)), None)
 
 
 def _counts(members: Callable[[LogView], tuple[str, ...]], inquiry: Inquiry, node: str, service: str = "") -> bool:
     """Whether the node is among these members in the leader's configuration, which is the newest."""
     inquiry.node(node)
-    for each in inquiry.services(service):
-        for leader in inquiry.system(each).inspection.in_role(inquiry.world, each, "leader")[:1]:
-            if isinstance(view := inquiry.world.view(leader, each), LogView):
+    for service_name in inquiry.services(service):
+        for leader in inquiry.system(service_name).inspection.in_role(inquiry.world, service_name, "leader")[:1]:
+            if isinstance(view := inquiry.world.view(leader, service_name), LogView):
                 return node in members(view)
     return False
 
@@ -34,8 +34,8 @@ def _counts(members: Callable[[LogView], tuple[str, ...]], inquiry: Inquiry, nod
 def _lease(inquiry: Inquiry, node: str, service: str = "") -> bool:
     """By the node's own clock, which may be wrong."""
     host = inquiry.world.node(inquiry.node(node))
-    for each in inquiry.services(service):
-        machine = host.machines.get(each)
+    for service_name in inquiry.services(service):
+        machine = host.machines.get(service_name)
         if isinstance(machine, LogMachine) and machine.state.leading is not None:
             now = machine.state.lease_time(host.clock.read(inquiry.world.now), host.clock.wall_offset)
             return has_lease(machine.state, machine.state.leading, now)
@@ -46,7 +46,7 @@ def _logs_equal(inquiry: Inquiry, service: str) -> bool:
     """Whether all running servers have the same last entry, commit index and store."""
     views = log_views(inquiry.world, inquiry.service(service)).values()
     found = [(view.last_index, view.last_term, view.commit_index, view.store) for view in views]
-    return bool(found) and all(each == found[0] for each in found)
+    return bool(found) and all(log == found[0] for log in found)
 
 
 ANSWERS: dict[str, Answer] = {

@@ -69,10 +69,10 @@ class QuorumReaction(Reaction):
             return
 
         def is_complete() -> bool:
-            return not awaits() and all(self.trail.has_sent(each) for each in actors if self.trail.is_working(each))
+            return not awaits() and all(self.trail.has_sent(actor) for actor in actors if self.trail.is_working(actor))
 
         def about_actors(nodes: Sequence[str]) -> str:
-            return sentence([each for each in nodes if each in actors])
+            return sentence([node for node in nodes if node in actors])
 
         for node in (turn.node, actor):  # The picture marks both.
             self.trail.gather(subject, node, about_actors, is_complete, tone, rule)
@@ -87,11 +87,11 @@ class QuorumReaction(Reaction):
         """The name of a message of this turn that waits for a full or broken disk; empty if there is none."""
         trail = self.trail
         node = turn.node
-        writes = any(isinstance(each, WRITES) for each in turn.effects)
+        writes = any(isinstance(effect, WRITES) for effect in turn.effects)
         if trail.can_write(node) or not (writes or trail.world.node(node).waiting.get(trail.service)):
             return ""
-        waiting = (each for each in turn.effects if type(each) is Send and not each.at_once)
-        return next(filter(None, (self.carried(node, each.target, each.message) for each in waiting)), "")
+        waiting = (effect for effect in turn.effects if type(effect) is Send and not effect.at_once)
+        return next(filter(None, (self.carried(node, send.target, send.message) for send in waiting)), "")
 
     def within_reach(self, node: str, others: Iterable[str]) -> list[str]:
         """The `others` with which the node can exchange messages. It reaches itself."""

@@ -111,7 +111,7 @@ class QuorumWrite:
             self._applied.pop(node, None)
             self._passed.pop(node, None)
         self._look_at_leadership(node)
-        if type(turn.event) is Started or any(type(each) in (Append, Trim) for each in turn.effects):
+        if type(turn.event) is Started or any(type(effect) in (Append, Trim) for effect in turn.effects):
             self._look_at_log(turn)
         if self.is_committed:
             self._look_at_applied(node)
@@ -156,7 +156,7 @@ class QuorumWrite:
         if now:
             self.places[node] = now
         is_final = node in self._applied or (self.is_committed and before[:1] == (self.place,))
-        if new := [each for each in now if each not in before]:
+        if new := [position for position in now if position not in before]:
             self._trail.note_write(turn)
             self._gained(turn, new[-1], bool(before))
         elif not now and not (is_final and self._has_committed(node, self.place or 0)):  # Else a snapshot has it.
@@ -175,8 +175,10 @@ class QuorumWrite:
             self.leader = node
             self.place = place
             self.confirmed = ()
-            sent = [each.target for each in turn.effects if type(each) is Send and logs.carries(each.message)]
-            others = [each for each in logs.voters(node) if each != node and each in sent]  # None to one far behind.
+            sent = [effect.target for effect in turn.effects if type(effect) is Send and logs.carries(effect.message)]
+            others = [
+                voter for voter in logs.voters(node) if voter != node and voter in sent
+            ]  # None to one far behind.
             crashes = self._trail.world.node(node).disk.fails_next
             onward = f", and sends it to {listed(others, 5)}{logs.sent_with}" if others and not crashes else ""
             risk = " It is not safe yet." if self._noun == "write" else ""
@@ -211,7 +213,7 @@ class QuorumWrite:
         if self._has_committed(node, place):
             self._commit(node, place, deciding, confirmed)
         elif is_leader and node == self.leader:
-            new = [each for each in confirmed if each not in self.confirmed and each != node]
+            new = [voter for voter in confirmed if voter not in self.confirmed and voter != node]
             self.confirmed = confirmed
             self._voters = logs.voters(node)
             self._quorums = logs.quorums(node)
@@ -232,7 +234,7 @@ class QuorumWrite:
     def _commit(self, node: str, place: int, deciding: int, confirmed: Sequence[str]) -> None:
         logs = self._logs
         name = self._logs.name(place)
-        last = [each for each in confirmed if each not in self.confirmed]
+        last = [voter for voter in confirmed if voter not in self.confirmed]
         self.is_committed = True
         self.leader = node
         self.place = place
@@ -251,14 +253,14 @@ class QuorumWrite:
         count = f"{self._count()}, {quorum}{' of each' if self._quorums[1:] else ''}"
         if not last or len(counted) > len(self._quorums):  # The same turn may end a joint configuration.
             count = "Enough servers have confirmed it"
-        elif others := [each for each in last if each != node]:
+        elif others := [voter for voter in last if voter != node]:
             count = f"{they(others, 'confirms', 'confirm')} it: {count}"
         else:
             count = f"{node}'s own disk has it: {count}"
         if deciding != place:
             name = f"{logs.name(deciding)}, and with it {name},"
         text = f"{count}. So {node} commits {name} and {self._effect}."
-        if logs.announcement and any(each != node for each in confirmed):
+        if logs.announcement and any(voter != node for voter in confirmed):
             text += f" {logs.announcement}"
         if is_safe:
             text += " Now the write is safe."
@@ -270,8 +272,8 @@ class QuorumWrite:
             return
         self._applied[node] = None
         self.places.setdefault(node, (self.place,))  # It may have come in a snapshot.
-        if node in self._voters and not any(self._trail.machine(each) for each in self._behind()):
-            others = [each for each in self._voters if self._trail.machine(each) and each != self.leader]
+        if node in self._voters and not any(self._trail.machine(voter) for voter in self._behind()):
+            others = [voter for voter in self._voters if self._trail.machine(voter) and voter != self.leader]
             if self._trail.has_told("applied") or not others:
                 text = f"{node} has caught up, and applies {self._logs.name(self.place)} too."
                 self._trail.tell_once(("applied", node), text, node)
@@ -280,14 +282,14 @@ class QuorumWrite:
                 self._trail.tell_once("applied", f"{heard}, and applied the {self._noun} too.", *others)
 
     def _behind(self) -> list[str]:
-        return [each for each in self._voters if each not in self._applied]
+        return [voter for voter in self._voters if voter not in self._applied]
 
     # ------------------------------------------------------------ for the tracer
 
     def holders(self) -> tuple[str, ...]:
         """Without those whose disks were erased while they are down."""
         nodes = map(self._trail.world.node, self.places)
-        return tuple(each.name for each in nodes if each.up or each.disk.saved(self._trail.service) != Saved((), ()))
+        return tuple(node.name for node in nodes if node.up or node.disk.saved(self._trail.service) != Saved((), ()))
 
     def guarantee(self) -> str:
         """What the client's answer is worth."""

@@ -77,7 +77,7 @@ class Tries:
         client = trail.client
         told = len(trail.steps)
         if type(event) is Received and isinstance(event.message, ClientResponse) and self.is_ours(event.message):
-            gives_up = any(type(each) is Answer and each.request_id == trail.request_id for each in turn.effects)
+            gives_up = any(type(effect) is Answer and effect.request_id == trail.request_id for effect in turn.effects)
             if event.message.status == "not_leader" and trail.outcome is None and not gives_up:
                 self._turned_away(event.source, event.message.leader_hint, target, event.source in leaders)
         elif target and not self._server:
@@ -126,7 +126,7 @@ class Tries:
         """Tell if a server that does not lead forwards the request, or holds it."""
         node = turn.node
         trail = self._trail
-        if targets := [target for target, each in sends(turn, ClientRequest) if self.is_ours(each)]:
+        if targets := [target for target, request in sends(turn, ClientRequest) if self.is_ours(request)]:
             text = f"{node} is not the {self._role}, so it forwards the {self._noun} to {targets[0]}."
             trail.tell_once(("forwards", node, targets[0]), text, node, targets[0])
         elif type(turn.event) is Received and self.is_ours(turn.event.message) and cites(turn, rules.HOLD_REQUEST):
@@ -263,8 +263,8 @@ class ReadTracer(Tracer):
         message = turn.event.message if type(turn.event) is Received else None
         if type(message) is ClientResponse:  # The leader's answer, on its way back.
             return
-        cited = {each.rule for each in turn.effects if type(each) is Note}
-        responses = [each for _, each in sends(turn, ClientResponse) if tries.is_ours(each)]
+        cited = {effect.rule for effect in turn.effects if type(effect) is Note}
+        responses = [response for _, response in sends(turn, ClientResponse) if tries.is_ours(response)]
         if responses and responses[0].status == "ok":
             self._answers(node, responses[0].value, cited)
         elif responses:

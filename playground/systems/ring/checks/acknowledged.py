@@ -82,7 +82,7 @@ def _wrong_clocks(winner: Written, loser: Written) -> dict[str, int]:
     """If the earlier write has the higher stamp: the client whose stamp is furthest from the true time, and by what."""
     if winner.asked_at >= loser.asked_at:
         return {}
-    errors = ((each.client, each.version.written_at - each.asked_at) for each in (loser, winner))
+    errors = ((write.client, write.version.written_at - write.asked_at) for write in (loser, winner))
     client, error = max(errors, key=lambda pair: abs(pair[1]))
     return {client: error} if abs(error) >= LEAST_ERROR else {}
 
@@ -139,7 +139,7 @@ class Findings:
         if self.lost:
             findings = tuple(map(self._finding, self.lost[:MOST]))
             detail = f"{self._tell(self.lost)}; {size} [{GUARANTEE}]"
-            began_at = tuple(each.acked_at for each in self.lost if each.acked_at)
+            began_at = tuple(write.acked_at for write in self.lost if write.acked_at)
             return CheckResult(ACKNOWLEDGED_WRITES, "fail", detail, findings, total=len(self.lost), began_at=began_at)
         if self.under_way:
             return CheckResult(ACKNOWLEDGED_WRITES, "unknown", f"{self._tell(self.under_way)}; {size}")
@@ -174,5 +174,5 @@ def _others(evidence: Evidence, written: Written) -> list[str]:
     return [
         f"{node}{how}"
         for node, how, held in evidence.holdings.elsewhere(written.key, homes)
-        if node not in evidence.tables.expelled and any(each.dot == written.dot for each in held.siblings)
+        if node not in evidence.tables.expelled and any(version.dot == written.dot for version in held.siblings)
     ]

@@ -212,9 +212,9 @@ class RingChecker:
     def _collected(self, turn: Turn, key: str, before: Versions) -> None:
         """A node has collected the key's tombstones, which are recorded here."""
         known = self.evidence.ledger.writes.get(key, {})
-        for each in before.siblings:
-            if each.deleted and each.dot in known:
-                known[each.dot].forgotten = f"{turn.node} at {moment(turn.at)}"
+        for version in before.siblings:
+            if version.deleted and version.dot in known:
+                known[version.dot].forgotten = f"{turn.node} at {moment(turn.at)}"
 
     def _table(self, node: str, ring: Ring) -> None:
         tables = self.evidence.tables

@@ -95,7 +95,7 @@ class Clients(Part):
         last = life.written.get(write.key)
         life.written[write.key] = write
         seen = (read, last.context if last else None)
-        lacks = any(each is not None and not within(each, write.context) for each in seen)
+        lacks = any(clock is not None and not within(clock, write.context) for clock in seen)
         if lacks or (last is not None and not knows(write.context, last.version.dot)):
             self.broken(name, f"writes {write.key} without replacing all versions that it has read or written", NAMES)
 
@@ -110,6 +110,8 @@ class Clients(Part):
             self.broken(name, "reports a success that no server has confirmed", OUTCOMES)
         elif type(result) is Found and type(message) is ReadRequest:
             life.read[message.key] = response.versions.clock
-            values = [each.value for each in response.versions.siblings if not each.deleted]
-            if any(each not in result.values for each in values) or any(each not in values for each in result.values):
+            values = [version.value for version in response.versions.siblings if not version.deleted]
+            if any(value not in result.values for value in values) or any(
+                value not in values for value in result.values
+            ):
                 self.broken(name, f"reports values of {message.key} that differ from the server's reply", OUTCOMES)

@@ -47,13 +47,13 @@ class BlockingReads(Part):
 
 def wrong_owners(state: State) -> str | None:
     """What is wrong with the requests in progress after a new table, in words that follow the node's name."""
-    for each in state.operations.values():
-        owners = state.preference_list(each.key, each.n)
-        coming = state.coming_list(each.key, each.n)
-        if each.owners != owners or (each.next_owners != coming and _needs_next_owners(state, each)):
-            return f"still sends a request for {each.key} to the former owners in epoch {state.ring.epoch}"
-        if each.responses:
-            return f"counts replies about {each.key} that it received before epoch {state.ring.epoch}"
+    for operation in state.operations.values():
+        owners = state.preference_list(operation.key, operation.n)
+        coming = state.coming_list(operation.key, operation.n)
+        if operation.owners != owners or (operation.next_owners != coming and _needs_next_owners(state, operation)):
+            return f"still sends a request for {operation.key} to the former owners in epoch {state.ring.epoch}"
+        if operation.responses:
+            return f"counts replies about {operation.key} that it received before epoch {state.ring.epoch}"
     return None
 
 
@@ -69,14 +69,14 @@ def wrong_answer(state: State, operation: Operation, response: RingResponse) -> 
                 f"answers a {'write' if operation.is_write else 'read'} of {key} without a quorum of its future owners"
             )
     found = response.versions
-    if operation.is_write or all(each == found for each in responses.values()):
+    if operation.is_write or all(replica == found for replica in responses.values()):
         return None
     if not _is_join(found, list(responses.values()), state.last_write_wins):
         return f"answers a read of {key} with something other than the merge of the replicas' replies"
     if state.settings.blocking_read_repair:
         for homes in (operation.owners, operation.next_owners):
-            owners = [each for each in homes if each in responses or not state.settings.sloppy_quorum]
-            if sum(responses.get(each) == found for each in owners) < min(operation.wanted, len(owners)):
+            owners = [owner for owner in homes if owner in responses or not state.settings.sloppy_quorum]
+            if sum(responses.get(owner) == found for owner in owners) < min(operation.wanted, len(owners)):
                 return f"answers a read of {key} before R replicas have the result"
     return None
 
@@ -87,5 +87,5 @@ def _needs_next_owners(state: State, operation: Operation) -> bool:
 
 def _is_join(found: Versions, answers: list[Versions], last_write_wins: bool) -> bool:
     siblings = together(answers, last_write_wins)
-    is_right = [each.dot for each in siblings] == [each.dot for each in found.siblings]
-    return is_right and all(within(each.clock, found.clock) for each in answers)
+    is_right = [version.dot for version in siblings] == [version.dot for version in found.siblings]
+    return is_right and all(within(response.clock, found.clock) for response in answers)

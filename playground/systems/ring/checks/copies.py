@@ -29,14 +29,16 @@ class Copies(Part):
         self._joins = 0
 
     def booted(self, name: str, state: State) -> None:
-        hints = (each for target in state.hints.targets() for each in state.hints.of(target))
-        self.cells[name] = {f"{HINT}{each.target}/{each.key}": each for each in hints}
+        hints = (hint for target in state.hints.targets() for hint in state.hints.of(target))
+        self.cells[name] = {f"{HINT}{hint.target}/{hint.key}": hint for hint in hints}
         self.cells[name].update((KEY + key, held) for key, held in state.storage.keys.items())
 
     def has_had(self, node: str, cell: str, versions: Versions) -> bool:
         """Whether the node has or once had these versions in the cell, or their replacements."""
         held = versions_in(self.cells.get(node, {}).get(cell)) or NOTHING
-        return all(knows(held.clock, each.dot) or self.has_erased(node, cell, each) for each in versions.siblings)
+        return all(
+            knows(held.clock, version.dot) or self.has_erased(node, cell, version) for version in versions.siblings
+        )
 
     def has_erased(self, node: str, cell: str, version: Version) -> bool:
         """Whether the node has ever erased this version from the cell, or its replacement."""
@@ -61,7 +63,7 @@ class Copies(Part):
 
     def _joined(self, state: State, store: Store, before: Versions, after: Versions) -> None:
         siblings = together((before, store.versions), state.last_write_wins)
-        is_right = [each.dot for each in siblings] == [each.dot for each in after.siblings]
+        is_right = [version.dot for version in siblings] == [version.dot for version in after.siblings]
         if not is_right or not is_union(after.clock, before.clock, store.versions.clock):
             what = f"stores a state of {store.key} that is not the merge of what it had and what it was sent"
             self.broken(state.name, what, "Dynamo 4.4")
@@ -74,7 +76,7 @@ class Copies(Part):
         if (held := versions_in(before)) is None:
             return None
         earlier = self._erased.get((turn.node, cell), [])
-        self._erased[turn.node, cell] = [held.clock, *(each for each in earlier if not within(each, held.clock))]
+        self._erased[turn.node, cell] = [held.clock, *(clock for clock in earlier if not within(clock, held.clock))]
         if turn.event == TimerFired("tombstones"):
             return held
         if self.amnesia.happened or _is_expelled(turn):

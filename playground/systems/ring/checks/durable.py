@@ -41,7 +41,7 @@ class DurableCopies:
 
     def stored(self, key: str, held: Versions | None) -> None:
         """Some node saves this. A write that comes back is no longer lost, but the check has still failed."""
-        if self._missed and held and (back := self._missed & {(key, each.dot) for each in held.siblings}):
+        if self._missed and held and (back := self._missed & {(key, version.dot) for version in held.siblings}):
             self._missed -= back
             self.evidence.harm.regain(len(back))
             for name in back & self._given_up.keys():
@@ -108,8 +108,8 @@ class DurableCopies:
     def _was_deleted_and_collected(self, written: Written) -> bool:
         """A delete whose answer was lost leaves the write in the frontier, and takes effect all the same."""
         known = self.evidence.ledger.writes[written.key].values()
-        collected = (each for each in known if each.forgotten and knows(each.clock, written.dot))
-        return any(self.evidence.forgettable(written.key, (each.version,)) for each in collected)
+        collected = (write for write in known if write.forgotten and knows(write.clock, written.dot))
+        return any(self.evidence.forgettable(written.key, (write.version,)) for write in collected)
 
     def result(self) -> CheckResult:
         """The verdict so far."""

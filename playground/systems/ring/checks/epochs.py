@@ -71,16 +71,18 @@ class Epochs(Part):
             return
         promises = state.proposal.promises.values()
         rings = {
-            (ballot.round, ballot.proposer): each.accepted for each in promises if (ballot := each.accepted_ballot)
+            (ballot.round, ballot.proposer): reply.accepted for reply in promises if (ballot := reply.accepted_ballot)
         }
         asked = accept.ring.epoch, accept.ballot
-        if 2 * sum(each.granted and (each.epoch, each.ballot) == asked for each in promises) <= len(state.ring.members):
+        if 2 * sum(reply.granted and (reply.epoch, reply.ballot) == asked for reply in promises) <= len(
+            state.ring.members
+        ):
             self.broken(turn.node, f"proposes epoch {promise.epoch} without the promises of a majority", PAXOS)
         elif rings and rings[max(rings)] not in (None, accept.ring):
             self.broken(turn.node, f"ignores the table that an acceptor reported for epoch {promise.epoch}", PAXOS)
 
     def accepts(self, turn: Turn, state: State, accept: Accept) -> None:
-        if any(each.granted for each in sent(turn, Accepted)):
+        if any(response.granted for response in sent(turn, Accepted)):
             votes = self._votes.setdefault(accept.ring.epoch, {})
             votes.setdefault((accept.ballot, accept.ring), set()).add(turn.node)
 
@@ -92,7 +94,7 @@ class Epochs(Part):
         """A change that is confirmed is in the table. One that is refused cannot be chosen later."""
         dot = Dot(request.client_id, request.sequence)
         node = request.change.node
-        if response.status == "refused" and any(knows(each.changes, dot) for each in self._proposed[turn.node]):
+        if response.status == "refused" and any(knows(ring.changes, dot) for ring in self._proposed[turn.node]):
             self.broken(turn.node, f"rejects a change of {node}, though its own proposal may still be chosen", PAXOS)
         elif response.status == "ok" and not knows(state.ring.changes, dot) and not _has(state.ring, request):
             self.broken(turn.node, f"confirms a change of {node} that is not in its membership table", PAXOS)
@@ -122,7 +124,7 @@ class Epochs(Part):
         most = 0
         for (ballot, table), voters in self._votes.pop(ring.epoch, {}).items():
             if table == ring:
-                most = max(most, sum((state.name, ballot, each) in counted for each in voters & members))
+                most = max(most, sum((state.name, ballot, voter) in counted for voter in voters & members))
         if ring.epoch != before.epoch + 1 or 2 * most <= len(members):
             self.broken(state.name, f"enters epoch {ring.epoch} before a majority has accepted its table", PAXOS)
 
@@ -132,11 +134,11 @@ class Epochs(Part):
         reported = self._reported.pop(before.epoch, set())
         reported.update(before.skipped)
         if ring.members != _remaining(before, ring):
-            late = [each for each in gains(before.members, ring.members, state.settings) if each not in reported]
+            late = [node for node in gains(before.members, ring.members, state.settings) if node not in reported]
             if late or ring.members != before.coming:
                 who = late[0] if late else "every new owner"
                 self.broken(name, f"changes the owners in epoch {ring.epoch} before {who} holds its ranges", MOVES)
-        if lost := [each for each in (*before.names, *before.departed) if each not in (*ring.names, *ring.departed)]:
+        if lost := [node for node in (*before.names, *before.departed) if node not in (*ring.names, *ring.departed)]:
             self.broken(name, f"forgets the former member {lost[0]} in epoch {ring.epoch}", MOVES)
         if {*ring.evicted} - {*before.evicted} and len(ring.goal) < state.settings.n:
             self.broken(name, f"evicts a node in epoch {ring.epoch}, and leaves fewer nodes than replicas", DURABILITY)
@@ -156,9 +158,9 @@ class Epochs(Part):
         hints = [] if _stays(state.ring, turn.node) else state.hints.counted()
         if not hints:
             return
-        has_heir = any(each.name != hints[0].target and state.is_alive(each.name) for each in state.ring.goal)
+        has_heir = any(member.name != hints[0].target and state.is_alive(member.name) for member in state.ring.goal)
         is_silent = turn.node in state.ring.names and not any(sent(turn, HintsKept))
-        if is_silent or (begins and has_heir and not any(each.hint_for for each in sent(turn, Store))):
+        if is_silent or (begins and has_heir and not any(store.hint_for for store in sent(turn, Store))):
             what = f"leaves the ring without passing on its hint for {hints[0].key}, which counted towards W"
             self.broken(turn.node, what, DURABILITY)
 

@@ -62,7 +62,7 @@ class Evidence:
                 return False
         clocks = (node.clock for name, node in self.world.nodes.items() if name not in self.clients)
         grace = min(clock.duration(self.settings.tombstone_grace) for clock in clocks)
-        return all(self.world.now - self._written_at(key, each) >= grace for each in found)
+        return all(self.world.now - self._written_at(key, version) >= grace for version in found)
 
     def _written_at(self, key: str, version: Version) -> int:
         """When the client first sent the write, in true time; for an unobserved write, the time on its client's
@@ -79,7 +79,7 @@ class Evidence:
             if there is written or (there is not None and self.ledger.replaces(there, written)):
                 return True
         return any(
-            self.ledger.replaces(each, written) and self.forgettable(written.key, (each.version,))
-            for each in known.values()
-            if each.version.deleted
+            self.ledger.replaces(write, written) and self.forgettable(written.key, (write.version,))
+            for write in known.values()
+            if write.version.deleted
         )

@@ -73,8 +73,8 @@ class Failures:
     def stored(self, node: str, key: str, held: Versions) -> None:
         """A node has written these versions of the key to its disk, as a replica or as a hint."""
         known = self._evidence.ledger.writes.get(key, {})
-        for each in held.siblings:
-            if (written := known.get(each.dot)) is not None and not written.first_copy:
+        for sibling in held.siblings:
+            if (written := known.get(sibling.dot)) is not None and not written.first_copy:
                 written.first_copy = node
                 self._check(written)
 

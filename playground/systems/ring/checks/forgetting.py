@@ -50,13 +50,13 @@ class Forgetting(Part):
 
     def answers(self, turn: Turn, state: State, question: MayForget) -> None:
         for answer in sent(turn, StillKept):
-            hinted = {each.key for target in state.hints.targets() for each in state.hints.of(target)}
+            hinted = {hint.key for target in state.hints.targets() for hint in state.hints.of(target)}
             if answer.holds_nothing and (hinted or state.storage.keys):
                 self.broken(turn.node, f"tells {source_of(turn)} that it is empty, but still has keys or hints", SOURCE)
             for key in question.keys:
                 siblings = state.storage.get(key).siblings
                 is_stray = bool(siblings) and turn.node not in state.homes(key)
-                needs = key in hinted or is_stray or not all(each.deleted for each in siblings)
+                needs = key in hinted or is_stray or not all(version.deleted for version in siblings)
                 if needs and key not in answer.keys:
                     what = f"lets {source_of(turn)} drop the tombstone of {key}, though it keeps a copy that needs it"
                     self.broken(turn.node, what, SOURCE)
@@ -71,7 +71,7 @@ class Forgetting(Part):
 
     def drops(self, state: State, cell: str, key: str, held: Versions) -> None:
         age = state.now - self._written[state.name].pop(cell, 0)
-        if not all(each.deleted for each in held.siblings):
+        if not all(version.deleted for version in held.siblings):
             self.broken(state.name, f"garbage-collects {key}, which is not deleted", SOURCE)
         elif age <= state.settings.tombstone_grace:
             self.broken(state.name, f"drops the tombstone of {key} before the grace period is over", SOURCE)

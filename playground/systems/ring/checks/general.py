@@ -57,8 +57,8 @@ def _has_stored(state: State, disk: Held, key: str, versions: Versions) -> str |
 
 
 def _knows_all(held: Versions, versions: Versions) -> bool:
-    for each in versions.siblings:  # noqa: SIM110 (a generator would take three times as long)
-        if not knows(held.clock, each.dot):
+    for version in versions.siblings:  # noqa: SIM110 (a generator would take three times as long)
+        if not knows(held.clock, version.dot):
             return False
     return True
 
@@ -72,9 +72,9 @@ def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
         return None
     if fetch.epoch < state.ring.epoch:
         return f"what it holds of {key}, for a read from the outdated epoch {fetch.epoch}"
-    for each in (*state.unheard, *state.moving.unheard) if state.moving else state.unheard:
-        if fetch.narrowest < each.narrowest and each.span.has(state.storage.position(key)):
-            return f"what it holds of {key}, though the former owner {each.owner} may have a newer write"
+    for source in (*state.unheard, *state.moving.unheard) if state.moving else state.unheard:
+        if fetch.narrowest < source.narrowest and source.span.has(state.storage.position(key)):
+            return f"what it holds of {key}, though the former owner {source.owner} may have a newer write"
     targets = state.hints.targets()
     if not targets and found is disk.cell(KEY + key):
         return None
@@ -89,10 +89,10 @@ def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
 def _is_synced(disk: Held, key: str, found: Versions, targets: Iterable[str]) -> bool:
     """Whether each sibling is in the key's own cell, as it mostly is, or in a hint for one of the `targets`."""
     own = versions_in(disk.cell(KEY + key)) or NOTHING
-    for each in found.siblings:
-        if not knows(own.clock, each.dot):
+    for version in found.siblings:
+        if not knows(own.clock, version.dot):
             hints = [versions_in(disk.cell(f"{HINT}{target}/{key}")) or NOTHING for target in targets]
-            if not any(knows(held.clock, each.dot) for held in hints):
+            if not any(knows(held.clock, version.dot) for held in hints):
                 return False
     return True
 
@@ -157,7 +157,7 @@ CLAIMS = {
 
 def persistent(state: State) -> Mapping[str, object]:
     """The table, the vote on the next one, the keys, the hints, and what the node has of ranges that have moved."""
-    hints = {target: {each.key: each for each in state.hints.of(target)} for target in state.hints.targets()}
+    hints = {target: {hint.key: hint for hint in state.hints.of(target)} for target in state.hints.targets()}
     has_voted = state.acceptor.epoch > state.ring.epoch and state.acceptor.promised != NO_BALLOT
     moving = state.moving if state.settings.membership == "agreed" else None
     awaited = state.everyone if state.name in state.everyone else ()
@@ -167,7 +167,7 @@ def persistent(state: State) -> Mapping[str, object]:
         "hints": hints,
         "vote": state.acceptor if has_voted else None,
         "new ranges": (moving.held, moving.unheard) if moving else None,
-        "unheard owners": [each for each in state.unheard if each.owner in awaited],
+        "unheard owners": [source for source in state.unheard if source.owner in awaited],
     }
 
 
@@ -192,6 +192,6 @@ def derived(state: State) -> Iterator[Derived]:
         leaves = tree.under(ROOT)
         shared = [key for key in keys if key not in stale and state.name in owners[key] and peer in owners[key]]
         fresh = {key: rebuilt.get(key) or digest_of(key, keys[key]) for key in shared}
-        yield Derived(f"Merkle tree for {peer}", {key: each for key, each in leaves if key not in stale}, fresh)
-        spare = Tree((storage.position(key), key, each) for key, each in leaves)
+        yield Derived(f"Merkle tree for {peer}", {key: digest for key, digest in leaves if key not in stale}, fresh)
+        spare = Tree((storage.position(key), key, digest) for key, digest in leaves)
         yield Derived(f"Merkle digests for {peer}", tree.cached(), {path: spare.digest(path) for path in tree.cached()})

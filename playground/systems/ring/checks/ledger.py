@@ -170,15 +170,15 @@ class Ledger:
         if len(self._known) < 2 * KEPT:
             return
         self._known = dict.fromkeys(list(self._known)[-KEPT:])
-        self._asking = {name: each for name, each in self._asking.items() if name in self._known}
-        requests = (each.request for each in self._asking.values())
-        in_progress = {each.version.dot for each in requests if isinstance(each, WriteRequest)}
+        self._asking = {name: pending_request for name, pending_request in self._asking.items() if name in self._known}
+        requests = (pending_request.request for pending_request in self._asking.values())
+        in_progress = {request.version.dot for request in requests if isinstance(request, WriteRequest)}
         for key, known in self.writes.items():
             if len(known) <= 1:
                 continue
-            needed = {each.dot for _, _, held in holdings.cells_of(key) for each in held.siblings}
-            needed.update(each.dot for each in self.frontier.get(key, ()))
-            self.writes[key] = {dot: each for dot, each in known.items() if dot in needed or dot in in_progress}
+            needed = {version.dot for _, _, held in holdings.cells_of(key) for version in held.siblings}
+            needed.update(write.dot for write in self.frontier.get(key, ()))
+            self.writes[key] = {dot: write for dot, write in known.items() if dot in needed or dot in in_progress}
 
     def asking(self, response: RingResponse) -> Asking | None:
         """The request in progress that this response completes successfully; None if there is none."""
@@ -227,13 +227,13 @@ class Ledger:
         """Add an acknowledged write to the frontier, and remove those that it replaced."""
         kept = []
         covered = False
-        for each in self.frontier.get(new.key, ()):
-            if self.replaces(new, each) and each is not new:
-                each.replaced = True
-                if new.as_strong_as(each):
+        for write in self.frontier.get(new.key, ()):
+            if self.replaces(new, write) and write is not new:
+                write.replaced = True
+                if new.as_strong_as(write):
                     continue
-            elif self.replaces(each, new):
+            elif self.replaces(write, new):
                 new.replaced = True
-                covered = covered or each.as_strong_as(new)
-            kept.append(each)
+                covered = covered or write.as_strong_as(new)
+            kept.append(write)
         self.frontier[new.key] = tuple(kept) if covered else (*kept, new)

@@ -56,9 +56,9 @@ class MonotonicReads:
     def _missing(self, key: str, before: Seen, now: Versions) -> Written | None:
         """The write seen before, if `now` contains neither it nor a version that replaced it."""
         known = self.evidence.ledger.writes.get(key, {})
-        writes = (known[each.dot] for each in before.siblings if each.dot in known)
-        gone = (each for each in writes if not knows(now.clock, each.dot))
-        return next((each for each in gone if not self.evidence.covered(each, now.siblings)), None)
+        writes = (known[version.dot] for version in before.siblings if version.dot in known)
+        gone = (write for write in writes if not knows(now.clock, write.dot))
+        return next((write for write in gone if not self.evidence.covered(write, now.siblings)), None)
 
     def _report(self, asking: Asking, before: Seen, now: Seen, missing: Written) -> None:
         self.went_back += 1

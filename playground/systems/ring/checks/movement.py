@@ -101,7 +101,7 @@ class LeastMoved:
                 change.gained[key] = (*already, *gained)
                 held = tuple(copies[node] for node in owners if node in copies)
                 self._count(change, held, len(gained))
-                dots = [each.dot for copy in held for each in copy.siblings]
+                dots = [version.dot for copy in held for version in copy.siblings]
                 change.counted.update((key, dot, node) for dot in dots for node in gained)
             for owner in owners if already else ():  # The key may have been written under a goal in between.
                 self.stores(owner, key, copies.get(owner, NOTHING))
@@ -114,11 +114,11 @@ class LeastMoved:
         return owners, [node for node in coming if node not in owners]
 
     def _count(self, change: Change, copies: tuple[Versions, ...], times: int) -> None:
-        distinct = list(dict.fromkeys(copies)) if any(each is not copies[0] for each in copies) else copies[:1]
+        distinct = list(dict.fromkeys(copies)) if any(replica is not copies[0] for replica in copies) else copies[:1]
         least = value_bytes(together(distinct, self.evidence.last_write_wins))
         change.least += times * least
         if len(distinct) > 1:
-            change.excuse += times * sum(value_bytes(each.siblings) for each in distinct)
+            change.excuse += times * sum(value_bytes(replica.siblings) for replica in distinct)
 
     # ------------------------------------------------------------ meanwhile
 
@@ -135,13 +135,13 @@ class LeastMoved:
             return
         owners, gainers = self._hands(change.rings, key)
         for version in held.siblings if node in owners else ():
-            if nodes := [each for each in gainers if (key, version.dot, each) not in change.counted]:
+            if nodes := [gainer for gainer in gainers if (key, version.dot, gainer) not in change.counted]:
                 self._excuse(change, key, version, nodes)
 
     def _excuse(self, change: Change, key: str, version: Version, nodes: list[str]) -> None:
         change.counted.update((key, version.dot, node) for node in nodes)
         copies = self.evidence.holdings.copies.get(key, {})
-        most = max((value_bytes(each.siblings) for each in copies.values()), default=0)
+        most = max((value_bytes(replica.siblings) for replica in copies.values()), default=0)
         change.excuse += len(nodes) * (value_bytes((version,)) + most)
 
     def asks(self, node: str, peer: str, question: Compare) -> None:
@@ -150,7 +150,7 @@ class LeastMoved:
         machine = self.evidence.world.machine(node, self.evidence.service)
         if change is None or question.epoch <= change.old.epoch or not isinstance(machine, RingMachine):
             return
-        if all((each.owner, each.span) != (peer, question.span) for each in machine.state.unheard):
+        if all((source.owner, source.span) != (peer, question.span) for source in machine.state.unheard):
             change.exchanges.add((node, question.exchange))
 
     def fetches(self, node: str, answer: KeysFetched) -> None:
@@ -171,10 +171,10 @@ class LeastMoved:
         size = 0
         for key, versions in zip(answer.keys, answer.versions, strict=True):
             held = self.evidence.holdings.copies.get(key, {}).get(node, NOTHING)
-            for each in versions.siblings:
-                first_life = change.fetched.setdefault((key, each.dot, node), life)
-                if knows(held.clock, each.dot) or first_life < life:
-                    size += value_bytes((each,))
+            for version in versions.siblings:
+                first_life = change.fetched.setdefault((key, version.dot, node), life)
+                if knows(held.clock, version.dot) or first_life < life:
+                    size += value_bytes((version,))
         return size
 
     def ends(self, node: str) -> None:
@@ -228,7 +228,7 @@ class LeastMoved:
 
 def _difference(old: Ring, new: Ring) -> str:
     """`n6 joined`, `n2 left`, `n3 has another weight`."""
-    before, after = ({member.name: member.weight for member in each.members} for each in (old, new))
+    before, after = ({member.name: member.weight for member in ring.members} for ring in (old, new))
     return ", ".join(
         [
             *(f"{name} joined" for name in after if name not in before),

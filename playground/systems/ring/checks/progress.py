@@ -25,8 +25,8 @@ def needed_timers(state: State, indirect: Container[int]) -> Iterator[str]:
         yield f"exchange {number}" if exchange.waiting else f"paced {number}"
     for number in state.membership.probes:
         yield f"probe-failed {number}" if number in indirect else f"probe-silent {number}"
-    for name, each in state.membership.standing.items():
-        if each.status == SUSPECTED:
+    for name, member in state.membership.standing.items():
+        if member.status == SUSPECTED:
             yield f"suspicion {name}"
     if state.moving is not None:
         yield "moving"
@@ -42,7 +42,7 @@ def needed_timers(state: State, indirect: Container[int]) -> Iterator[str]:
 
 def stuck_transfer(state: State) -> str | None:
     """An owner from which the node believes that it is fetching a range, although no exchange is open."""
-    peers = {each.peer for each in state.exchanges.values()}
+    peers = {exchange.peer for exchange in state.exchanges.values()}
     return next((owner for owner in state.moving.under_way if owner not in peers), None) if state.moving else None
 
 

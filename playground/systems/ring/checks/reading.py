@@ -38,7 +38,7 @@ class RingReading(history.Reading):
             case Ok():
                 return "ok", None
             case Found(values):
-                return "ok", history.Compound(msgspec.json.encode([plain(each) for each in values]).decode())
+                return "ok", history.Compound(msgspec.json.encode([plain(value) for value in values]).decode())
             case FileFound():
                 return "ok", result.whole
             case _:
@@ -48,7 +48,7 @@ class RingReading(history.Reading):
         """The names of the versions that a get found, tombstones included."""
         if not isinstance(message, RingResponse) or not isinstance(command, Read):
             return ()
-        names = [f"{each.dot.actor}/{each.dot.counter}" for each in message.versions.siblings]
+        names = [f"{version.dot.actor}/{version.dot.counter}" for version in message.versions.siblings]
         return (("versions", history.Compound(msgspec.json.encode(names).decode())),)
 
 
@@ -66,7 +66,7 @@ def told(values: tuple[Value, ...]) -> kv.Value:
     """A single value unchanged, several joined by `|`, None if there is none."""
     if len(values) <= 1:
         return plain(values[0]) if values else None
-    return "|".join(kv.text_of(plain(each)) for each in values)
+    return "|".join(kv.text_of(plain(value)) for value in values)
 
 
 def plain(value: Value) -> str | int | float | bool | None:

@@ -94,7 +94,7 @@ class Reads:
         harm.add_example(self._example(asking, versions, max(missed, key=lambda written: written.acked_at or 0)))
 
     def _example(self, asking: Asking, versions: Versions, missed: Written) -> StaleRead:
-        got = [each for each in versions.siblings if not each.deleted]
+        got = [version for version in versions.siblings if not version.deleted]
         return StaleRead(
             at=self.evidence.world.now,
             client=asking.client,
@@ -171,11 +171,11 @@ class Reads:
     # ------------------------------------------------------------ what was gone
 
     def _look_for_the_dead(self, asking: Asking, source: str, versions: Versions, at: int, by: Written) -> None:
-        for each in versions.siblings:
-            if each.dot != by.dot and knows(by.clock, each.dot) and self._is_a_resurrection(versions, by):
-                sentence = f"{asking.client} read {_replaced(each, by)}"
+        for sibling in versions.siblings:
+            if sibling.dot != by.dot and knows(by.clock, sibling.dot) and self._is_a_resurrection(versions, by):
+                sentence = f"{asking.client} read {_replaced(sibling, by)}"
                 nodes = (asking.client, source)
-                cause = self.revivals.cause(each.dot, by)
+                cause = self.revivals.cause(sibling.dot, by)
                 self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=values(by.version))
 
     def _is_a_resurrection(self, versions: Versions, by: Written) -> bool:
@@ -203,7 +203,7 @@ class Reads:
     def no_resurrection(self) -> CheckResult:
         """The result with its sentence. Versions that were never read count if the home nodes have them now."""
         found = self.found if self.found.count(NO_RESURRECTION) else self._at_the_homes()
-        replaced = sum(each.replaced for known in self.evidence.ledger.writes.values() for each in known.values())
+        replaced = sum(write.replaced for known in self.evidence.ledger.writes.values() for write in known.values())
         return found.result(NO_RESURRECTION, f"{counted(replaced, 'replaced write')}, none reappeared")
 
     def _at_the_homes(self) -> Findings:
@@ -213,23 +213,27 @@ class Reads:
         for key, frontier in evidence.ledger.frontier.items():
             there = evidence.held(key)
             for by in frontier:
-                for each in there:
-                    if each.dot != by.dot and knows(by.clock, each.dot) and not self._is_on_its_way(by):
-                        holders = _holders(evidence.at_home(key), each)
-                        sentence = f"{names(holders)} {'hold' if len(holders) > 1 else 'holds'} {_replaced(each, by)}"
-                        said.add(NO_RESURRECTION, sentence, tuple(holders), self.revivals.cause(each.dot, by))
+                for sibling in there:
+                    if sibling.dot != by.dot and knows(by.clock, sibling.dot) and not self._is_on_its_way(by):
+                        holders = _holders(evidence.at_home(key), sibling)
+                        sentence = (
+                            f"{names(holders)} {'hold' if len(holders) > 1 else 'holds'} {_replaced(sibling, by)}"
+                        )
+                        said.add(NO_RESURRECTION, sentence, tuple(holders), self.revivals.cause(sibling.dot, by))
         return said
 
     def _is_on_its_way(self, by: Written) -> bool:
         """Whether the write waits in a hint, and no home node has had it. What it replaces has then never been gone."""
         hints = self.evidence.holdings.hints.get(by.key, {})
         homes = self.evidence.at_home(by.key)
-        is_hinted, is_home = (any(knows(held.clock, by.dot) for held in each.values()) for each in (hints, homes))
+        is_hinted, is_home = (
+            any(knows(held.clock, by.dot) for held in replicas.values()) for replicas in (hints, homes)
+        )
         return is_hinted and not is_home and not by.forgotten
 
 
 def _has_replaced(versions: Versions, by: Written) -> bool:
-    return any(each.dot != by.dot and knows(by.clock, each.dot) for each in versions.siblings)
+    return any(version.dot != by.dot and knows(by.clock, version.dot) for version in versions.siblings)
 
 
 def _shown(written: Version) -> str:
@@ -244,7 +248,9 @@ def _stale(asking: Asking, source: str, versions: Versions, written: Written) ->
     key = written.key
     change = version(written.key, written.version)
     write = change if written.version.deleted else f"a write of the value {found((written.version,))} to the key {key}"
-    got = "found no value" if all(each.deleted for each in versions.siblings) else f"got {found(versions.siblings)}"
+    got = (
+        "found no value" if all(version.deleted for version in versions.siblings) else f"got {found(versions.siblings)}"
+    )
     return (
         f"{write} was acknowledged at {moment(written.acked_at)}. Later, {asking.client} read {asking.key} through "
         f"{source} and {got}. {_quorums(asking, written)}"

@@ -107,7 +107,7 @@ class Convergence:
                 # The key is written so often that its replicas never rest, but all earlier content is on every replica.
                 self._differing[key] = Differing(now)
             elif not differing.clocks:
-                differing.clocks = tuple(each.clock for each in copies)
+                differing.clocks = tuple(replica.clock for replica in copies)
                 differing.written = False
             elif now - differing.since > time_to_converge(self.evidence) and key not in self._slow:
                 self._slow[key] = self._tell(key, differing)
@@ -135,7 +135,11 @@ class Convergence:
             return CheckResult(REPLICAS_CONVERGE, "fail", detail, (finding,))
         if self.evidence.calm_since is None:
             return CheckResult(REPLICAS_CONVERGE, "unknown", "the run ended before everything had healed")
-        late = {key: each for key, each in self._differing.items() if self.evidence.world.now - each.since >= JUST_NOW}
+        late = {
+            key: divergence
+            for key, divergence in self._differing.items()
+            if self.evidence.world.now - divergence.since >= JUST_NOW
+        }
         if late:
             key, differing = next(iter(late.items()))
             if waits_for_an_operator(self.evidence.settings) and not self._has_hints(key):
@@ -156,21 +160,21 @@ NOTHING = Versions()
 
 
 def _equal(copies: tuple[Versions, ...], settings: RingSettings) -> bool:
-    return all(each is copies[0] or is_same(each, copies[0], settings) for each in copies[1:])
+    return all(replica is copies[0] or is_same(replica, copies[0], settings) for replica in copies[1:])
 
 
 def _all_have(copies: tuple[Versions, ...], clocks: tuple[VectorClock, ...]) -> bool:
-    return all(within(clock, each.clock) for each in copies for clock in clocks)
+    return all(within(clock, replica.clock) for replica in copies for clock in clocks)
 
 
 def _siblings(copies: Iterable[Versions]) -> Iterator[Version]:
-    return (version for each in copies for version in each.siblings)
+    return (version for replica in copies for version in replica.siblings)
 
 
 def _shown(held: Versions | None) -> str:
     if held is None:
         return "has nothing"
-    dots = sum(each.last - each.first + 1 for each in held.clock.intervals)
+    dots = sum(interval.last - interval.first + 1 for interval in held.clock.intervals)
     return f"has {found(held.siblings)} ({counted(dots, 'write')} seen)"
 
 

@@ -25,13 +25,13 @@ class Revivals:
 
     def held(self, turn: Turn, key: str, before: Versions | None, held: Versions) -> None:
         """A node stores this copy."""
-        for each in held.siblings:
-            if before is not None and knows(before.clock, each.dot):
+        for version in held.siblings:
+            if before is not None and knows(before.clock, version.dot):
                 continue
             for by in self.evidence.ledger.frontier.get(key, ()):
-                came_back = each.dot != by.dot and knows(by.clock, each.dot)
-                if came_back and (key, each.dot) not in self._how and self.is_forgotten(by):
-                    self._how[key, each.dot] = self._from_where(turn, key, each.dot)
+                came_back = version.dot != by.dot and knows(by.clock, version.dot)
+                if came_back and (key, version.dot) not in self._how and self.is_forgotten(by):
+                    self._how[key, version.dot] = self._from_where(turn, key, version.dot)
 
     def is_forgotten(self, by: Written) -> bool:
         """Whether a home node has collected the tombstone, or no node has it any more."""
@@ -71,4 +71,4 @@ class Revivals:
 
 
 def _has(held: Versions, dot: Dot) -> bool:
-    return any(each.dot == dot for each in held.siblings)
+    return any(version.dot == dot for version in held.siblings)

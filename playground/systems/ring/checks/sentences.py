@@ -49,7 +49,7 @@ def as_hint(cell: str) -> str:
 
 def found(siblings: Iterable[Version]) -> str:
     """The result of a read: `"a" | "b"`, or `nothing`."""
-    return " | ".join(value(each.value) for each in siblings if not each.deleted) or "nothing"
+    return " | ".join(value(version.value) for version in siblings if not version.deleted) or "nothing"
 
 
 def values(written: Version) -> tuple[str, ...]:
@@ -64,7 +64,7 @@ def table(ring: Ring) -> str:
 
 
 def _members(members: tuple[Member, ...]) -> str:
-    return " ".join(each.name if each.weight == 1 else f"{each.name}×{each.weight:g}" for each in members)
+    return " ".join(member.name if member.weight == 1 else f"{member.name}×{member.weight:g}" for member in members)
 
 
 def more(count: int) -> str:

@@ -60,7 +60,7 @@ class Tables:
     @property
     def is_moving(self) -> bool:
         """Whether ranges move. A power loss may have taken `newest` from the only node that had it."""
-        return bool(max(self._believed.values(), key=lambda each: each.epoch).coming)
+        return bool(max(self._believed.values(), key=lambda ring: ring.epoch).coming)
 
     def homes(self, key: str) -> tuple[str, ...]:
         """The home nodes of the key according to the newest table; empty while none is known."""
@@ -93,8 +93,8 @@ class Tables:
             return CheckResult(ONE_OWNER, "unknown", "no table of the ring was seen")
         epochs = len(self._first)
         newest = f", up to {self.newest.epoch}" if self.newest.epoch != epochs else ""
-        each = " each" if epochs > 1 else ""
-        return CheckResult(ONE_OWNER, "pass", f"{counted(epochs, 'epoch')}{newest}, one ownership table{each}")
+        per_epoch = " each" if epochs > 1 else ""
+        return CheckResult(ONE_OWNER, "pass", f"{counted(epochs, 'epoch')}{newest}, one ownership table{per_epoch}")
 
 
 def _same(one: Ring, other: Ring) -> bool:

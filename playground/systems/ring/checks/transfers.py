@@ -65,10 +65,10 @@ class Transfers(Part):
         before = self._takers[state.name].moving
         moving = state.moving
         self._takers[state.name] = Taker(moving, [False] * len(moving.units) if moving else [])
-        for each in before.unheard if before else ():
-            owns = state.name in owners_at(state.hash_ring, each.span.last, state.settings.n)
-            if owns and each.owner in state.everyone and each not in state.unheard:
-                self.broken(state.name, f"forgets that it lacks the writes of the former owner {each.owner}", SOURCE)
+        for source in before.unheard if before else ():
+            owns = state.name in owners_at(state.hash_ring, source.span.last, state.settings.n)
+            if owns and source.owner in state.everyone and source not in state.unheard:
+                self.broken(state.name, f"forgets that it lacks the writes of the former owner {source.owner}", SOURCE)
 
     # ------------------------------------------------------------ exchanges
 
@@ -91,7 +91,7 @@ class Transfers(Part):
         own = state.storage.keys
         for key, theirs in offer.keys.items():
             if (ours := own.get(key)) is not theirs and ours != theirs and _is_exchanged(state, offer, key):
-                is_gone = any(copies.has_erased(offer.peer, KEY + key, each) for each in theirs.siblings)
+                is_gone = any(copies.has_erased(offer.peer, KEY + key, version) for version in theirs.siblings)
                 if not is_gone and not copies.has_had(turn.node, KEY + key, theirs):
                     self.broken(turn.node, f"ends an exchange without {offer.peer}'s versions of {key}", "Dynamo 4.7")
 
@@ -100,7 +100,7 @@ class Transfers(Part):
     def offers(self, turn: Turn, state: State, question: FetchKeys) -> None:
         if question.exchange == EXCHANGE:
             parcels = state.handover.parcels
-            self._takers[turn.node].parcels.update((home, each.number) for home, each in parcels.items())
+            self._takers[turn.node].parcels.update((home, parcel.number) for home, parcel in parcels.items())
 
     def confirms(self, turn: Turn, state: State, answer: KeysFetched) -> None:
         """The homes mostly have the strays already, which hides a parcel that was taken for confirmed."""
@@ -130,13 +130,13 @@ class Transfers(Part):
         new = [place for place, held in enumerate(moving.held) if held and not taker.held[place]]
         taker.held = [*moving.held]
         for unit in (moving.units[place] for place in new if not self.amnesia.happened):
-            unasked = [each for each in unit.owners if (each, unit.span) not in taker.fetched]
+            unasked = [owner for owner in unit.owners if (owner, unit.span) not in taker.fetched]
             if unit.loser and unit.loser not in unasked:
                 continue
-            staying = [each for each in unasked if each != unit.loser]
-            are_skipped = bool(staying) and all(each in state.ring.skipped for each in staying)
+            staying = [owner for owner in unasked if owner != unit.loser]
+            are_skipped = bool(staying) and all(owner in state.ring.skipped for owner in staying)
             are_too_many = len(unasked) >= min(max(2, state.settings.w), len(unit.owners)) and not are_skipped
-            is_awaited = any((each.owner, each.span) == (unit.loser, unit.span) for each in moving.unheard)
+            is_awaited = any((source.owner, source.span) == (unit.loser, unit.span) for source in moving.unheard)
             if are_too_many or (unit.loser and not is_awaited):
                 self.broken(state.name, f"takes over a range without the writes of {names(unasked)}", SOURCE)
 
@@ -148,9 +148,9 @@ class Transfers(Part):
             return
         fetched = self._takers[state.name].fetched
         left = set(state.unheard)
-        for each in before:
-            if each not in left and each.owner in state.everyone and (each.owner, each.span) not in fetched:
-                self.broken(state.name, f"forgets that it lacks the writes of the former owner {each.owner}", SOURCE)
+        for source in before:
+            if source not in left and source.owner in state.everyone and (source.owner, source.span) not in fetched:
+                self.broken(state.name, f"forgets that it lacks the writes of the former owner {source.owner}", SOURCE)
 
 
 def _exchange_of(turn: Turn) -> int:

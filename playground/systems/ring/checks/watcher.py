@@ -20,8 +20,8 @@ class RingWatcher:
 
     def __init__(self, world: World, service: str) -> None:
         machines = {name: world.machine(name, service) for name in world.names}
-        servers = [each for each in machines.values() if isinstance(each, RingMachine)]
-        clients = tuple(name for name, each in machines.items() if isinstance(each, RingClient | Workload))
+        servers = [machine for machine in machines.values() if isinstance(machine, RingMachine)]
+        clients = tuple(name for name, machine in machines.items() if isinstance(machine, RingClient | Workload))
         self._checker = RingChecker(world, service, servers[0].state.settings, clients, live=True) if servers else None
         self.rules = 3 if self._checker else 0
         self.harm = self._checker.evidence.harm if self._checker else Harm()
@@ -33,7 +33,7 @@ class RingWatcher:
             return ()
         checker = self._checker
         results = (checker.evidence.tables.result(), checker.durable.result(), checker.quorums.result())
-        return tuple(f"{each.name}: {each.detail}" for each in results if each.verdict == "fail")
+        return tuple(f"{result.name}: {result.detail}" for result in results if result.verdict == "fail")
 
     def observe(self, observation: Observation) -> None:
         if self._checker is not None:

@@ -50,7 +50,7 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
         found += [_overwrite_strays_under_way] * 5
     if settings.tombstone_grace <= SHORT_GRACE and injector.permits("hold"):
         found += [_keep_a_copy_beyond_the_grace_time] * 16
-    return [partial(each, ring) for each in found]
+    return [partial(race, ring) for race in found]
 
 
 def _propose_after_a_hidden_choice(ring: RingStage) -> Lines:
@@ -61,7 +61,7 @@ def _propose_after_a_hidden_choice(ring: RingStage) -> Lines:
         return
     table = ring.table()
     member = picker.any(table.members)
-    weights = [each for each in WEIGHTS if each != member.weight]
+    weights = [weight for weight in WEIGHTS if weight != member.weight]
 
     def informed() -> tuple[str, ...]:
         return tuple(name for name, state in ring.states().items() if state.ring.epoch > table.epoch)
@@ -90,7 +90,7 @@ def _remove_the_targets_of_hints(ring: RingStage) -> Lines:
     if not (key := ring.new_key(lambda key: {*ring.first(w, key)} == {*leavers})):
         return
     others = ring.others(*leavers)
-    coordinator = ring.picker.any([each for each in ring.table().names if each not in leavers] or others)
+    coordinator = ring.picker.any([node for node in ring.table().names if node not in leavers] or others)
     yield from injector.cut("writes", others, leavers, message="Store")
     yield from injector.cut("retries", (ring.client,), ring.others(coordinator), message="WriteRequest")
     # With N = W no further owner gets a copy or a hint.
@@ -148,11 +148,13 @@ def _overwrite_strays_under_way(ring: RingStage) -> Lines:
     key = ring.new_key()
     homes = ring.first(n, key)
     keepers = ring.first(n + w, key)[n:]
-    coordinator = tuple(each for each in picker.shuffled(homes) if each not in picker.liars)[:1]
+    coordinator = tuple(owner for owner in picker.shuffled(homes) if owner not in picker.liars)[:1]
 
     def senders() -> set[str]:
-        parcels = ((name, each) for name, state in ring.states().items() for each in state.handover.parcels.values())
-        return {name for name, each in parcels if key in each.sent}
+        parcels = (
+            (name, parcel) for name, state in ring.states().items() for parcel in state.handover.parcels.values()
+        )
+        return {name for name, parcel in parcels if key in parcel.sent}
 
     yield from injector.hold("confirmations", homes, keepers, "KeysFetched")
     if not coordinator or not (yield from ring.write(key, reach=Reach(n=n + w, w=n + w))):

@@ -52,21 +52,21 @@ class RingStage:
         return lookup.table(self.picker.session.world, self.service) or Ring(0, ())
 
     def others(self, *nodes: str) -> Names:
-        return tuple(each for each in self.picker.present() if each not in nodes)
+        return tuple(server for server in self.picker.present() if server not in nodes)
 
     def newcomers(self) -> Names:
         """The nodes that random faults may add, whether or not they exist yet."""
-        return tuple(each for each in self.picker.servers if each not in self.picker.session.spec.nodes)
+        return tuple(server for server in self.picker.servers if server not in self.picker.session.spec.nodes)
 
     def outsiders(self) -> Names:
         """The newcomers that are not members."""
-        return tuple(each for each in self.newcomers() if each not in self.table().everyone)
+        return tuple(server for server in self.newcomers() if server not in self.table().everyone)
 
     def is_steady(self) -> bool:
         """Whether no ranges move, and every member is up and has the newest table."""
         ring = self.table()
         states = self.states()
-        is_known = all(each in states and states[each].ring.epoch == ring.epoch for each in ring.names)
+        is_known = all(node in states and states[node].ring.epoch == ring.epoch for node in ring.names)
         return is_known and bool(ring.members) and not ring.coming
 
     def add(self, nodes: Names) -> Outcome:
@@ -85,7 +85,7 @@ class RingStage:
 
     def _change(self, request: Record, node: str, joins: bool) -> Lines:
         def is_agreed() -> bool:
-            return any(each.name == node for each in self.table().goal) == joins
+            return any(member.name == node for member in self.table().goal) == joins
 
         if not is_agreed():
             yield from self.ask(request)
@@ -103,14 +103,14 @@ class RingStage:
 
     def has_no_strays(self) -> bool:
         """Whether every key is only on its homes."""
-        return self.is_steady() and not any(each.ownership.strays for each in self.states().values())
+        return self.is_steady() and not any(state.ownership.strays for state in self.states().values())
 
     def has_no_hints(self, key: str) -> bool:
-        return not any(each.hints.keeps(key) for each in self.states().values())
+        return not any(state.hints.keeps(key) for state in self.states().values())
 
     def new_key(self, fits: Callable[[str], bool] = bool) -> str:
         """A key that no workload overwrites; empty if none fits."""
-        return next(filter(fits, (f"race-{self.injector.now}-{each}" for each in range(CANDIDATES))), "")
+        return next(filter(fits, (f"race-{self.injector.now}-{number}" for number in range(CANDIDATES))), "")
 
     def first(self, count: int, key: str, members: Iterable[Member] = ()) -> Names:
         """The first nodes of the key's preference list, among these members or the present ones."""
@@ -125,7 +125,7 @@ class RingStage:
         """A client asks the members in turn. So it reads a key that nobody writes until one of `through` is next."""
         injector = self.injector
         members = self.table().everyone
-        before = [members[place - 1] for place, each in enumerate(members) if each in through]
+        before = [members[place - 1] for place, member in enumerate(members) if member in through]
         for _ in members if before else ():
             yield from injector.do(Ask(kv.Get("race"), self.client, self.service))
             yield from injector.wait(MOMENT)

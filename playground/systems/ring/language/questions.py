@@ -77,7 +77,7 @@ def _member(inquiry: Inquiry, node: str) -> bool | None:
 def _weight(inquiry: Inquiry, node: str) -> float | None:
     ring = table(inquiry.world, _ring(inquiry))
     members = ring.members if ring is not None else ()
-    return next((each.weight for each in members if each.name == inquiry.node(node)), None)
+    return next((member.weight for member in members if member.name == inquiry.node(node)), None)
 
 
 def _alive(inquiry: Inquiry, node: str, by: str) -> bool | None:

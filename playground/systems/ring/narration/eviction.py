@@ -60,9 +60,11 @@ class HeldBack(NamedTuple):
 
 def eviction_of(world: World, service: str, ring: Ring, side: Sequence[State]) -> Countdown | HeldBack | None:
     """What the members on this side do about the others; None until one of them takes exactly those for dead."""
-    away = {*ring.everyone} - {each.name for each in side}
+    away = {*ring.everyone} - {server.name for server in side}
     nodes = tuple(member.name for member in ring.goal if member.name in away)
-    watchers = [each for each in side if each.ring == ring and away == {*each.membership.dead} & {*ring.everyone}]
+    watchers = [
+        server for server in side if server.ring == ring and away == {*server.membership.dead} & {*ring.everyone}
+    ]
     if not nodes or not watchers:
         return None
     countdowns = []
@@ -72,7 +74,7 @@ def eviction_of(world: World, service: str, ring: Ring, side: Sequence[State]) -
             left = max(0, timer.due - world.now) if timer else state.settings.remove_dead_after
             countdowns.append(Countdown(plan.change.node, 0 if plan.poll else left))
     if countdowns:
-        return min(countdowns, key=lambda each: each.left)
+        return min(countdowns, key=lambda countdown: countdown.left)
     settings = watchers[0].settings
     reason = obstacle(ring, nodes[0], away, settings)
     return HeldBack(nodes, reason, settings.n) if reason else None

@@ -26,7 +26,7 @@ class Beats(NamedTuple):
     @property
     def subject(self) -> tuple[str, str]:
         """The node that the change is about, and `joins` or `leaves`; both empty for any other change."""
-        nodes = [each.name for each in {*self.old.members} ^ {*self.new.members}]  # A new weight counts twice.
+        nodes = [member.name for member in {*self.old.members} ^ {*self.new.members}]  # A new weight counts twice.
         return (nodes[0], "joins" if nodes[0] in self.new.nodes else "leaves") if len(nodes) == 1 else ("", "")
 
     def tokens(self) -> str:

@@ -120,9 +120,9 @@ def _vote(answer: ring.Promise | ring.Accepted) -> str:
 
 def _gossip(news: tuple[ring.Status, ...]) -> str:
     """The worst news, as a further sentence. That a node is alive is left out, as most news says only that."""
-    if dead := sorted({each.node for each in news if each.status == "dead"}):
+    if dead := sorted({update.node for update in news if update.status == "dead"}):
         return f" I take {few(dead, 'node')} for dead."
-    suspected = sorted({each.node for each in news if each.status == "suspected"})
+    suspected = sorted({update.node for update in news if update.status == "suspected"})
     return f" I suspect {few(suspected, 'node')}." if suspected else ""
 
 

@@ -38,7 +38,7 @@ class RingKey(KeyObserver):
 
     def found(self, outcome: Record) -> str:
         assert isinstance(outcome, Found), "A successful read of the ring has found values."
-        return " and ".join(value_words(plain(each)) for each in outcome.values or (None,))
+        return " and ".join(value_words(plain(value)) for value in outcome.values or (None,))
 
     def take_send(self, turn: Turn, send: Send) -> None:
         super().take_send(turn, send)
@@ -48,9 +48,13 @@ class RingKey(KeyObserver):
     def quorum(self, turn: Turn, send: Send) -> tuple[str, ...]:
         """The coordinator names them in the note that follows its response."""
         if isinstance(send.message, RingResponse) and send.message.status == "ok":
-            for each in turn.effects[turn.effects.index(send) :]:
-                if isinstance(each, Note) and each.words is not None and each.rule in (rules.READ.id, rules.WRITE.id):
-                    return tuple(each.words.values["owners"])
+            for effect in turn.effects[turn.effects.index(send) :]:
+                if (
+                    isinstance(effect, Note)
+                    and effect.words is not None
+                    and effect.rule in (rules.READ.id, rules.WRITE.id)
+                ):
+                    return tuple(effect.words.values["owners"])
         return ()
 
     def holdings(self, server: str) -> list[Fact]:
@@ -65,7 +69,9 @@ class RingKey(KeyObserver):
             state = newest(self.world, self.spec.name)
             facts.append(Fact("no value" if state is None or server in state.homes(self.key) else "not a replica"))
         for hint in self._hints(server):
-            facts += [Fact(f"{_value(each)} for {hint.target}", "waiting", True) for each in hint.versions.siblings]
+            facts += [
+                Fact(f"{_value(version)} for {hint.target}", "waiting", True) for version in hint.versions.siblings
+            ]
         return [*facts, *self._dropped(held)]
 
     def _held(self, server: str) -> Versions:
@@ -73,13 +79,13 @@ class RingKey(KeyObserver):
 
     def _hints(self, server: str) -> list[Hint]:
         values = (cell.value for cell in self.world.node(server).disk.saved(self.spec.name).cells)
-        return [each for each in values if isinstance(each, Hint) and each.key == self.key]
+        return [value for value in values if isinstance(value, Hint) and value.key == self.key]
 
     def _all_versions(self) -> Versions:
         together = NOTHING
         for name in self.world.names:
-            for each in (self._held(name), *(hint.versions for hint in self._hints(name))):
-                together = join(together, each, self._last_write_wins)
+            for versions in (self._held(name), *(hint.versions for hint in self._hints(name))):
+                together = join(together, versions, self._last_write_wins)
         return together
 
     def _details(self, version: Version) -> Iterator[str]:
@@ -92,11 +98,11 @@ class RingKey(KeyObserver):
             has_rivals = any(dot.actor != version.dot.actor for dot in self._writes)
             yield f"version {version.dot.counter}" + (f" by {client}" if has_rivals else "")
         if "replaces" in self.extras and not self._last_write_wins:
-            yield from (f"replaces {each}" for each in self._replaced_by(write) or ["nothing"])
+            yield from (f"replaces {value}" for value in self._replaced_by(write) or ["nothing"])
 
     def _replaced_by(self, write: WriteRequest) -> list[str]:
         """The newest values that its client had seen."""
-        seen = [each for dot, (_, each) in self._writes.items() if covers(write.context, dot)]
+        seen = [older_write for dot, (_, older_write) in self._writes.items() if covers(write.context, dot)]
         return [_value(it.version) for it in seen if not any(covers(other.context, it.version.dot) for other in seen)]
 
     def _dropped(self, held: Versions) -> Iterator[Fact]:

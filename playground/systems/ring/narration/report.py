@@ -76,7 +76,7 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
     facts = RingFacts(
         ring.epoch, len(weights), peak(keys), peak(sizes), peak(requests), bytes_taken, _hottest(views), nodes
     )
-    tombstones = sum(len(each.tombstones.since) for each in servers(world, service).values())
+    tombstones = sum(len(server.tombstones.since) for server in servers(world, service).values())
     return Section(service, _lines(facts, tombstones), facts, brief=())
 
 
@@ -106,7 +106,7 @@ def _facts(view: RingView, weights: dict[str, float]) -> NodeFacts:
         view.keys,
         view.bytes,
         view.strays,
-        sum(each.count for each in view.hints),
+        sum(backlog.count for backlog in view.hints),
         view.reads,
         view.writes,
         view.coordinated,
@@ -120,9 +120,9 @@ def _hottest(views: list[RingView]) -> tuple[HotKey, ...]:
     """The keys with the most requests on all replicas together, the hottest first. Only keys that are hot on some node
     are considered."""
     requests: dict[str, int] = {}
-    for each in (hot for view in views for hot in view.hottest):
-        requests[each.key] = requests.get(each.key, 0) + each.requests
-    ranked = sorted(requests.items(), key=lambda each: (-each[1], each[0]))
+    for hot_key in (hot for view in views for hot in view.hottest):
+        requests[hot_key.key] = requests.get(hot_key.key, 0) + hot_key.requests
+    ranked = sorted(requests.items(), key=lambda pair: (-pair[1], pair[0]))
     return tuple(HotKey(key, count) for key, count in ranked[:MOST_KEYS])
 
 
@@ -135,13 +135,13 @@ def peak(loads: list[int]) -> float:
 def _lines(facts: RingFacts, tombstones: int) -> tuple[str, ...]:
     nodes = facts.nodes
     deleted = f", and {counted(tombstones, 'tombstone')}" if tombstones else ""
-    hottest = ", ".join(f"{each.key} ({each.requests:,})" for each in facts.hottest)
+    hottest = ", ".join(f"{hot_key.key} ({hot_key.requests:,})" for hot_key in facts.hottest)
     return (
         f"{counted(facts.members, 'member')} in epoch {facts.epoch}{deleted}; hottest keys: {hottest or 'none'}",
         f"{write_bytes(facts.bytes_taken)} moved to new owners, "
-        f"{counted(sum(each.repaired for each in nodes), 'key')} repaired by anti-entropy and "
-        f"{sum(each.read_repairs for each in nodes)} by read repair, "
-        f"{counted(sum(each.hints for each in nodes), 'hint')} left",
+        f"{counted(sum(node.repaired for node in nodes), 'key')} repaired by anti-entropy and "
+        f"{sum(node.read_repairs for node in nodes)} by read repair, "
+        f"{counted(sum(node.hints for node in nodes), 'hint')} left",
     )
 
 
@@ -191,7 +191,7 @@ def _places(world: World, service: str, nodes: Iterable[str]) -> dict[str, tuple
     for name in nodes:
         for key, versions in store_of(world, service, name).keys.items():
             if siblings := alive(versions):
-                sizes[key] = max(sizes.get(key, 0), sum(size_of(each.value) for each in siblings))
+                sizes[key] = max(sizes.get(key, 0), sum(size_of(version.value) for version in siblings))
                 holding.setdefault(key, []).append(name)
     return {key: (sizes[key], tuple(names)) for key, names in holding.items()}
 

@@ -36,12 +36,12 @@ from playground.systems.ring.workload import unpadded
 
 def values_of(versions: Versions) -> str:
     """`5`, `5 and 6`, `nothing`."""
-    return listed([shown(unpadded(each)) for each in live_values(versions)]) or "nothing"
+    return listed([shown(unpadded(value)) for value in live_values(versions)]) or "nothing"
 
 
 def content_of(versions: Versions) -> str:
     """As `values_of`, for what a node has. A client is not told of a tombstone."""
-    found = ["a tombstone" if each.deleted else shown(unpadded(each.value)) for each in versions.siblings]
+    found = ["a tombstone" if version.deleted else shown(unpadded(version.value)) for version in versions.siblings]
     return listed(found) or "nothing"
 
 
@@ -102,11 +102,13 @@ class RingTracer(Tracer):
     def _look_for_operation(self, node: str) -> None:
         """A coordinator begins a new operation for each try, and whenever the ring changes."""
         state = self._state(node)
-        operation = next((each for each in state.operations.values() if each.request == self._request), None)
+        operation = next(
+            (candidate for candidate in state.operations.values() if candidate.request == self._request), None
+        )
         if operation is None:
             return
         if rounds := self._asked.get((node, operation.number)):
-            if more := tuple(name for name in operation.asked if not any(name in each for each in rounds)):
+            if more := tuple(name for name in operation.asked if not any(name in targets for targets in rounds)):
                 rounds.append(more)
                 others = [name for name in more if name != node]
                 addressees = ["itself", *others] if node in more else others
@@ -134,9 +136,9 @@ class RingTracer(Tracer):
     def _return_to_earlier(self, turn: Turn) -> None:
         """The story goes on with whichever coordinator acts, so that it never counts the answers to another one."""
         message = turn.event.message if type(turn.event) is Received else None
-        own = [each for each in self._earlier if each[0] == turn.node][-1:]
+        own = [attempt for attempt in self._earlier if attempt[0] == turn.node][-1:]
         is_reply = isinstance(message, Stored | Fetched) and own == [(turn.node, message.operation)]
-        if own and (is_reply or any(self._is_response(each) for _, each in sends(turn, RingResponse))):
+        if own and (is_reply or any(self._is_response(response) for _, response in sends(turn, RingResponse))):
             self._operation = own[0]
             self._heard = self._earlier[own[0]]
 
@@ -157,7 +159,7 @@ class RingTracer(Tracer):
         if state.settings.placement == "modulo":
             bucket = ring.range_of(self.position)
             hashed = f"{node} hashes {key} into bucket {bucket} of {len(ring.bounds)}."
-            rule = f" modulo {len(ring.nodes)} nodes" if all(each.weight == 1 for each in ring.members) else ""
+            rule = f" modulo {len(ring.nodes)} nodes" if all(member.weight == 1 for member in ring.members) else ""
             walked = f"Bucket {bucket}{rule} leads to {copies}."
         else:
             hashed = f"{node} hashes {key} to a point {self.position / TOP:.0%} of the way round the ring."
@@ -202,7 +204,7 @@ class RingTracer(Tracer):
         return f" That is {len(self._heard)} of {'W' if self.is_write else 'R'}={self._wanted}."
 
     def _without(self) -> str:
-        silent = [each for each in self._asked.get(self._operation, [()])[-1] if each not in self._heard]
+        silent = [replica for replica in self._asked.get(self._operation, [()])[-1] if replica not in self._heard]
         return f" without waiting for {listed(silent)}" if silent else ""
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
@@ -336,16 +338,16 @@ class WriteTracer(RingTracer):
         coordinated = (it for name in self.trail.running(RingMachine) for it in self._state(name).operations.values())
         if any(map(self._keeps, (*self._holders, *self._hints))) or self._request in [it.request for it in coordinated]:
             return ""
-        sent = (each.message for _, each in self.trail.world.in_flight() if isinstance(each.message, Store))
-        return "" if any(each.key == self.key and self._is_in(each.versions) for each in sent) else "no node has it"
+        sent = (packet.message for _, packet in self.trail.world.in_flight() if isinstance(packet.message, Store))
+        return "" if any(store.key == self.key and self._is_in(store.versions) for store in sent) else "no node has it"
 
     def _keeps(self, node: str) -> bool:
         """Whether a node that had the write or a hint still does. A disk can lose it while its node takes no turns."""
         if self.trail.machine(node):
             return True
         cells = self.trail.world.node(node).disk.saved(self.trail.service).cells
-        own = (getattr(each.value, "versions", each.value) for each in cells if each.name.endswith(f"/{self.key}"))
-        return any(isinstance(each, Versions) and self._is_in(each) for each in own)
+        own = (getattr(cell.value, "versions", cell.value) for cell in cells if cell.name.endswith(f"/{self.key}"))
+        return any(isinstance(value, Versions) and self._is_in(value) for value in own)
 
     def holders(self) -> tuple[str, ...]:
         return tuple(name for name in self._holders if self._keeps(name) and not self.trail.is_refused(name))
@@ -412,7 +414,7 @@ class ReadTracer(RingTracer):
             self.trail.tell_once(text, text, turn.node, tone="waiting")
         if reply is not None and isinstance(reply[1], Fetched) and reply[0] not in self._heard:
             self._heard[reply[0]] = None
-            if self._is_waiting() or any(self._is_response(each) for _, each in sends(turn, RingResponse)):
+            if self._is_waiting() or any(self._is_response(response) for _, response in sends(turn, RingResponse)):
                 text = f"{reply[0]} has {content_of(reply[1].versions)}.{self._count()}"
                 self.trail.tell(text, reply[0], turn.node)
         elif reply is not None and isinstance(reply[1], Stored):
@@ -452,7 +454,7 @@ class ReadTracer(RingTracer):
     def success(self, outcome: Record) -> tuple[str, str]:
         values = outcome.values if isinstance(outcome, Found) else ()
         siblings = "These writes were concurrent, so the client must choose." if len(values) > 1 else ""
-        return listed([shown(unpadded(each)) for each in values]) or "nothing", siblings
+        return listed([shown(unpadded(value)) for value in values]) or "nothing", siblings
 
     def remarks(self) -> Sequence[Remark]:
         running = [name for name in self.replicas if self.trail.machine(name)]

@@ -41,9 +41,9 @@ def _ahead(start: Point, end: Point) -> int:
     return (end.position - start.position) % POSITIONS
 
 
-def _tokens(draws: Draws, nodes: Sequence[str], each: int) -> list[Point]:
+def _tokens(draws: Draws, nodes: Sequence[str], tokens_per_node: int) -> list[Point]:
     """So many tokens for each node, at random positions."""
-    owners = draws.shuffled([*nodes] * each)
+    owners = draws.shuffled([*nodes] * tokens_per_node)
     slack = POSITIONS - TOKEN_GAP * len(owners)
     shifts = sorted(draws.between(0, slack) for _ in owners)
     start = draws.between(0, POSITIONS - 1)

@@ -60,7 +60,7 @@ def _pitfall_of(n: int, r: int, w: int, reached: int, is_sloppy: bool) -> str:
 def _stale_read(draws: Draws, pitfall: str) -> Case | None:
     r = draws.between(1, 3)  # It is drawn first, so that it says nothing about the answer.
     possible = product(range(3, 6), [r], range(1, 6), range(1, 6), (False, True))
-    fitting = [each for each in possible if _pitfall_of(*each) == pitfall]
+    fitting = [scenario for scenario in possible if _pitfall_of(*scenario) == pitfall]
     if not fitting:
         return None
     n, _, w, reached, is_sloppy = draws.any(fitting)

@@ -43,7 +43,7 @@ def read_reach(flags: Flags, verb: str, known: str) -> values.Reach:
         letter = flag.removeprefix("--")
         if letter not in known:
             raise GrammarError(
-                flag, f"{verb} does not accept {flag}; valid flags: {' and '.join(f'--{each}' for each in known)}"
+                flag, f"{verb} does not accept {flag}; valid flags: {' and '.join(f'--{option}' for option in known)}"
             )
         if letter in found:
             raise GrammarError(flag, f"{flag} is specified twice")

@@ -55,7 +55,7 @@ class Evidence:
         if isinstance(machine, SynodMachine):
             self._pending[name] = [machine.acceptor.state]
             view = machine.view()
-            if view.chosen is not None and all(each.value != view.chosen for each in self.choices):
+            if view.chosen is not None and all(choice.value != view.chosen for choice in self.choices):
                 self.choices.append(Choice(view.chosen_in, view.chosen, self._world.now, view.acceptors))
             for value in filter(None, (view.accepted_value, view.proposing, view.wanted, view.chosen)):
                 self.proposed[value] = None
@@ -79,9 +79,9 @@ class Evidence:
         disk = self._world.node(name).disk
         durable = disk.durable.cells.get((self._service, CELL))
         lied = (write for owner, write in disk.lied_about() if owner == self._service)
-        for each in (durable, *(write.value for write in lied if isinstance(write, Save))):
-            if isinstance(each, AcceptorState):
-                yield each
+        for record in (durable, *(write.value for write in lied if isinstance(write, Save))):
+            if isinstance(record, AcceptorState):
+                yield record
 
     def take(self, turn: Turn) -> None:
         """Take the evidence in this turn. What it saves counts only later."""

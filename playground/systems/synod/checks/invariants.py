@@ -76,8 +76,8 @@ class SynodInvariants(ProtocolInvariants[SynodMachine]):
         accept = next(sent(turn, Accept), None)
         if accept is None:
             return
-        promises = [each for each in state.proposer.promises.values() if each.ballot == accept.ballot]
+        promises = [reply for reply in state.proposer.promises.values() if reply.ballot == accept.ballot]
         if len(promises) < state.quorums.phase_1:
             self.broken(turn.node, f"proposes in {accept.ballot} without the promises of a quorum", f"{PAPER} 2.2")
-        elif (reported := max(promises, key=lambda each: each.accepted).value) not in (None, accept.value):
+        elif (reported := max(promises, key=lambda reply: reply.accepted).value) not in (None, accept.value):
             self.broken(turn.node, f"proposes {accept.value}, though {reported} is reported", f"{PAPER}, P2c")

@@ -84,7 +84,9 @@ def proposals(
     return Model(
         title=f"Paxos with three acceptors: {title}",
         machines={name: partial(SynodMachine, name, ACCEPTORS, settings) for name in ACCEPTORS},
-        requests=tuple(Envelope(each, asked[each], ProposeRequest(f"{each}.1", 1, VALUES[each])) for each in asked),
+        requests=tuple(
+            Envelope(client, asked[client], ProposeRequest(f"{client}.1", 1, VALUES[client])) for client in asked
+        ),
         spec=partial(Spec, ACCEPTORS, tuple(asked), (synod,)),
         commands=tuple(f"propose {VALUES[client]} at {node} on {client}" for client, node in asked.items()),
         violation=broken_safety,

@@ -55,7 +55,7 @@ COLLECTION = Collection(
             source="Paxos Made Simple 2.2, P2c",
             rule=rules.P2C,
             target=f"{AGENTS}:Proposer.adopted",
-            old="max(reported, key=lambda each: each.accepted, default=None)",
+            old="max(reported, key=lambda promise: promise.accepted, default=None)",
             new="next(iter(reported), None)",
             checks=("agreement", "chosen-is-durable"),
         ),

@@ -97,7 +97,8 @@ class SynodRules:
                     self.findings.add(KEPT, sentence, (turn.node,))
             case Received(_, Prepare(ballot) | Accept(ballot)) if ballot < promised:
                 if any(
-                    isinstance(each, Send) and isinstance(each.message, Promise | Accepted) for each in turn.effects
+                    isinstance(effect, Send) and isinstance(effect.message, Promise | Accepted)
+                    for effect in turn.effects
                 ):
                     what = "accepts" if isinstance(turn.event.message, Accept) else "promises"
                     sentence = f"{turn.node} {what} {ballot}, having promised {promised}"
@@ -164,7 +165,7 @@ class SynodRules:
 
     def _holds(self, name: str, choice: Choice) -> bool:
         return any(
-            each.accepted >= choice.ballot and each.value == choice.value for each in self.evidence.on_disk(name)
+            state.accepted >= choice.ballot and state.value == choice.value for state in self.evidence.on_disk(name)
         )
 
     # ------------------------------------------------------------ who learns it
@@ -200,7 +201,7 @@ class SynodRules:
             self._told(value, f"{client} was told {value} {self._when()}", client)
 
     def _told(self, value: str, words: str, node: str) -> None:
-        if all(each.value != value for each in self.evidence.choices):
+        if all(choice.value != value for choice in self.evidence.choices):
             self.findings.add(LEARNED, f"{words}, but no quorum had accepted it", (node,))
         self._hear(value, words, (node,))
 

@@ -79,7 +79,7 @@ class Server:
 
     def __init__(self, name: str) -> None:
         self.name = name
-        self.peers = [each for each in SERVERS if each != name]
+        self.peers = [server for server in SERVERS if server != name]
         self.ballot: Ballot = (0, "0")
         self.proposal: Proposal | None = None
         self.prepares: dict[str, Vote | None] = {}
@@ -123,7 +123,7 @@ class Server:
         return []
 
     def propose(self) -> list[Effect]:
-        newest = max((each for each in self.prepares.values() if each is not None), default=None)
+        newest = max((vote for vote in self.prepares.values() if vote is not None), default=None)
         self.proposal = newest.proposal if newest is not None else self.proposal
         assert self.proposal is not None
         self.accepted = Vote(self.ballot, self.proposal)
@@ -137,7 +137,7 @@ class Server:
         return [*self.broadcast(Decided(self.ballot, self.proposal)), told]
 
     def broadcast(self, message: Record) -> list[Effect]:
-        return [Send(each, message) for each in self.peers]
+        return [Send(peer, message) for peer in self.peers]
 
     def view(self) -> Record:
         return Accepted(self.ballot)
@@ -189,7 +189,9 @@ def sent(history: History, envelope: Envelope) -> History:
     if not isinstance(envelope.message, Put | Get):
         return history
     ended = dict(history.ended)
-    before = tuple((name, len(each)) for name, each in sorted(ended.items()) if each and name != envelope.source)
+    before = tuple(
+        (name, len(operations)) for name, operations in sorted(ended.items()) if operations and name != envelope.source
+    )
     asked = f"write {envelope.message.value}" if isinstance(envelope.message, Put) else "read"
     ended.setdefault(envelope.source, ())
     begun = dict(history.begun) | {envelope.source: (before, asked, "")}
@@ -209,7 +211,7 @@ def received(history: History, envelope: Envelope) -> History:
 
 def stale_read(situation: Situation) -> str:
     """One value is decided, so every read returns the same."""
-    read = {result for _, each in situation.history.ended for _, asked, result in each if asked == "read"}
+    read = {result for _, operations in situation.history.ended for _, asked, result in operations if asked == "read"}
     return f"reads returned {' and '.join(sorted(read))}" if len(read) > 1 else ""
 
 

@@ -30,7 +30,7 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
     chosen = [_delay_the_promises, _report_two_values]
     if injector.permits("power-loss"):
         chosen += [_restart_the_proposer] * 2
-    return [partial(each, Decree(stage, service.name)) for each in chosen]
+    return [partial(race, Decree(stage, service.name)) for race in chosen]
 
 
 class Decree:
@@ -43,16 +43,16 @@ class Decree:
     def untouched_acceptors(self) -> Names:
         """The acceptors that run, in a random order. There are none if a ballot has begun."""
         found = views(self.stage.picker.session.world, self._service)
-        if any(max(each.promised, each.ballot) > NO_BALLOT for each in found.values()):
+        if any(max(view.promised, view.ballot) > NO_BALLOT for view in found.values()):
             return ()
-        return self.stage.picker.shuffled(tuple(name for name, each in found.items() if name in each.acceptors))
+        return self.stage.picker.shuffled(tuple(name for name, view in found.items() if name in view.acceptors))
 
     def ask(self, *requests: Propose | Learn) -> Lines:
         """Servers that the scenario's steps have stopped meanwhile are left out."""
         picker = self.stage.picker
-        for each in requests:
-            if each.server in views(picker.session.world, self._service):
-                yield from self.stage.injector.do(Ask(each, picker.any(picker.ordinary_clients), self._service))
+        for request in requests:
+            if request.server in views(picker.session.world, self._service):
+                yield from self.stage.injector.do(Ask(request, picker.any(picker.ordinary_clients), self._service))
 
     def wait_until(self, server: str, holds: Callable[[SynodView], bool]) -> Lines:
         def is_so() -> bool:
@@ -110,8 +110,8 @@ def _delay_the_promises(decree: Decree) -> Lines:
     for kind in ("Accept", "Accepted"):
         yield from injector.cut("news", others, (slow,), message=kind)
     yield from decree.ask(Propose("early", slow))
-    for each in others:
-        yield from decree.wait_until(each, lambda it: it.promised > NO_BALLOT)
+    for acceptor in others:
+        yield from decree.wait_until(acceptor, lambda it: it.promised > NO_BALLOT)
     yield from injector.cut("rival", (slow,), others)
     yield from decree.ask(Propose("late", rival))
     yield from decree.wait_until(rival, lambda it: it.chosen is not None)

@@ -46,13 +46,13 @@ def _ballot(inquiry: Inquiry, subject: str, service: str = "") -> int | None:
     if inquiry.subject(subject) in inquiry.world.names:
         return _round("ballot", inquiry, subject, service)
     found = (_round("ballot", inquiry, name, subject) for name in inquiry.world.names)
-    return max((each for each in found if each is not None), default=None)
+    return max((ballot for ballot in found if ballot is not None), default=None)
 
 
 def _round(field: str, inquiry: Inquiry, node: str, service: str = "") -> int | None:
     """The round of the ballot in this field of the server's view."""
     inquiry.node(node)
-    views = (inquiry.world.view(node, each) for each in inquiry.services(service))
+    views = (inquiry.world.view(node, service_name) for service_name in inquiry.services(service))
     ballots = (getattr(view, field, None) for view in views)
     return next((ballot.round for ballot in ballots if isinstance(ballot, Ballot)), None)
 

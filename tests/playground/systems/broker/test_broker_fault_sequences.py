@@ -45,8 +45,8 @@ def test_a_lost_first_batch_shows_a_leader_that_accepts_any_first_sequence() -> 
 
 
 def test_a_move_to_a_laggard_shows_a_controller_that_waits_only_for_added_replicas() -> None:
-    target, old = "algorithms.broker.controller.partitions:finished", "for each in target):"
-    with planted(Mutation("added", "", "", "", rules.REASSIGN, target, old, "for each in record.adding):", ())):
+    target, old = "algorithms.broker.controller.partitions:finished", "for replica in target):"
+    with planted(Mutation("added", "", "", "", rules.REASSIGN, target, old, "for replica in record.adding):", ())):
         cluster = CheckedBrokers()
         cluster.sequence(FaultSequence.move_to_a_laggard)
     assert "before all the new replicas are in sync" in cluster.failed()["lemmas"]

@@ -53,7 +53,7 @@ class MachineNode:
 
     def __init__(self, kind: Any, modules: Sequence[ModuleType] = ()) -> None:
         self._kind = kind
-        self._modules = {each.__name__: each for each in modules}
+        self._modules = {module.__name__: module for module in modules}
         self._machine: Any = None
         self._requests: dict[int, tuple[str, Body]] = {}
         self._count = 0

@@ -238,8 +238,8 @@ class Program(Guest):
         while not self._end():
             threads = threads_of(self._process.pid)
             now = time.monotonic()
-            asleep = all(each.asleep for each in threads)
-            quiet = QUIET if not threads else NAP if any(each.naps for each in threads) else 0.0
+            asleep = all(thread.asleep for thread in threads)
+            quiet = QUIET if not threads else NAP if any(thread.naps for thread in threads) else 0.0
             if self._exchange(0.0 if asleep and threads != before else GLANCE) or not asleep:
                 moved_at = now
             elif threads == before and now - moved_at >= quiet and not self._has_unread_input():

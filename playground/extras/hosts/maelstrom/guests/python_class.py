@@ -116,7 +116,7 @@ class Code:
         module = self.execute()
         classes = [each for each in vars(module).values() if isinstance(each, type) and each.__module__ == MODULE]
         for method in ("on_message", "handle"):
-            if found := [each for each in classes if hasattr(each, method)]:
+            if found := [candidate for candidate in classes if hasattr(candidate, method)]:
                 return found[-1]
         raise BadInput(f"{self.path} has no subclass of Node, and no class with a method on_message or handle")
 
@@ -150,9 +150,9 @@ class Code:
         frames = [each for each in traceback.extract_tb(error.__traceback__) if self._is_own(each.filename)][-4:]
         lines = dict(enumerate(self.source.split("\n"), 1))
         calls = [
-            f"    line {each.lineno}, in {each.name}: "
-            f"{lines.get(each.lineno or 0, '').strip() if each.filename == self.path else each.line}"
-            for each in frames
+            f"    line {frame.lineno}, in {frame.name}: "
+            f"{lines.get(frame.lineno or 0, '').strip() if frame.filename == self.path else frame.line}"
+            for frame in frames
         ]
         place = f" ({frames[-1].filename}, line {frames[-1].lineno})" if frames else ""
         return "\n".join([f"{_raised(error)}{place}", *calls])

@@ -137,7 +137,7 @@ class PromiseChecker:
         """The servers of which the programs can do without a minority."""
         self._endless = [node for node in self._peers or programs if node not in settings.ends]
         self._timeouts = ClientTimeouts()
-        self.sometimes = {_hope(each): False for each in settings.sometimes}
+        self.sometimes = {_hope(pattern): False for pattern in settings.sometimes}
         """For the report of the run: whether each has been true."""
         self._open = {("", each): 0 for each in settings.eventually}
         """By node and name: since when an `eventually` has been false. Patterns have no node."""
@@ -164,7 +164,7 @@ class PromiseChecker:
 
     def attach(self) -> PromiseChecker:
         """Observe the clients of the other services too, and be the one that `checker_of` finds. Returns itself."""
-        services = (service for each in self._clients for service in self._world.node(each).factories)
+        services = (service for client in self._clients for service in self._world.node(client).factories)
         for service in dict.fromkeys(services):
             if service != self._service:
                 self._world.add_observer(Watch(self.observe_client, service, self._clients))

@@ -69,7 +69,7 @@ class LineReader:
         for kind, pattern in self._of_things if line and not is_traceback else ():
             # A line that names a record twice has still processed it only once.
             matches = (each for each in pattern.finditer(line) if each[0])
-            yield from dict.fromkeys(self._statement(kind, each, level) for each in matches)
+            yield from dict.fromkeys(self._statement(kind, match, level) for match in matches)
         if self._applied and not is_traceback and (match := self._applied.search(line)):
             named = match.re.groupindex
             place = named.get("index", 2 if named.get("value") == 1 else 1)
@@ -97,7 +97,7 @@ class LineReader:
 
 def _about(kind: str, match: re.Match[str]) -> Statement:
     named = match.groupdict()
-    taken = [match.re.groupindex[each] for each in DETAILS if each in named]
+    taken = [match.re.groupindex[detail] for detail in DETAILS if detail in named]
     groups = (each for number, each in enumerate(match.groups(), 1) if number not in taken and each is not None)
     # The two patterns of a lock match different words, so without a group they mean the only lock that there is.
     whole = "" if kind in ("acquired", "released") else match[0]

@@ -337,7 +337,7 @@ class Stream(Endpoint):
         if self.has_keep_alive and self.number and self.is_established and (SOL_SOCKET, SO_KEEPALIVE) in self.options:
             values = (self.options.get(key, default) for key, default in KEEP_ALIVE.items())
             is_on, idle, interval, count = (
-                int.from_bytes(each, sys.byteorder) if isinstance(each, bytes) else int(each) for each in values
+                int.from_bytes(value, sys.byteorder) if isinstance(value, bytes) else int(value) for value in values
             )
             idle = max(1, idle) * 1_000_000
             interval = max(1, interval) * 1_000_000

@@ -53,9 +53,9 @@ REMEDIES = {
 def refuse_process() -> NoReturn:
     """End the run. The remedy is that of the innermost library, unless the program's own code is further in."""
     frames = (frame for frame, _ in traceback.walk_stack(sys._getframe()))
-    packages = (str(each.f_globals.get("__name__")).partition(".")[0] for each in frames)
+    packages = (str(frame.f_globals.get("__name__")).partition(".")[0] for frame in frames)
     passed = ("playground", "billiard", "multiprocessing", "subprocess", "os")
-    caller = next((each for each in packages if each not in passed), "")
+    caller = next((package for package in packages if package not in passed), "")
     refuse(PROCESS, remedy=REMEDIES.get(caller, ""), needs_another_process=True)
 
 

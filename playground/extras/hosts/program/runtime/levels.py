@@ -46,7 +46,7 @@ def is_routine(error: BaseException) -> bool:
 
 def _quotes(line: str, error: BaseException) -> bool:
     """`str(error)` could run the program's code, and so change its run."""
-    messages = (each for each in error.args if type(each) is str and len(each) >= SHORTEST_MESSAGE)
+    messages = (argument for argument in error.args if type(argument) is str and len(argument) >= SHORTEST_MESSAGE)
     return any(text in line for text in (type(error).__name__, *messages))
 
 

@@ -58,7 +58,7 @@ def _readlink(path: Any, *, dir_fd: int | None = None) -> Any:
 
 def _listdir(path: Any = None) -> list[Any]:
     names = TREE.entries(located("." if path is None else path))
-    return [os.fsencode(each) for each in names] if isinstance(path, bytes) else names
+    return [os.fsencode(name) for name in names] if isinstance(path, bytes) else names
 
 
 class Entry:

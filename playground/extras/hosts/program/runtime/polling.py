@@ -56,13 +56,13 @@ def _events(number: int) -> int:
 def _select(reading: Iterable[Any], writing: Iterable[Any], errors: Iterable[Any], timeout: float | None = None) -> Any:
     if timeout is not None and timeout < 0:
         raise ValueError("timeout must be non-negative")
-    readers, writers = ([(each, number_of(each)) for each in files] for files in (reading, writing))
+    readers, writers = ([(file, number_of(file)) for file in files] for files in (reading, writing))
     if any(_events(number) == INVALID for _, number in readers + writers):
         raise failure(errno.EBADF)
 
     def ready() -> tuple[list[Any], list[Any], list[Any]] | None:
-        readable = [each for each, number in readers if _events(number) & (READABLE | INVALID)]
-        writable = [each for each, number in writers if _events(number) & (WRITABLE | INVALID)]
+        readable = [file for file, number in readers if _events(number) & (READABLE | INVALID)]
+        writable = [file for file, number in writers if _events(number) & (WRITABLE | INVALID)]
         return (readable, writable, []) if readable or writable else None
 
     return _wait(ready, timeout) or ([], [], [])

@@ -29,7 +29,7 @@ class Redirection:
         """The port of the system that the caller wants at this one; 0 if it is no client of any."""
         frames = traceback.walk_stack(sys._getframe()) if self._launch.served else ()
         packages = (str(frame.f_globals.get("__name__")).partition(".")[0] for frame, _ in frames)
-        caller = next((each for each in packages if each not in BENEATH_CLIENTS), "")
+        caller = next((package for package in packages if package not in BENEATH_CLIENTS), "")
         return port if port in self._launch.served else self._launch.ports_of_clients.get(caller, 0)
 
     def is_closed(self, node: str, port: int) -> bool:

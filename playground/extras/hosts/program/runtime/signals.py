@@ -20,7 +20,7 @@ from playground.extras.hosts.program.runtime.stand_ins import failure, remove, r
 
 HARMLESS = ("SIGCHLD", "SIGCONT", "SIGPIPE", "SIGURG", "SIGWINCH")
 """Without a handler these do nothing. Any other ends the program."""
-UNCATCHABLE = {each for each in signal.Signals if each.name in ("SIGKILL", "SIGSTOP")}
+UNCATCHABLE = {member for member in signal.Signals if member.name in ("SIGKILL", "SIGSTOP")}
 
 _handlers: dict[int, Any] = {signal.SIGINT: signal.default_int_handler}
 _wakeup = -1

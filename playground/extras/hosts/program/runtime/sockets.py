@@ -294,7 +294,7 @@ class Socket:
         return data, [], 0, source
 
     def recvmsg_into(self, buffers: Any, ancillary_size: int = 0, flags: int = 0) -> tuple[int, list[Any], int, Any]:
-        views = [memoryview(each).cast("B") for each in buffers]
+        views = [memoryview(buffer).cast("B") for buffer in buffers]
         data, source = Socket.recvfrom(self, sum(map(len, views)), flags)
         rest = io.BytesIO(data)
         for each in views:

@@ -128,7 +128,7 @@ def _lock_index(file: int, first: int, number: int, flags: int) -> int:
     slots = [_databases[_files[file]].slots[each] for each in range(first, first + number)]
     is_exclusive = bool(flags & SHM_EXCLUSIVE)
     rivals = (held for slot in slots for other, held in slot.items() if other != file)
-    if not flags & SHM_UNLOCK and any(is_exclusive or each for each in rivals):
+    if not flags & SHM_UNLOCK and any(is_exclusive or rival_is_exclusive for rival_is_exclusive in rivals):
         return BUSY
     for slot in slots:
         if flags & SHM_UNLOCK:

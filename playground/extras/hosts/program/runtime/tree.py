@@ -75,7 +75,7 @@ class Tree:
         self._booted_at = SCHEDULER.wall
         self._numbers = count(max(files.contents, default=0) + 1)
         self._inodes = dict(files.inodes)
-        self._folder_numbers = count(max((FIRST_FOLDER, *(each.number for each in files.inodes.values()))) + 1)
+        self._folder_numbers = count(max((FIRST_FOLDER, *(inode.number for inode in files.inodes.values()))) + 1)
         SCHEDULER.handlers[Sync] = self._on_sync
 
     def absolute(self, path: Any, folder: str = "") -> str:
@@ -246,7 +246,7 @@ class Tree:
     def sync(self, *files: int, alone: bool = False) -> None:
         """Wait until the disk has the contents of these files, and all names. `alone` stops the other threads too."""
         number = self._syncs = self._syncs + 1
-        SCHEDULER.calls += [*(Store(Flushed(each)) for each in files), Sync(number)]
+        SCHEDULER.calls += [*(Store(Flushed(file)) for file in files), Sync(number)]
         (SCHEDULER.wait_alone if alone else SCHEDULER.wait)(lambda: self._synced >= number)
 
     @property

@@ -130,7 +130,7 @@ def script_load(client: Client, source: bytes) -> bytes:
 
 @command("script exists", (bytes,), (bytes,))
 def script_exists(client: Client, *names: bytes) -> list[int]:
-    return [int(each.lower() in client.data.scripts.cache) for each in names]
+    return [int(name.lower() in client.data.scripts.cache) for name in names]
 
 
 @command("script flush", (), (bytes,))
@@ -199,7 +199,7 @@ def client_tracking(client: Client, switch: bytes, *options: bytes) -> Any:
         return OK
     if switch.upper() != b"ON":
         raise SimpleError(messages.SYNTAX_ERROR_MSG)
-    if tracked.redirect and tracked.redirect not in (each.id for each in client.data.sockets):
+    if tracked.redirect and tracked.redirect not in (connection.id for connection in client.data.sockets):
         raise SimpleError("ERR The client ID you want redirect to does not exist")
     if before := clients.get(client.number):
         if before.flags - {b"NOLOOP"} != tracked.flags - {b"NOLOOP"}:
@@ -280,7 +280,7 @@ def quit_(client: Client, *words: bytes) -> Any:
 
 @command("config get", (bytes,), (bytes,))
 def config_get(client: Client, *patterns: bytes) -> dict[bytes, bytes]:
-    wanted = [compile_pattern(each.lower()) for each in patterns]
+    wanted = [compile_pattern(pattern.lower()) for pattern in patterns]
     return {name: value for name, value in client.data.config.items() if any(each.match(name) for each in wanted)}
 
 

@@ -356,8 +356,8 @@ class Connection(FakeSocket):
         """Publish an event of the keyspace, if one of its `classes` is switched on."""
         flags = self.data.config[b"notify-keyspace-events"]
         letters = classes if classes == b"n" else classes + b"A"
-        if any(each in flags for each in letters):
-            patterns = {each: compile_pattern(each) for each in self.data.psubscribers}
+        if any(letter in flags for letter in letters):
+            patterns = {pattern: compile_pattern(pattern) for pattern in self.data.psubscribers}
             if b"K" in flags:
                 self._publish_to_channel(b"__keyspace@%d__:%b" % (db, key), event, patterns)
             if b"E" in flags:

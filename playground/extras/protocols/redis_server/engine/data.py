@@ -150,7 +150,7 @@ class Data(FakeServer):
         if commands:
             self.writes.append(commands)
             self.offset += 1
-        return any(each.words[0] != b"PUBLISH" for each in commands)
+        return any(command.words[0] != b"PUBLISH" for command in commands)
 
     def info_server_fields(self) -> dict[str, Any]:
         return super().info_server_fields() | {"os": "Linux", "arch_bits": 64, "process_id": 1, "tcp_port": PORT}

@@ -122,7 +122,7 @@ class Lua:
         """
         self._steps = CALL_STEPS
         try:
-            result = self._dispatch(name, [self._to_python(each, 0) for each in arguments])
+            result = self._dispatch(name, [self._to_python(argument, 0) for argument in arguments])
             values = [self._to_lua(each) for each in (result if type(result) is tuple else (result,))]
         except SimpleError as error:
             return self._steps, False, self._runtime.table_from({b"err": error.value.encode(errors="replace")})
@@ -152,9 +152,11 @@ class Lua:
             return SimpleError("ERR a library cannot run commands while it is loaded")
         if not arguments:
             return SimpleError("ERR Please specify at least one argument for this redis lib call")
-        if any(type(each) not in (bytes, int, float) for each in arguments):
+        if any(type(argument) not in (bytes, int, float) for argument in arguments):
             return SimpleError("ERR Lua redis lib command arguments must be strings or integers")
-        return self._call([each if type(each) is bytes else b"%.17g" % each for each in arguments], self._protocol)
+        return self._call(
+            [argument if type(argument) is bytes else b"%.17g" % argument for argument in arguments], self._protocol
+        )
 
     # ------------------------------------------------------------ the border
 
@@ -277,7 +279,7 @@ class Scripts(FunctionsEngine):
     def _create_library(self, name: bytes, code: bytes, body: bytes) -> FunctionLibrary:
         functions = {}
         for (own_name, description, flags), callback in self.lua.functions_of(body):
-            if not isinstance(flags, list) or any(each not in FUNCTION_FLAGS for each in flags):
+            if not isinstance(flags, list) or any(flag not in FUNCTION_FLAGS for flag in flags):
                 raise SimpleError("ERR Error registering functions: ERR unknown flag given")
             if own_name in functions:
                 raise SimpleError("ERR Error registering functions: ERR Function already exists in the library")

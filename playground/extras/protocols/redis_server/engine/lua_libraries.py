@@ -121,7 +121,7 @@ def _signed(number: int) -> int:
 
 
 def _on_words(function: Callable[..., int]) -> Callable[..., int]:
-    return lambda *numbers: _signed(function(*(round(float(each)) & WORD for each in numbers)))
+    return lambda *numbers: _signed(function(*(round(float(number)) & WORD for number in numbers)))
 
 
 def _hexadecimal(number: Any, digits: int = 8) -> bytes:
@@ -133,7 +133,7 @@ _generator = random.Random(0)
 
 
 def _random(*bounds: Any) -> float:
-    numbers = [int(float(each)) for each in bounds]
+    numbers = [int(float(bound)) for bound in bounds]
     return _generator.randint(*[1, *numbers][-2:]) if numbers else _generator.random()
 
 
@@ -144,7 +144,7 @@ FUNCTIONS: dict[bytes, Callable[..., Any]] = {
     b"cjson.encode": lambda value: _json(value).encode("latin-1"),
     b"cjson.decode": lambda text: _from_json(json.loads(text_of(text).decode(errors="surrogateescape"), strict=False)),
     b"cmsgpack.pack": lambda *values: b"".join(
-        msgpack.packb(each, use_bin_type=False, default=lambda _: None) for each in values
+        msgpack.packb(value, use_bin_type=False, default=lambda _: None) for value in values
     ),
     b"cmsgpack.unpack": _unpack_messages,
     b"struct.pack": _pack,

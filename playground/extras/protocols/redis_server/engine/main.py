@@ -64,7 +64,11 @@ class Engine:
                     self._expire()
         self._wake()
         self._invalidate()
-        for each in [each for each in self._connections.values() if each.is_killed or (each.idle_at or inf) <= now]:
+        for each in [
+            connection
+            for connection in self._connections.values()
+            if connection.is_killed or (connection.idle_at or inf) <= now
+        ]:
             self._close(each)
             data.outputs.append(Output(each.number, "close"))
         result = Result(data.outputs, data.writes, self._due(), len(self._blocked))
@@ -158,8 +162,8 @@ class Engine:
 
     def _due(self) -> int | None:
         data = self._data
-        expiries = [each.next_expiry() for each in data.keyspaces.values()] if data.role.is_primary else []
-        times = [int(each * 1e6) + 2 for each in expiries if each is not None]  # A float may round down.
+        expiries = [keyspace.next_expiry() for keyspace in data.keyspaces.values()] if data.role.is_primary else []
+        times = [int(expiry * 1e6) + 2 for expiry in expiries if expiry is not None]  # A float may round down.
         times += [each.wait.deadline for each in self._blocked if each.wait and each.wait.deadline is not None]
         times += [idle_at for connection in self._connections.values() if (idle_at := connection.idle_at)]
         times += [data.pause.until] if data.pause.until > data.now else []

@@ -141,8 +141,10 @@ class ControllerSteps:
         def is_complete() -> bool:
             states = lookup.brokers(self._trail.world, self._trail.service)
             known = self._image.brokers
-            near = [each for each in states.values() if each.is_broker and self._trail.can_talk(name, each.name)]
-            return all(each.name in known and is_done(each, known[each.name]) for each in near)
+            near = [
+                broker for broker in states.values() if broker.is_broker and self._trail.can_talk(name, broker.name)
+            ]
+            return all(broker.name in known and is_done(broker, known[broker.name]) for broker in near)
 
         if self._trail.is_first(rule, name):
             self._trail.gather(rule, name, sentence, is_complete, rule=rule.id)
@@ -178,10 +180,10 @@ class ControllerSteps:
         for rule, records in elected.items():
             if not self._trail.is_first("election", rule, *fenced):
                 continue
-            records.sort(key=lambda each: users_first(each.partition))
-            choices = listed([f"{each.leader} for {named(each.partition)}" for each in records], 3)
-            text = ELECTIONS[rule].format(choices=choices, partitions=several(each.partition for each in records))
-            leaders = [each.leader for each in records if each.leader]
+            records.sort(key=lambda record: users_first(record.partition))
+            choices = listed([f"{record.leader} for {named(record.partition)}" for record in records], 3)
+            text = ELECTIONS[rule].format(choices=choices, partitions=several(record.partition for record in records))
+            leaders = [record.leader for record in records if record.leader]
             is_bad = rule in (rules.OFFLINE, rules.ELECT_UNCLEAN)
             cited = (rule or rules.ELECT).id
             self._walk.tell(text, state.name, *leaders, tone="bad" if is_bad else "plain", rule=cited)

@@ -90,7 +90,7 @@ class RebalanceSteps:
         """Start from how things stand at an action. The walk may have been over, and have missed what came before."""
         self._rounds.clear()
         self.addressed.clear()
-        self._owners |= {name: _owners(each) for name, each in lookup.groups(*self._where).items()}
+        self._owners |= {name: _owners(group) for name, group in lookup.groups(*self._where).items()}
 
     def _is_first(self, group: str, *subject: object) -> bool:
         number = self._rounds.get(group, 0)
@@ -177,7 +177,9 @@ class RebalanceSteps:
     def _tell_generation(self, turn: Turn, group: Group, note: Note) -> None:
         clients = values(note)["clients"]
         leader = group.members.get(group.leader)
-        answers = [(target, each) for target, each in sends(turn, JoinGroupResponse) if each.error is Error.NONE]
+        answers = [
+            (target, response) for target, response in sends(turn, JoinGroupResponse) if response.error is Error.NONE
+        ]
         if leader is not None and self._is_first(group.name, "generation", clients):
             joined = sorted(target for target, _ in answers)
             text = (
@@ -246,9 +248,11 @@ class RebalanceSteps:
 
     def _tell_assignment(self, node: str, target: str, request: SyncGroupRequest) -> None:
         group = lookup.groups(*self._where).get(request.group)
-        if group is None or any(each.member_id not in group.members for each in request.assignments):
+        if group is None or any(assignment.member_id not in group.members for assignment in request.assignments):
             return  # It is out of date, and will be refused.
-        shares = sorted((group.members[each.member_id].client, each.partitions) for each in request.assignments)
+        shares = sorted(
+            (group.members[assignment.member_id].client, assignment.partitions) for assignment in request.assignments
+        )
         if self._is_first(request.group, "assignment", *(name for name, _ in shares)):
             parts = [f"{name} gets {several(partitions)}" for name, partitions in shares]
             text = f"As the group's leader, {node} assigns the partitions in its SyncGroup: {_joined(parts)}."
@@ -258,12 +262,16 @@ class RebalanceSteps:
         request = self._asked.pop((node, response.correlation_id), None)
         if request is None or response.error is not Error.NONE:
             return
-        held = {each.partition for each in client.consumer.consumed_view()}
-        moved = [each for each in self._moved.get(request.group, ()) if each in request.partitions and each in held]
+        held = {entry.partition for entry in client.consumer.consumed_view()}
+        moved = [
+            partition
+            for partition in self._moved.get(request.group, ())
+            if partition in request.partitions and partition in held
+        ]
         if not moved:
             return
         self._moved[request.group] = []
-        offset = next((each.offset for each in response.offsets if each.partition == moved[0]), None)
+        offset = next((commit.offset for commit in response.offsets if commit.partition == moved[0]), None)
         if offset is None:
             policy = client.session.settings.auto_offset_reset
             found = f"no committed offset, so auto.offset.reset={policy} decides where it starts"
@@ -276,7 +284,7 @@ class RebalanceSteps:
 
 
 def _owners(group: Group) -> dict[TopicPartition, str]:
-    return {partition: each.client for each in group.members.values() for partition in each.assignment}
+    return {partition: member.client for member in group.members.values() for partition in member.assignment}
 
 
 def _joined(parts: list[str]) -> str:

@@ -93,7 +93,7 @@ class ReplicaSteps:
             return
         wanted = record.partition, record.leader_epoch
         for target, fetch in sends(turn, FetchRequest):
-            asked = ((each.partition, each.current_leader_epoch) for each in fetch.partitions)
+            asked = ((entry.partition, entry.current_leader_epoch) for entry in fetch.partitions)
             if target == record.leader and wanted in asked:
                 self._has_told_fetch = True
                 text = (
@@ -177,7 +177,7 @@ class ReplicaSteps:
     def _tell_return(self, state: State) -> None:
         """One step for all brokers that catch up together."""
         records = state.image.partitions.values()
-        outside = {name for each in records for name in each.replicas if name not in each.in_sync_replicas}
+        outside = {name for record in records for name in record.replicas if name not in record.in_sync_replicas}
         back = sorted(self._added - outside)
         if back and not outside_the_isr(self._trail) and self._trail.is_first("in sync"):
             self._added.clear()

@@ -20,7 +20,7 @@ from playground.systems.broker.narration.record_copies import named
 def controller_with_majority(trail: Trail) -> State | None:
     """The active controller, if it can commit its decisions."""
     states = (trail.machine(name).state for name in lookup.controllers(trail.world, trail.service))
-    return next((each for each in states if 2 * _reach(trail, each) > len(each.raft.configuration.voters)), None)
+    return next((state for state in states if 2 * _reach(trail, state) > len(state.raft.configuration.voters)), None)
 
 
 def _reach(trail: Trail, state: State) -> int:
@@ -52,35 +52,38 @@ def outside_the_isr(trail: Trail) -> list[str]:
 
 def of_brokers(trail: Trail, failed_over: PartitionRecord | None) -> Iterator[str]:
     """What is open in a fail-over, the earliest stage first."""
-    states = {name: each for name, each in lookup.brokers(trail.world, trail.service).items() if trail.is_working(name)}
+    states = {
+        name: state for name, state in lookup.brokers(trail.world, trail.service).items() if trail.is_working(name)
+    }
     controller = controller_with_majority(trail)
     if controller is None:
         yield _why_no_controller(trail, states)
         return
     image = controller.image
-    near = [each for each in states.values() if trail.can_talk(controller.name, each.name)]
+    near = [state for state in states.values() if trail.can_talk(controller.name, state.name)]
     silent = overdue(controller)
     if lost := [name for name in image.active_brokers() if name in silent or not trail.can_talk(controller.name, name)]:
         yield f"Controller {controller.name} fences {listed(lost)} only after a whole session without a heartbeat."
-    if fenced := [each.name for each in near if each.is_broker and _is_starting(each, image)]:
+    if fenced := [state.name for state in near if state.is_broker and _is_starting(state, image)]:
         yield _why_fenced(trail, fenced)
-    if stopping := [each.name for each in near if each.is_shutting_down and not each.is_shut_down]:
+    if stopping := [state.name for state in near if state.is_shutting_down and not state.is_shut_down]:
         yield f"{they(stopping, 'has', 'have')} not finished shutting down."
-    if failed_over is not None and (unaware := [each.name for each in near if _is_unaware(each, failed_over)]):
+    if failed_over is not None and (unaware := [state.name for state in near if _is_unaware(state, failed_over)]):
         yield f"{they(unaware, 'has', 'have')} not yet learned who leads {named(failed_over.partition)}."
     if outside := outside_the_isr(trail):
         yield f"{they(outside, 'has', 'have')} not caught up with every partition yet."
-    led = [each for each in image.partitions.values() if trail.is_working(each.leader)]
-    if any(not trail.can_talk(each.leader, name) for each in led for name in each.in_sync_replicas):
+    led = [record for record in image.partitions.values() if trail.is_working(record.leader)]
+    if any(not trail.can_talk(record.leader, name) for record in led for name in record.in_sync_replicas):
         yield "A leader cannot talk to one of its followers, which stays in the ISR until it lags for too long."
-    for each in image.partitions.values():
-        lacking = [name for name in each.replicas if name not in (*each.in_sync_replicas, *each.removing)]
-        if lacking and (each.adding or each.removing):
-            yield f"The reassignment of {named(each.partition)} ends once {they(lacking, 'is', 'are')} in sync."
-    if offline := [each for each in image.partitions.values() if not each.leader]:
-        able = {name for each in offline for name in (*each.in_sync_replicas, *each.eligible_leader_replicas)}
+    for record in image.partitions.values():
+        lacking = [name for name in record.replicas if name not in (*record.in_sync_replicas, *record.removing)]
+        if lacking and (record.adding or record.removing):
+            yield f"The reassignment of {named(record.partition)} ends once {they(lacking, 'is', 'are')} in sync."
+    if offline := [record for record in image.partitions.values() if not record.leader]:
+        able = {name for record in offline for name in (*record.in_sync_replicas, *record.eligible_leader_replicas)}
         awaited = listed([name for name in image.brokers if name in able]) or "the last leader"
-        yield f"There is no leader for {several(each.partition for each in offline)}, which must wait for {awaited}."
+        leaderless = several(record.partition for record in offline)
+        yield f"There is no leader for {leaderless}, which must wait for {awaited}."
     if controller.active.deciding:
         yield f"Controller {controller.name} has not committed its last decision yet."
 
@@ -94,7 +97,7 @@ def _why_fenced(trail: Trail, names: list[str]) -> str:
 def _why_no_controller(trail: Trail, states: dict[str, State]) -> str:
     if not states:
         return "No broker is running."
-    best = max(states.values(), key=lambda each: _reach(trail, each))
+    best = max(states.values(), key=lambda state: _reach(trail, state))
     reach = _reach(trail, best)
     voters = len(best.raft.configuration.voters)
     if 2 * reach > voters:
@@ -120,14 +123,14 @@ def of_groups(trail: Trail, addressed: Mapping[str, str]) -> Iterator[str]:
     """What is open in a rebalance. `addressed` has the broker that each client takes for its coordinator."""
     world = trail.world
     service = trail.service
-    clients = {name: each for name, each in lookup.clients(world, service).items() if trail.is_working(name)}
-    wanted = {each.consumer.group for each in clients.values() if each.consumer.group}
+    clients = {name: client for name, client in lookup.clients(world, service).items() if trail.is_working(name)}
+    wanted = {client.consumer.group for client in clients.values() if client.consumer.group}
     for name in sorted({*wanted, *lookup.groups(world, service)}):
         found = lookup.group_and_coordinator(world, service, name)
         if found is None or not trail.is_working(found[1]):
             yield f"Group {shown(name)} has no working coordinator."
         else:
-            consumers = {node: each for node, each in clients.items() if each.consumer.group == name}
+            consumers = {node: client for node, client in clients.items() if client.consumer.group == name}
             yield from _of_group(trail, *found, consumers)
             if any(addressed.get(node, found[1]) != found[1] for node in consumers):
                 yield f"Not every consumer of group {shown(name)} has found the coordinator {found[1]} yet."
@@ -138,11 +141,11 @@ def _of_group(trail: Trail, group: Group, coordinator: str, consumers: dict[str,
     members = group.members.values()
     if group.state in REBALANCING and not _can_store(trail.machine(coordinator).state, group):
         yield f"Group {name} cannot finish its rebalance: too few replicas of {OFFSETS_TOPIC} are in sync."
-    gone = [each for each in members if _is_gone(trail, each, coordinator)]
-    for each in (member.consumer for member in gone if member.consumer is not None):
-        if owed := [it.partition for it in each.held if it not in each.target]:
-            yield f"No other member gets {several(owed)} until {each.client} gives that up, or its session ends."
-    if absent := sorted(each.client for each in gone):
+    gone = [member for member in members if _is_gone(trail, member, coordinator)]
+    for consumer in (member.consumer for member in gone if member.consumer is not None):
+        if owed := [it.partition for it in consumer.held if it not in consumer.target]:
+            yield f"No other member gets {several(owed)} until {consumer.client} gives that up, or its session ends."
+    if absent := sorted(member.client for member in gone):
         yield f"{they(absent, 'stays', 'stay')} in group {name} until a whole session passes without a heartbeat."
     if group.state == PREPARING:
         yield f"Coordinator {coordinator} waits for the JoinGroup of every member of group {name}."
@@ -154,7 +157,7 @@ def _of_group(trail: Trail, group: Group, coordinator: str, consumers: dict[str,
         yield f"Not every partition has an owner in group {name} yet."
     if cut_off := [node for node in consumers if not trail.can_talk(node, coordinator)]:
         yield f"{listed(cut_off)} cannot reach {coordinator}, the coordinator of group {name}."
-    if not all(_is_at_work(group, each) for each in consumers.values()):
+    if not all(_is_at_work(group, client) for client in consumers.values()):
         yield f"Not every consumer of group {name} is reading its partitions yet."
 
 
@@ -166,8 +169,8 @@ def _can_store(coordinator: State, group: Group) -> bool:
 
 def _is_all_assigned(image: Image, group: Group) -> bool:
     """Between the two rounds of a cooperative rebalance, the group is stable while some partitions have no owner."""
-    topics = {topic for each in group.members.values() for it in each.protocols for topic in it.subscription.topics}
-    return {each.partition for topic in topics for each in image.of_topic(topic)} <= {*group.assigned()}
+    topics = {topic for member in group.members.values() for it in member.protocols for topic in it.subscription.topics}
+    return {record.partition for topic in topics for record in image.of_topic(topic)} <= {*group.assigned()}
 
 
 def _is_gone(trail: Trail, member: Member, coordinator: str) -> bool:

@@ -57,7 +57,9 @@ class BrokerReaction(SparingReaction):
         return super().name_of(message).removesuffix("Request").removeprefix("ConsumerGroup")
 
     def remarks(self) -> Sequence[Remark]:
-        return [each for each in chain(self._of_brokers(), self._of_members()) if self.trail.is_working(each.node)]
+        return [
+            remark for remark in chain(self._of_brokers(), self._of_members()) if self.trail.is_working(remark.node)
+        ]
 
     def _of_brokers(self) -> Iterator[Remark]:
         world = self.trail.world
@@ -70,7 +72,7 @@ class BrokerReaction(SparingReaction):
                 yield Remark(name, "fenced", "waiting")
             elif (replica := state.leading(shown_partition)) is not None:
                 yield Remark(name, f"leads in epoch {replica.leader_epoch}", "good")
-            elif any(each.members for groups in state.groups.coordinated.values() for each in groups.values()):
+            elif any(group.members for groups in state.groups.coordinated.values() for group in groups.values()):
                 yield Remark(name, "coordinator")
 
     def _of_members(self) -> Iterator[Remark]:
@@ -89,10 +91,10 @@ class BrokerReaction(SparingReaction):
         """The writes that are refused although their partitions have leaders."""
         state = Timeline.of(self.trail.world, self.trail.service).state()
         assert isinstance(state, BrokerState), "The service is a broker."
-        short = [each for each in state.too_few() if self.trail.is_working(each.leader)]
+        short = [record for record in state.too_few() if self.trail.is_working(record.leader)]
         if not short:
             return ""
-        partitions = several(each.partition for each in short)
+        partitions = several(record.partition for record in short)
         lacking = they(state.outside_isr(short), "is", "are")
         return f"Writes with acks=all to {partitions} are rejected (NOT_ENOUGH_REPLICAS): {lacking} out of sync."
 
@@ -106,7 +108,9 @@ class BrokerReaction(SparingReaction):
             return refused
         if out := sorted(name for name in image.brokers if not image.is_active(name)):
             return f"Every partition has a leader, and {they(out, 'stays', 'stay')} out of every ISR for now."
-        if short := [key for key, each in image.partitions.items() if len(each.in_sync_replicas) < len(each.replicas)]:
+        if short := [
+            key for key, record in image.partitions.items() if len(record.in_sync_replicas) < len(record.replicas)
+        ]:
             return f"Every partition has a leader, but the ISR of {several(short)} lacks a replica."
         if self.trail.steps and self.trail.steps[-1].tone == "good":
             return ""

@@ -23,7 +23,7 @@ def users_first(partition: TopicPartition) -> tuple[bool, str, int]:
 
 def several(partitions: Iterable[TopicPartition]) -> str:
     """`orders/0 and orders/1`, `6 partitions`, or `nothing`."""
-    names = [named(each) for each in sorted(partitions, key=users_first)]
+    names = [named(partition) for partition in sorted(partitions, key=users_first)]
     return counted(len(names), "partition") if len(names) > MOST_PARTITIONS else listed(names) or "nothing"
 
 

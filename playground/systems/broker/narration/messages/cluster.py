@@ -47,10 +47,15 @@ def _append(asked: AppendEntries) -> str:
     entries = numbered(asked.prev_log_index + 1, len(asked.entries), "entry", "entries")
     if asked.prev_log_index < asked.leader_commit:  # What is committed already would pass for a new decision.
         return f"Catch up on metadata {entries}."
-    decisions = (each.payload.record for each in asked.entries if isinstance(each.payload, Carried))
-    records = [record for each in decisions if isinstance(each, metadata.MetadataRecords) for record in each.records]
+    decisions = (entry.payload.record for entry in asked.entries if isinstance(entry.payload, Carried))
+    records = [
+        record
+        for decision in decisions
+        if isinstance(decision, metadata.MetadataRecords)
+        for record in decision.records
+    ]
     # What has happened to a broker or a topic explains the changes of partitions that come with it.
-    records.sort(key=lambda each: isinstance(each, metadata.PartitionRecord))
+    records.sort(key=lambda record: isinstance(record, metadata.PartitionRecord))
     if records:
         more = f", and {counted(len(records) - 1, 'other change')}" if len(records) > 1 else ""
         return f"Store that {_fact(records[0])}{more}."
@@ -78,8 +83,8 @@ def _status(answer: kafka.BrokerHeartbeatResponse) -> str:
 
 
 def _alter_partition(asked: kafka.AlterPartitionRequest) -> str:
-    where = places(each.partition for each in asked.partitions)
-    match list({tuple(sorted(each.in_sync_replicas)) for each in asked.partitions}):
+    where = places(alteration.partition for alteration in asked.partitions)
+    match list({tuple(sorted(alteration.in_sync_replicas)) for alteration in asked.partitions}):
         case [replicas]:
             return f"Count {few(replicas, 'replica', 3)} in sync for {where}."
         case _:
@@ -99,12 +104,12 @@ def _alter_topic(asked: kafka.AlterTopicRequest) -> str:
 
 
 def _metadata(answer: kafka.MetadataResponse) -> str:
-    partitions = [each for topic in answer.topics for each in topic.partitions]
+    partitions = [partition for topic in answer.topics for partition in topic.partitions]
     if not partitions:
         return f"I know {counted(len(answer.brokers), 'broker')}, but no leaders."
-    if leaderless := [each.partition for each in partitions if not each.leader]:
+    if leaderless := [entry.partition for entry in partitions if not entry.leader]:
         return f"Nobody leads {places(leaderless)}."
-    leaders = sorted({each.leader for each in partitions})
+    leaders = sorted({partition.leader for partition in partitions})
     return f"The {'leader is' if len(leaders) == 1 else 'leaders are'} {few(leaders, 'broker', 9)}."
 
 

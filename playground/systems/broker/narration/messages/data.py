@@ -15,12 +15,12 @@ from playground.systems.broker.narration.record_copies import named
 
 def record_count(batches: Iterable[RecordBatch]) -> str:
     """`3 records`."""
-    return counted(sum(len(each.records) for each in batches), "record")
+    return counted(sum(len(batch.records) for batch in batches), "record")
 
 
 def _produce(asked: kafka.ProduceRequest) -> str:
-    where = places(each.partition for each in asked.batches)
-    return f"Write {record_count(each.batch for each in asked.batches)} to {where}."
+    where = places(batch.partition for batch in asked.batches)
+    return f"Write {record_count(entry.batch for entry in asked.batches)} to {where}."
 
 
 def _produced(answer: kafka.ProduceResponse) -> str:
@@ -28,7 +28,7 @@ def _produced(answer: kafka.ProduceResponse) -> str:
         case [one]:
             return f"Written to {named(one.partition)} at offset {one.base_offset}."
         case many:
-            return f"Written to {places(each.partition for each in many)}."
+            return f"Written to {places(entry.partition for entry in many)}."
 
 
 def _fetch(asked: kafka.FetchRequest) -> str:
@@ -37,7 +37,7 @@ def _fetch(asked: kafka.FetchRequest) -> str:
         case [one]:
             return f"Let me {verb} {named(one.partition)} from offset {one.fetch_offset}."
         case many:
-            return f"Let me {verb} {places(each.partition for each in many)}."
+            return f"Let me {verb} {places(entry.partition for entry in many)}."
 
 
 def _fetched(answer: kafka.FetchResponse) -> str:
@@ -46,18 +46,20 @@ def _fetched(answer: kafka.FetchResponse) -> str:
             return f"We differ: drop {named(part.partition)} from offset {part.diverging.end_offset}."
         if part.preferred_read_replica:
             return f"Read {named(part.partition)} from {part.preferred_read_replica}."
-    if full := [each for each in answer.partitions if each.batches]:
-        where = places(each.partition for each in full)
-        return f"Take {record_count(batch for each in full for batch in each.batches)} of {where}."
+    if full := [partition for partition in answer.partitions if partition.batches]:
+        where = places(entry.partition for entry in full)
+        return f"Take {record_count(batch for partition in full for batch in partition.batches)} of {where}."
     return "I have no new records for you."
 
 
 def _is_empty(answer: kafka.FetchResponse) -> bool:
-    return not any(each.batches or each.diverging or each.preferred_read_replica for each in answer.partitions)
+    return not any(
+        partition.batches or partition.diverging or partition.preferred_read_replica for partition in answer.partitions
+    )
 
 
 def _epoch_end(message: kafka.OffsetForLeaderEpochRequest | kafka.OffsetForLeaderEpochResponse) -> str:
-    where = places(each.partition for each in message.partitions)
+    where = places(entry.partition for entry in message.partitions)
     match message:
         case kafka.OffsetForLeaderEpochRequest(partitions=[asked]):
             return f"Where does epoch {asked.leader_epoch} of {where} end?"
@@ -72,15 +74,15 @@ def _epoch_end(message: kafka.OffsetForLeaderEpochRequest | kafka.OffsetForLeade
 
 
 def _list_offsets(asked: kafka.ListOffsetsRequest) -> str:
-    times = {each.timestamp for each in asked.partitions}
-    where = places(each.partition for each in asked.partitions)
+    times = {partition.timestamp for partition in asked.partitions}
+    where = places(entry.partition for entry in asked.partitions)
     if times in ({EARLIEST}, {LATEST}):
         return f"Where is the {'end' if LATEST in times else 'start'} of {where}?"
     return f"Look up offsets in {where}."
 
 
 def _offsets_listed(answer: kafka.ListOffsetsResponse) -> str:
-    where = places(each.partition for each in answer.partitions)
+    where = places(entry.partition for entry in answer.partitions)
     match answer.partitions:
         case [one]:
             return f"At offset {one.offset} of {where}." if one.offset >= 0 else f"{where} has no such record."

@@ -38,7 +38,7 @@ SHORT_REFUSALS = {Error.REBALANCE_IN_PROGRESS: "join again", Error.UNKNOWN_MEMBE
 
 def places(partitions: Iterable[TopicPartition], most: int = 1) -> str:
     """`orders/0`, or `3 partitions` for more than `most`. A name is not cut, because its number comes last."""
-    names = [named(each) for each in partitions]
+    names = [named(partition) for partition in partitions]
     return listed(names) if 0 < len(names) <= most else few(names, "partition", 0)
 
 

@@ -38,7 +38,7 @@ def _heartbeat_answer(answer: kafka.ConsumerGroupHeartbeatResponse) -> str:
 
 
 def _offsets(offsets: tuple[CommittedOffset, ...]) -> str:
-    where = places(each.partition for each in offsets)
+    where = places(offset.partition for offset in offsets)
     return f"offset {offsets[0].offset} of {where}" if len(offsets) == 1 else f"offsets of {where}"
 
 
@@ -58,7 +58,7 @@ GROUPS: Sayings = {
     kafka.LeaveGroupResponse: response("You have left the group."),
     kafka.OffsetCommitRequest: request(
         lambda it: f"Commit {_offsets(it.offsets)}.",
-        short=lambda it: ", ".join(f"p{each.partition.partition} is at {each.offset}" for each in it.offsets),
+        short=lambda it: ", ".join(f"p{entry.partition.partition} is at {entry.offset}" for entry in it.offsets),
     ),
     kafka.OffsetCommitResponse: response("Your offsets are committed."),
     kafka.OffsetFetchRequest: request("How far has group {group} read?"),

@@ -61,9 +61,9 @@ class GroupNarrator:
         return all(word == "stable" and group in told for word, group in state.consumers.values())
 
     def narrate(self, state: BrokerState, turn: Turn | None) -> None:
-        for each in state.groups.values():
-            group = each.group
-            coordinator = each.coordinator
+        for group_state in state.groups.values():
+            group = group_state.group
+            coordinator = group_state.coordinator
             if not state.servers.runs(coordinator):
                 continue  # Nobody hears of what it decides.
             is_new = group.name not in self._known
@@ -72,21 +72,21 @@ class GroupNarrator:
                 known.generation = group.generation  # It was stable before the story began.
             if known.coordinator != coordinator and group.members:
                 self._say(f'{coordinator} takes over as the coordinator of "{group.name}".', (coordinator,))
-            if known.epoch != each.home.leader_epoch:
+            if known.epoch != group_state.home.leader_epoch:
                 # It has them from its log, so nobody has joined or left.
                 known.members = _sessions(group)
-                known.lives = Counter(each.members)
+                known.lives = Counter(group_state.members)
             known.coordinator = coordinator
-            known.epoch = each.home.leader_epoch
-            self._tell_lag(state, each, known)
+            known.epoch = group_state.home.leader_epoch
+            self._tell_lag(state, group_state, known)
             self._tell_absent(state, group, known)
             self._tell_members(state, group, known, turn)
             if group.consumer is not None:
                 self._tell_moves(state, group.consumer, known)
-            if each.cannot_rebalance and not known.cannot_rebalance:
+            if group_state.cannot_rebalance and not known.cannot_rebalance:
                 self._say(CANNOT_REBALANCE.format(group.name), (coordinator,), Health.DEGRADED, is_outcome=True)
-            known.cannot_rebalance = each.cannot_rebalance
-            if not each.cannot_rebalance:
+            known.cannot_rebalance = group_state.cannot_rebalance
+            if not group_state.cannot_rebalance:
                 self._tell_assignment(state, group, known)
 
     def _tell_lag(self, state: BrokerState, group: GroupState, known: GroupAccount) -> None:
@@ -104,7 +104,7 @@ class GroupNarrator:
     def _tell_absent(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         absent = state.groups[group.name].absent if known.coordinator not in state.gone else []
         if new := [name for name in absent if name not in known.absent]:
-            theirs = [key for each in group.members.values() if each.client in new for key in each.assignment]
+            theirs = [key for member in group.members.values() if member.client in new for key in member.assignment]
             share = f", with {state.names(theirs)}" if theirs and group.state == STABLE else ""
             text = f'{state.servers.absence(new)}, but still in the group "{group.name}"{share}.'
             self._say(text, new, Health.DEGRADED)
@@ -112,7 +112,7 @@ class GroupNarrator:
 
     def _tell_members(self, state: BrokerState, group: Group, known: GroupAccount, turn: Turn | None) -> None:
         members = _sessions(group)
-        lives = Counter(each.client for each in group.members.values())
+        lives = Counter(member.client for member in group.members.values())
         joined = sorted(lives - known.lives)
         known.lives = lives
         left = [name for name in known.members if name not in members]
@@ -145,23 +145,23 @@ class GroupNarrator:
         """The coordinator's plan, and each member that makes way for it."""
         by = (known.coordinator,)
         if group.assignment_epoch > known.target and known.generation:
-            moving = {each.client: [it for it in each.target if it not in each.held] for each in group.members}
+            moving = {member.client: [it for it in member.target if it not in member.held] for member in group.members}
             if takers := sorted(name for name, partitions in moving.items() if partitions):
                 names = state.names(sorted(it.partition for partitions in moving.values() for it in partitions))
                 self._say(f"{known.coordinator} plans to move {names} to {listed(takers, 3)}.", (*by, *takers))
         known.target = group.assignment_epoch
         before = known.revoking
-        known.revoking = {each.client: partitions_of(each.revoking) for each in group.members}
-        for each in group.members:
-            if (gone := before.get(each.client)) and gone != known.revoking[each.client]:
-                rest = " and keeps the rest" if each.assigned else ""
-                self._say(f"{each.client} has released {state.names(gone)}{rest}.", (*by, each.client))
+        known.revoking = {member.client: partitions_of(member.revoking) for member in group.members}
+        for member in group.members:
+            if (gone := before.get(member.client)) and gone != known.revoking[member.client]:
+                rest = " and keeps the rest" if member.assigned else ""
+                self._say(f"{member.client} has released {state.names(gone)}{rest}.", (*by, member.client))
 
     def _tell_assignment(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         by = (known.coordinator,)
-        known.owners = [each for each in known.owners if each in group.members]
+        known.owners = [member_id for member_id in known.owners if member_id in group.members]
         if group.state == STABLE:
-            known.owners = [each.member_id for each in group.members.values() if each.assignment]
+            known.owners = [member.member_id for member in group.members.values() if member.assignment]
         elif group.state in (PREPARING, COMPLETING) and (owners := _given_up(state, group, known.owners)):
             known.owners = []
             pause = _pause(state, owners)
@@ -186,13 +186,15 @@ def _given_up(state: BrokerState, group: Group, ids: list[str]) -> list[str]:
     """The members that have dropped their partitions to join again; none while another one may still read."""
     servers = state.servers
     called = state.groups[group.name].called
-    owners = [each for each in group.members.values() if each.member_id in ids and called(each) == each.client]
-    awaited = [each.client for each in owners if group.state == PREPARING and each.joining is None]
+    owners = [
+        member for member in group.members.values() if member.member_id in ids and called(member) == member.client
+    ]
+    awaited = [member.client for member in owners if group.state == PREPARING and member.joining is None]
     clients = {name: client_of(state.world, name, state.service) for name in awaited}
     late = [name for name, client in clients.items() if client is None or client.view().consumed]
     if group.protocol == COOPERATIVE or any(servers.reached(name, servers.names) for name in late):
         return []
-    return sorted({each.client for each in owners} - {*late})
+    return sorted({member.client for member in owners} - {*late})
 
 
 def _pause(state: BrokerState, names: list[str]) -> str:
@@ -203,15 +205,18 @@ def _pause(state: BrokerState, names: list[str]) -> str:
 
 
 def _sessions(group: Group) -> dict[str, int]:
-    return dict(sorted((each.client, each.deadline) for each in group.members.values()))
+    return dict(sorted((member.client, member.deadline) for member in group.members.values()))
 
 
 def _assignment(state: BrokerState, group: Group) -> tuple[str, LineKind]:
     """A cooperative rebalance takes two generations. In the first, the partitions that change hands have no reader."""
-    topics = {topic: None for each in group.members.values() for topic in each.subscription(group.protocol).topics}
+    topics = {topic: None for member in group.members.values() for topic in member.subscription(group.protocol).topics}
     assigned = group.assigned()
     revoked = [
-        each.partition for topic in topics for each in state.image.of_topic(topic) if each.partition not in assigned
+        record.partition
+        for topic in topics
+        for record in state.image.of_topic(topic)
+        if record.partition not in assigned
     ]
     if revoked and group.protocol == COOPERATIVE:
         return f'The members of "{group.name}" release only {state.names(revoked)} and keep the rest.', LineKind.OTHER
@@ -221,12 +226,12 @@ def _assignment(state: BrokerState, group: Group) -> tuple[str, LineKind]:
 def _shares(state: BrokerState, group: Group) -> str:
     """Who reads what; only counts if that would not fit into a line."""
     known = state.groups[group.name]
-    members = sorted(group.members.values(), key=lambda each: each.client)
+    members = sorted(group.members.values(), key=lambda member: member.client)
     verb = "get" if known.absent or known.former else "read"  # A member can go between joining and its share.
-    shares = [f"{known.called(each)} {verb}s {state.names(each.assignment) or 'nothing'}" for each in members]
+    shares = [f"{known.called(member)} {verb}s {state.names(member.assignment) or 'nothing'}" for member in members]
     if len(text := "; ".join(shares)) <= 60 and " partitions" not in text:
         return text
-    busy = sum(bool(each.assignment) for each in members)
+    busy = sum(bool(member.assignment) for member in members)
     readers = f"one consumer {verb}s" if busy == 1 else f"{busy} consumers {verb}"
     idle = f", and {len(members) - busy} {'is' if len(members) == busy + 1 else 'are'} idle" if members[busy:] else ""
     old = f", including {listed(known.former, 2)}" if known.former else ""

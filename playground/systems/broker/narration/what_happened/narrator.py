@@ -45,7 +45,7 @@ class BrokerNarrator(Narrator):
         super().__init__(*given)
         self._groups = GroupNarrator(self)
         self._machines = self.servers.names
-        self._epoch = max((each.term for each in self.timeline.elected), default=0)
+        self._epoch = max((leadership.term for leadership in self.timeline.elected), default=0)
         """That of the latest controller."""
         self._gone: list[str] = []
         self._is_frozen = False
@@ -93,7 +93,9 @@ class BrokerNarrator(Narrator):
 
     def _tell_losses(self, state: BrokerState) -> None:
         new = [name for name in state.unfenced if name not in self._gone]
-        stuck = [each for each in state.blocked() if {*new} & {each.leader, *state.awaited(each)}] if new else []
+        stuck = (
+            [record for record in state.blocked() if {*new} & {record.leader, *state.awaited(record)}] if new else []
+        )
         if stuck and any(map(state.reaches_majority, state.states)):
             text = f"{state.servers.absence(new)}, but still listed as in sync, which blocks {state.listed(stuck)}."
             self.say(text, new, Health.DEGRADED)
@@ -145,7 +147,9 @@ class BrokerNarrator(Narrator):
             elif self._fenced.get(name) and not broker.is_fenced:
                 self.say(f"The controller marks {name} as alive again (unfenced).", (*by, name))
         self._fenced |= {
-            name: each.is_fenced for name, each in state.image.brokers.items() if name in self._fenced or each.is_active
+            name: broker.is_fenced
+            for name, broker in state.image.brokers.items()
+            if name in self._fenced or broker.is_active
         }
 
     def _tell_topics(self, state: BrokerState, by: tuple[str, ...]) -> None:
@@ -158,30 +162,38 @@ class BrokerNarrator(Narrator):
             self.last_outcome = self.world.now  # Clients that have waited for a topic are about to be served.
 
     def _tell_leaders(self, state: BrokerState, by: tuple[str, ...]) -> None:
-        changed = [each for each in state.partitions if self._leaders.get(each.partition, each.leader) != each.leader]
+        changed = [
+            record for record in state.partitions if self._leaders.get(record.partition, record.leader) != record.leader
+        ]
         # The controller may pick a broker of whose death it does not know yet.
-        if led := [each for each in changed if each.leader and each.leader not in (*state.gone, *state.restarting)]:
+        if led := [
+            record for record in changed if record.leader and record.leader not in (*state.gone, *state.restarting)
+        ]:
             is_return = all(
                 it.leader == it.replicas[0] and self._leaders[it.partition] in it.in_sync_replicas for it in led
             )
             switch = ": preferred leader election" if is_return else ""
             text = f"The controller picks {_leaderships(state, led)}{switch}."
-            leaders = [each.leader for each in led]
+            leaders = [record.leader for record in led]
             self.say(text, (*by, *leaders), is_outcome=True, kind=LineKind.PARTITION_LEADER, subjects=leaders)
-        if unaware := [each.partition for each in changed if each.partition in state.zombies]:
+        if unaware := [record.partition for record in changed if record.partition in state.zombies]:
             self.say(state.zombie_sentence(unaware), by, Health.DEGRADED, is_outcome=True)
-        if lost := [each for each in changed if not each.leader and each.partition not in unaware]:
+        if lost := [record for record in changed if not record.leader and record.partition not in unaware]:
             self.say(f"No in-sync replica can lead {state.listed(lost)} now.", by, Health.DOWN, is_outcome=True)
         if state.image.offset:
-            self._leaders = {each.partition: each.leader for each in state.partitions}
+            self._leaders = {record.partition: record.leader for record in state.partitions}
 
     def _tell_replicas(self, state: BrokerState, by: tuple[str, ...]) -> None:
-        lagging = [(name, each.partition) for each in state.under_replicated() for name in state.out_of_sync([each])]
-        placed = {(name, each.partition) for each in state.partitions for name in each.replicas}
-        self._lagging = [each for each in self._lagging if each in placed]  # A deleted replica has not caught up.
+        lagging = [
+            (name, record.partition) for record in state.under_replicated() for name in state.out_of_sync([record])
+        ]
+        placed = {(name, record.partition) for record in state.partitions for name in record.replicas}
+        self._lagging = [
+            replica for replica in self._lagging if replica in placed
+        ]  # A deleted replica has not caught up.
         new = [(name, key) for name, key in lagging if (name, key) not in self._lagging and state.image.is_active(name)]
         for name in sorted(dict(new)):
-            keys = [key for each, key in new if each == name]
+            keys = [key for broker, key in new if broker == name]
             clock = max(state.servers.by_clock(state.image.partitions[key].leader, "the leader's") for key in keys)
             text = f"{name} has fallen behind on {state.names(keys)}{clock} and is out of sync (not in the ISR)."
             self.say(text, (*by, name), Health.DEGRADED)
@@ -198,21 +210,23 @@ class BrokerNarrator(Narrator):
     def _tell_reassignment(self, state: BrokerState, by: tuple[str, ...]) -> None:
         moving = state.moving()
         now = self.world.now
-        self._untold |= {each.partition: now for each in moving if each.partition not in self._moved}
-        self._moved |= {each.partition: each for each in moving}
+        self._untold |= {record.partition: now for record in moving if record.partition not in self._moved}
+        self._moved |= {record.partition: record for record in moving}
         moved = list(self._moved.values())
         if self._untold and (not moving or now - min(self._untold.values()) >= GATHERING):
             new = [self._moved[key] for key in self._untold]
             self._untold = {}
             takers = _takers(new)
-            what = state.listed([each for each in new if each.adding] or new)
+            what = state.listed([record for record in new if record.adding] or new)
             task = f"copy {what} to {listed(takers)}" if takers else f"remove replicas from {what}"
             text = f"A reassignment is requested to {task}."
             self.say(text, (*by, *takers), Health.DEGRADED, kind=LineKind.REBALANCING, subjects=takers)
         if moved and not moving:
-            replicas = {each.partition: set(each.replicas) for each in state.partitions}
-            done = [each for each in moved if replicas.get(each.partition) == {*each.replicas} - {*each.removing}]
-            if cancelled := [each for each in moved if each not in done]:
+            replicas = {record.partition: set(record.replicas) for record in state.partitions}
+            done = [
+                record for record in moved if replicas.get(record.partition) == {*record.replicas} - {*record.removing}
+            ]
+            if cancelled := [record for record in moved if record not in done]:
                 self.say(f"The reassignment of {state.listed(cancelled)} is cancelled.", by, is_outcome=True)
             if done:
                 text = f"The reassignment is complete{_result(state, done)}."
@@ -221,21 +235,23 @@ class BrokerNarrator(Narrator):
 
 
 def _takers(records: list[PartitionRecord]) -> list[str]:
-    return sorted({name: None for each in records for name in each.adding})
+    return sorted({name: None for record in records for name in record.adding})
 
 
 def _result(state: BrokerState, done: list[PartitionRecord]) -> str:
     """Where one partition is now. A line has no room for all replicas of several."""
     if len(done) == 1:
         return f": {state.listed(done)} is now on {listed(state.image.partitions[done[0].partition].replicas, 5)}"
-    grown = [each for each in done if each.adding]
+    grown = [record for record in done if record.adding]
     return f": {they(_takers(grown), 'has', 'have')} gained replicas of {state.listed(grown)}" if grown else ""
 
 
 def _leaderships(state: BrokerState, records: list[PartitionRecord]) -> str:
     """`n1 to lead p2, and n4 to lead p4 and p5`. They lead only when they have heard of it."""
-    leaders = sorted({each.leader: None for each in records})
+    leaders = sorted({record.leader: None for record in records})
     if len(leaders) > 3:
         return f"{len(leaders)} brokers to lead {len(records)} partitions"
-    parts = [f"{name} to lead {state.listed([each for each in records if each.leader == name])}" for name in leaders]
+    parts = [
+        f"{name} to lead {state.listed([record for record in records if record.leader == name])}" for name in leaders
+    ]
     return ", and ".join(filter(None, (", ".join(parts[:-1]), parts[-1])))

@@ -53,7 +53,7 @@ class KeeperReaction(ZabSteps):
         tree = leader.state.tree
         for note in notes(turn, rules.SESSION_EXPIRED):
             self._tell_expiry(turn, note, tree.paths_of(values(note)["session"]))
-        for session in [each for each in self._closing if each not in tree.sessions]:
+        for session in [session_id for session_id in self._closing if session_id not in tree.sessions]:
             client, paths = self._closing.pop(session)
             self._ended[session] = paths
             text = f"A quorum has logged the end of {client}'s session, so {turn.node} commits it{_deletion(paths)}."
@@ -102,29 +102,31 @@ class KeeperReaction(ZabSteps):
 
     def _leader(self) -> State | None:
         """The leader of the latest established epoch, among those that reach a quorum."""
-        leading = (each for each in self.working().values() if each.leading is not None and each.phase == "broadcast")
-        able = (each for each in leading if each.is_quorum(self._reach(each)))
-        return max(able, key=lambda each: each.current_epoch, default=None)
+        leading = (
+            server for server in self.working().values() if server.leading is not None and server.phase == "broadcast"
+        )
+        able = (server for server in leading if server.is_quorum(self._reach(server)))
+        return max(able, key=lambda server: server.current_epoch, default=None)
 
     def _able_to_win(self) -> list[State]:
-        return [each for each in self.working().values() if each.votes and each.is_quorum(self._reach(each))]
+        return [server for server in self.working().values() if server.votes and server.is_quorum(self._reach(server))]
 
     def is_stuck(self) -> bool:
-        return all(each.role == "looking" for each in self.working().values()) and not self._able_to_win()
+        return all(server.role == "looking" for server in self.working().values()) and not self._able_to_win()
 
     def unfinished(self) -> str:
         servers = self.working()
         leader = self._leader()
         if leader is None:
-            return self._why_no_leader([each for each in servers.values() if each.votes])
+            return self._why_no_leader([server for server in servers.values() if server.votes])
         name = leader.name
         reached = self._reach(leader)
-        for server in (each for each in servers.values() if each.name not in reached and each.role != "looking"):
+        for server in (peer for peer in servers.values() if peer.name not in reached and peer.role != "looking"):
             belief = "leads" if server.leader == server.name else f"follows {server.leader}"
             return f"{server.name} is cut off from the leader {name}, and still thinks that it {belief}."
-        if behind := [each for each in reached if not _is_in_sync(servers[each], leader)]:
+        if behind := [node for node in reached if not _is_in_sync(servers[node], leader)]:
             return f"{they(behind, 'has', 'have')} not synchronised with the leader {name} yet."
-        if late := [each for each in reached if self._ended.keys() & self.trail.machine(each).state.tree.sessions]:
+        if late := [node for node in reached if self._ended.keys() & self.trail.machine(node).state.tree.sessions]:
             return f"{they(late, 'has', 'have')} not applied the end of the session yet."
         if silent := self._silent_clients(leader):
             sessions = "sessions" if silent[1:] else "session"
@@ -136,7 +138,7 @@ class KeeperReaction(ZabSteps):
             return "No voter is running, so there can be no leader."
         if self._able_to_win():
             return "No leader has synchronised a quorum yet, so no write can be committed."
-        reached = max(len(self.within_reach(each.name, each.voters)) for each in voters)
+        reached = max(len(self.within_reach(voter.name, voter.voters)) for voter in voters)
         return shortage(reached, voters[0].voters, "voters", len(voters[0].voters) // 2 + 1)
 
     def conclusion(self) -> str:
@@ -145,7 +147,7 @@ class KeeperReaction(ZabSteps):
             return ""
         reached = self._reach(leader)
         leads = f"{leader.name} leads epoch {leader.current_epoch}"
-        if missing := [each for each in leader.voters if each not in reached]:
+        if missing := [voter for voter in leader.voters if voter not in reached]:
             count = f"{len(leader.voters) - len(missing)} of the {len(leader.voters)} voters"
             return f"{leads}: without {listed(missing)} it has {count}, which is a quorum."
         return f"{leads}, and all voters are in sync with it."

@@ -54,12 +54,14 @@ class ZabSteps(QuorumReaction):
             if rule in self._steps and not self.is_repeating:
                 self._steps[rule](self, turn, state, note)
         if state.phase == "synchronisation" and state.following is not None and not self.is_repeating:
-            for promise in (each for each in _sent(turn) if isinstance(each, zab.AckEpoch)):
+            for promise in (message for message in _sent(turn) if isinstance(message, zab.AckEpoch)):
                 self._tell_promise(turn, state, promise)
 
     def _is_under_way(self, kind: type[Record]) -> bool:
-        packets = (each for each in self.trail.world.agenda.packets() if each.service == self.trail.service)
-        return any(isinstance(carried(each.message), kind) and self.trail.is_working(each.target) for each in packets)
+        packets = (packet for packet in self.trail.world.agenda.packets() if packet.service == self.trail.service)
+        return any(
+            isinstance(carried(packet.message), kind) and self.trail.is_working(packet.target) for packet in packets
+        )
 
     # ------------------------------------------------------------ losing a leader
 
@@ -68,10 +70,10 @@ class ZabSteps(QuorumReaction):
         votes = state.votes
 
         def sentence(nodes: Sequence[str]) -> str:
-            each = "each" if nodes[1:] else "it"
+            whom = "each" if nodes[1:] else "it"
             action = "votes for itself" if votes else "asks for one, as an observer"
             return (
-                f"{they(nodes, 'starts', 'start', 5)} with {history} and no leader, so {each} {action} (Notification)."
+                f"{they(nodes, 'starts', 'start', 5)} with {history} and no leader, so {whom} {action} (Notification)."
             )
 
         self.merge(turn, (Started, history, votes), sentence)
@@ -98,7 +100,7 @@ class ZabSteps(QuorumReaction):
 
         def awaits() -> bool:
             """The others notice within a few milliseconds, since the leader pings all at once."""
-            others = (name for name, each in self.working().items() if each.leader == leader != name)
+            others = (name for name, server in self.working().items() if server.leader == leader != name)
             return not is_leader and any(not self.trail.can_talk(name, leader) for name in others)
 
         subject = (leader, reason.rule if reason.rule == rules.LEADER_LOST else reason, votes, self.attempts)
@@ -120,8 +122,8 @@ class ZabSteps(QuorumReaction):
         reason = _why_better(best, _own(state))
         subject = (best, reason, self.attempts)  # Without the round, since rounds can fail for ever.
         rivals = [self.working()[name] for name in self.within_reach(turn.node, state.voters)]
-        looking = [each for each in rivals if each.role == "looking" or not self._has_leader(each)]
-        if best.leader == turn.node or any(is_better(_own(each), best, state.voters) for each in looking):
+        looking = [rival for rival in rivals if rival.role == "looking" or not self._has_leader(rival)]
+        if best.leader == turn.node or any(is_better(_own(rival), best, state.voters) for rival in looking):
             return
         if (winner := self.working().get(best.leader)) is not None and winner.role == "leading":
             return  # It has won without this vote.
@@ -131,8 +133,8 @@ class ZabSteps(QuorumReaction):
             return f"Election: {change} to {best.leader} (Notification), because {reason}."
 
         def awaits() -> bool:
-            others = (each for each in looking if each.role == "looking" and each.vote != best)
-            return any(self.trail.can_talk(each.name, best.leader) for each in others)
+            others = (server for server in looking if server.role == "looking" and server.vote != best)
+            return any(self.trail.can_talk(server.name, best.leader) for server in others)
 
         self.merge(turn, subject, sentence, awaits=awaits, rule=note.rule)
 
@@ -143,7 +145,11 @@ class ZabSteps(QuorumReaction):
         name = turn.node
         electing = state.electing
         backers = {voter for voter, vote in electing.received.items() if vote.leader == name}
-        backers |= {voter for voter, each in electing.settled.items() if each.vote and each.vote.leader == name}
+        backers |= {
+            voter
+            for voter, notification in electing.settled.items()
+            if notification.vote and notification.vote.leader == name
+        }
         votes = f"{name} has the votes of {listed(sorted(backers), 5)}, a quorum"
         waited = ", and no better vote has come" if type(turn.event) is TimerFired else ""
         text = f"{votes}{waited}, so it is elected, but may not serve yet."
@@ -196,7 +202,7 @@ class ZabSteps(QuorumReaction):
         subject = (zab.Diff, epoch, follower in self._latecomers)
         if self.trail.has_told(subject) and follower not in self._latecomers:
             return  # It gets what the others of its election have got.
-        if any(values(each)["follower"] == follower for each in notes(turn, rules.SNAP, rules.TRUNC)):
+        if any(values(sync_note)["follower"] == follower for sync_note in notes(turn, rules.SNAP, rules.TRUNC)):
             return  # That step names the DIFF.
         missing = self._missing
         missing[epoch, follower] = values(note)["count"]
@@ -293,12 +299,12 @@ class ZabSteps(QuorumReaction):
 
     def remarks(self) -> Sequence[Remark]:
         """The histories by which servers are compared, and which synchronisation makes equal."""
-        servers = (each for each in self.working().values() if each.phase in ("discovery", "synchronisation"))
-        return [Remark(each.name, f"ends at {zxid_words(each.last_logged)}") for each in servers]
+        servers = (server for server in self.working().values() if server.phase in ("discovery", "synchronisation"))
+        return [Remark(server.name, f"ends at {zxid_words(server.last_logged)}") for server in servers]
 
 
 def _sent(turn: Turn) -> Iterator[Record | None]:
-    return (carried(each.message) for each in turn.effects if type(each) is Send)
+    return (carried(effect.message) for effect in turn.effects if type(effect) is Send)
 
 
 def _own(state: State) -> zab.Vote:
@@ -312,7 +318,7 @@ def _history(last: Zxid) -> str:
 
 def _clause(reason: Words, nodes: Sequence[str]) -> str:
     """The algorithm's reason, with its zxids as the picture writes them."""
-    short = {name: zxid_words(each) if isinstance(each, Zxid) else each for name, each in reason.values.items()}
+    short = {name: zxid_words(value) if isinstance(value, Zxid) else value for name, value in reason.values.items()}
     return Words(reason.rule, short).sentence(listed(nodes), len(nodes) > 1)
 
 

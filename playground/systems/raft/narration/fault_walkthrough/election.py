@@ -112,7 +112,9 @@ class ElectionSteps:
     def _tell_pre_vote(self, state: State, note: Note) -> None:
         """A server that asks while another one stands for that term already changes nothing, and is left out."""
         term = values(note)["term"]
-        standing = (name for name, each in self._attempts.items() if not each.is_pre_vote and each.term >= term)
+        standing = (
+            name for name, attempt in self._attempts.items() if not attempt.is_pre_vote and attempt.term >= term
+        )
         if any(name != state.name and self._trail.can_talk(name, state.name) for name in standing):
             self._attempts.pop(state.name, None)
         elif self._admit(state, Attempt(term, is_pre_vote=True)):
@@ -276,7 +278,7 @@ class ElectionSteps:
             return f"{heard}, so it follows {leader} and resets its election timer."
 
         def all_have_heard() -> bool:
-            others = (each.name for each in self._servers.working() if each.leader != leader)
+            others = (server.name for server in self._servers.working() if server.leader != leader)
             return not any(self._trail.is_under_way(AppendEntries, leader, name) for name in others)
 
         self._trail.gather(subject, turn.node, sentence, all_have_heard, rule=note.rule)

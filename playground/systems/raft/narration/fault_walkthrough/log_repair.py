@@ -44,12 +44,12 @@ class RepairSteps:
 
     def begin_anew(self) -> None:
         """After an action, a follower that has been repaired may need it again."""
-        self._repairs = {name: each for name, each in self._repairs.items() if each.phase != "accepted"}
+        self._repairs = {name: repair for name, repair in self._repairs.items() if repair.phase != "accepted"}
 
     @property
     def repaired(self) -> list[str]:
         """The followers that have accepted entries after a rejection, or have replaced their own."""
-        return sorted(name for name, each in self._repairs.items() if each.phase == "accepted")
+        return sorted(name for name, repair in self._repairs.items() if repair.phase == "accepted")
 
     def goal(self, follower: str) -> int:
         """The index up to which this follower must confirm the log for its repair to be over; 0 if it has none."""
@@ -80,7 +80,9 @@ class RepairSteps:
     def _none_in_flight(self, leader: str) -> bool:
         """Whether each follower whose log may be at issue has got the leader's AppendEntries."""
         waiting = (
-            each.name for each in self._servers.working() if each.leader != leader or self._is_retried(each.name)
+            server.name
+            for server in self._servers.working()
+            if server.leader != leader or self._is_retried(server.name)
         )
         is_expected = any(self._trail.is_under_way(AppendEntries, leader, name) for name in waiting)
         return not is_expected and not self._trail.turning
@@ -148,7 +150,7 @@ class RepairSteps:
 
         def all_are_answered() -> bool:
             trail = self._trail
-            rejecting = (name for name, each in self._repairs.items() if each.phase == "rejected")
+            rejecting = (name for name, repair in self._repairs.items() if repair.phase == "rejected")
             coming = (name for name in rejecting if trail.can_talk(name, leader))
             is_expected = any(
                 not trail.has_sent(name) or trail.is_under_way(AppendEntriesResponse, name) for name in coming

@@ -36,8 +36,8 @@ class Servers:
 
     def able_to_win(self) -> list[State]:
         """The voters that reach a majority. Their logs may still be too old."""
-        voters = (each for each in self.working() if is_voter(each.configuration, each.name))
-        return [each for each in voters if self.reaches_majority(each)]
+        voters = (server for server in self.working() if is_voter(server.configuration, server.name))
+        return [voter for voter in voters if self.reaches_majority(voter)]
 
     def widest_reach(self) -> tuple[int, tuple[str, ...]]:
         """The most voters that any server reaches, and all voters: in joint consensus, of the half that lacks some."""
@@ -45,15 +45,15 @@ class Servers:
         for server in self.working():
             reached = set(self.within_reach(server))
             configuration = server.configuration
-            halves = [(len(reached & {*each}), each) for each in (configuration.voters, configuration.old_voters)]
+            halves = [(len(reached & {*voters}), voters) for voters in (configuration.voters, configuration.old_voters)]
             counts += [(count, voters) for count, voters in halves if voters and count <= len(voters) // 2][:1]
         return max(counts, default=(0, ()))
 
     def leaders(self) -> list[State]:
         """All servers that take themselves for the leader."""
-        return [each for each in self.working() if each.leading is not None]
+        return [server for server in self.working() if server.leading is not None]
 
     def leader(self) -> State | None:
         """The leader of the latest term among those that reach a majority."""
-        able = (each for each in self.leaders() if self.reaches_majority(each))
-        return max(able, key=lambda each: each.current_term, default=None)
+        able = (server for server in self.leaders() if self.reaches_majority(server))
+        return max(able, key=lambda server: server.current_term, default=None)

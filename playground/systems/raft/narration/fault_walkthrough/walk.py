@@ -105,9 +105,9 @@ class RaftReaction(Reaction):
 
     def _why_no_leader(self) -> str:
         servers = self._servers
-        stale = [each for each in servers.leaders() if not each.settings.check_quorum]  # Any other steps down.
+        stale = [server for server in servers.leaders() if not server.settings.check_quorum]  # Any other steps down.
         claim = "".join(
-            f" {each.name} still considers itself the leader, but can commit nothing." for each in stale[:1]
+            f" {server.name} still considers itself the leader, but can commit nothing." for server in stale[:1]
         )
         if servers.able_to_win():
             return f"No leader is in touch with a majority, and no election has succeeded yet.{claim}"
@@ -125,12 +125,12 @@ class RaftReaction(Reaction):
         name = leader.name
         term = leader.current_term
         reached = servers.within_reach(leader)
-        if stale := [each for each in servers.leaders() if each is not leader]:
+        if stale := [server for server in servers.leaders() if server is not leader]:
             old = f"{stale[0].name} still considers itself the leader of term {stale[0].current_term}"
             return f"{old}, since it is unaware of {name}'s term {term}; without a majority, it can commit nothing."
-        if repaired := [each for each in self._repair.repaired if each in reached and each != name]:
+        if repaired := [follower for follower in self._repair.repaired if follower in reached and follower != name]:
             progress = leader.leading.progress if leader.leading is not None else {}
-            index = min(progress[each].match_index for each in repaired)
+            index = min(progress[follower].match_index for follower in repaired)
             confirm = they(repaired, "has confirmed that its log matches", "have confirmed that their logs match", 6)
             return f"{confirm} {name}'s up to index {index}, and {name} notes that as matchIndex."
         return ""
@@ -144,7 +144,7 @@ class RaftReaction(Reaction):
         term = leader.current_term
         reached = self._servers.within_reach(leader)
         everyone = members(leader.configuration)
-        missing = [each for each in everyone if each not in reached]
+        missing = [node for node in everyone if node not in reached]
         if not missing:
             return f"{name} still leads term {term}, and is in touch with all servers."
         count = f"{len(reached)} of {len(everyone)} servers"

@@ -42,7 +42,7 @@ class HintSteps:
     def _is_first_hint(self, note: Note) -> bool:
         """A coordinator has stored its own hint by now. A stand-in has yet to get the write."""
         states = servers(self._trail.world, self._trail.service).values()
-        return sum(len(each.hints.of(values(note)["owner"])) for each in states) <= (note.rule == rules.HINT.id)
+        return sum(len(state.hints.of(values(note)["owner"])) for state in states) <= (note.rule == rules.HINT.id)
 
     def _tell_hint(self, turn: Turn, state: State, note: Note) -> None:
         node = state.name
@@ -59,14 +59,16 @@ class HintSteps:
             text = f"{why} keeps the write for {owner}, as a hint."
         else:
             text = f"{why} asks {keeper} to stand in and keep the write as a hint (Store)."
-        stores = [(target, each) for target, each in sends(turn, Store) if (each.key, each.hint_for) == (key, owner)]
+        stores = [
+            (target, store) for target, store in sends(turn, Store) if (store.key, store.hint_for) == (key, owner)
+        ]
         self._walk.key = key
         self._walk.label = shown(key)
         self._walk.tell(text, node, owner, sent=stores, tone="waiting", rule=note.rule)
 
     def _tell_handoff(self, turn: Turn, state: State) -> None:
         node = state.name
-        stores = [(target, each) for target, each in sends(turn, Store) if not each.hint_for]
+        stores = [(target, store) for target, store in sends(turn, Store) if not store.hint_for]
         if stores and self._can_hand_over(node, target := stores[0][0]) and self._trail.is_first("handoff"):
             hints = counted(len(state.hints.of(target)), "hint")
             text = f"{node} keeps {hints} for {target} and considers it alive, so the hinted handoff begins (Store)."
@@ -75,7 +77,7 @@ class HintSteps:
             self._walk.tell(text, node, sent=stores[:1])
 
     def _tell_former_member(self, turn: Turn, state: State) -> None:
-        erased = (each.cell for each in turn.effects if type(each) is Erase and each.cell.startswith(PREFIX))
+        erased = (effect.cell for effect in turn.effects if type(effect) is Erase and effect.cell.startswith(PREFIX))
         targets = (cell.removeprefix(PREFIX).partition("/")[0] for cell in erased)
         former = next((name for name in targets if name not in state.everyone), "")
         if former and self._trail.is_first("former member"):
@@ -99,19 +101,19 @@ class HintSteps:
     def _owed(self) -> list[str]:
         """The nodes for which a node within their reach has hints."""
         states = servers(self._trail.world, self._trail.service).values()
-        return [name for each in states for name in each.hints.targets() if self._can_hand_over(each.name, name)]
+        return [name for state in states for name in state.hints.targets() if self._can_hand_over(state.name, name)]
 
     def unfinished(self, members: Mapping[str, State], everyone: Sequence[str]) -> str:
         """What happens without further help. It names nobody, since the load keeps changing who has hints."""
         if self._owed():
             return "Some hints have not been replayed yet."
-        if any(name not in everyone for each in members.values() for name in each.hints.targets()):
+        if any(name not in everyone for member in members.values() for name in member.hints.targets()):
             return "The hints for a former member have not gone to the new owners of their keys yet."
         return ""
 
     def blocked(self, members: Mapping[str, State]) -> str:
         """The hints that stay until a fault ends."""
-        targets = {name for each in members.values() for name in each.hints.targets()}
+        targets = {name for member in members.values() for name in member.hints.targets()}
         waiting = [name for name in self._trail.world.names if name in targets]
         if waiting and all(map(self._is_full, waiting)):
             return f"The hints for {listed(waiting)} are kept for as long as the disk is full."

@@ -157,9 +157,9 @@ class MoveSteps:
 
     def _tell_deletion(self, state: State) -> None:
         """Hints for a former member go the same way as old copies, so they share the step."""
-        working = [each for each in self._states().values() if self._trail.is_working(each.name)]
-        has_old_hints = any(name not in each.everyone for each in working for name in each.hints.targets())
-        if has_old_hints or any(each.ownership.strays for each in working):
+        working = [server for server in self._states().values() if self._trail.is_working(server.name)]
+        has_old_hints = any(name not in server.everyone for server in working for name in server.hints.targets())
+        if has_old_hints or any(server.ownership.strays for server in working):
             return
         names = [name for name in self._trail.world.names if name in self._deleted]
         copies = copies_of(self._deleted.total())
@@ -178,7 +178,7 @@ class MoveSteps:
         if move is not None:
             return f"Ring epoch {ring.epoch} cannot end: {move.clause(servers)}."
         reached = max(len(servers.reached(name, ring.names)) for name in members)
-        is_proposed = self._trail.has_told("proposal") or any(each.proposal for each in members.values())
+        is_proposed = self._trail.has_told("proposal") or any(member.proposal for member in members.values())
         if is_proposed and 2 * reached <= len(ring.names):
             needed = f"A new ring needs a majority of the {len(ring.names)} members"
             return f"{needed}, and no node reaches more than {reached}, itself included."
@@ -189,14 +189,14 @@ class MoveSteps:
         trail = self._trail
         if ring.coming:
             return f"The move of ring epoch {ring.epoch} ends once all new owners have their copies."
-        if any(each.proposal is not None for each in members.values()):
+        if any(member.proposal is not None for member in members.values()):
             return "No majority has accepted the proposed ring yet."
-        near = [each for each in members.values() if trail.can_talk(each.name, newest.name)]
-        if back := [each.name for each in near if each.name in names_of(ring.evicted)]:
+        near = [member for member in members.values() if trail.can_talk(member.name, newest.name)]
+        if back := [member.name for member in near if member.name in names_of(ring.evicted)]:
             return f"{they(back, 'is', 'are')} within reach again, but not back in the ring yet."
-        if any(each.ring != ring and each.name in ring.names for each in near):
+        if any(member.ring != ring and member.name in ring.names for member in near):
             return f"Not every member has heard of ring epoch {ring.epoch} yet."
-        if any(each.ownership.strays for each in members.values()):
+        if any(member.ownership.strays for member in members.values()):
             return "The old copies of keys are kept until every owner has confirmed them."
         return ""
 

@@ -36,7 +36,7 @@ class RepairSteps:
         peer = event.source
         if not self._away & {node, peer} or (exchange is not None and not isinstance(exchange.purpose, Repair)):
             return
-        fetches = [(target, each) for target, each in sends(turn, FetchKeys) if exchange and target == peer]
+        fetches = [(target, fetch) for target, fetch in sends(turn, FetchKeys) if exchange and target == peer]
         if fetches and self._walk.trail.is_first("repair"):
             text = (
                 f"{node} compares its Merkle tree with {peer}'s, and finds keys that differ, so the two exchange them "
@@ -51,6 +51,8 @@ class RepairSteps:
         back = [
             name
             for name, state in present.items()
-            if name in self._away and state.settings.anti_entropy and any(each in present for each in state.partners)
+            if name in self._away
+            and state.settings.anti_entropy
+            and any(partner in present for partner in state.partners)
         ]
         return f"Anti-entropy has not compared the keys of {listed(back)} with another node's yet." if back else ""

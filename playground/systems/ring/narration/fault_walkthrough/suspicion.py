@@ -136,11 +136,11 @@ class SuspicionSteps:
             return f"{prober} is still waiting for an Ack from {target}."
         sides = servers.sides(everyone)
         for side in sides:
-            unheard = [name for name in everyone if not any(servers.hears(each, name) for each in side)]
-            if living := [name for name in unheard if not self._is_given_up(name, [members[each] for each in side])]:
+            unheard = [name for name in everyone if not any(servers.hears(peer, name) for peer in side)]
+            if living := [name for name in unheard if not self._is_given_up(name, [members[peer] for peer in side])]:
                 return f"The probes of {listed(side)} have not led to a verdict on {listed(living)} yet."
         for side in sides:
-            doubted = [name for name in side if not all(members[each].is_alive(name) for each in side)]
+            doubted = [name for name in side if not all(members[peer].is_alive(name) for peer in side)]
             if doubted and not servers.cuts(side) and not servers.are_hindered(side):
                 return "Some nodes have not heard yet that all the others within their reach are alive."
         if closed := [name for name, state in members.items() if not state.serves_clients]:
@@ -148,5 +148,5 @@ class SuspicionSteps:
         return ""
 
     def _is_given_up(self, name: str, side: Sequence[State]) -> bool:
-        watchers = [each for each in side if name in each.everyone]
-        return not watchers or any(name in each.membership.dead for each in watchers)
+        watchers = [server for server in side if name in server.everyone]
+        return not watchers or any(name in watcher.membership.dead for watcher in watchers)

@@ -165,8 +165,8 @@ BUGS = {
     "count": ("_read", "state.tree.count_below(znode)", "len(znode.children)", "it had 2"),
     "ephemerals": (
         "_about_session",
-        "each.startswith(operation.prefix)",
-        "each == operation.prefix",
+        "path.startswith(operation.prefix)",
+        "path == operation.prefix",
         "it had /a/b/c /ab",
     ),
     "multi": ("_read_all", "ReadFailed(read.error)", "ReadFailed(Error.NONODE)", "it existed"),

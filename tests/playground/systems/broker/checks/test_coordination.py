@@ -85,7 +85,11 @@ BUGS = {
     "if their transaction aborted": ("groups.offsets:end_transaction", "if committed else ()", ""),
     "if the open transaction aborts": ("groups.coordinator:stored_in", 'batch.control == "COMMIT"', "True"),
     "its earlier life arrives": ("client.session:Session.answered", "response.client_id != self.client_id", "False"),
-    "its auto commit is due now": ("client.commits:Commits._due", "commit(each.processed)", "commit(each.consumed)"),
+    "its auto commit is due now": (
+        "client.commits:Commits._due",
+        "commit(position.processed)",
+        "commit(position.consumed)",
+    ),
     "OffsetFetchRequest times out": ("client.consumer:Consumer.unanswered", "self._needs_offsets = True", "pass"),
     "is answered with NOT_COORDINATOR": (
         "client.transactions:ProducerTransactions._later",
@@ -161,7 +165,7 @@ def test_the_input_of_a_crashed_transaction_counts_only_if_it_asked_to_commit(lo
 
 
 def test_two_transactions_must_not_commit_with_the_same_input() -> None:
-    bug = "client.delivery:Delivery.to_commit", "each.to_commit(offset)", "each.to_commit(offset - 1)"
+    bug = "client.delivery:Delivery.to_commit", "position.to_commit(offset)", "position.to_commit(offset - 1)"
     assert "twice: two transactions of c3" in found("processed-once", *bug, scenario())
 
 

@@ -39,7 +39,7 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
         "lemmas: which its leader lacks",
     ),
     "a deletion is confirmed early": (
-        "replication.leader:delete_records", "each.log_start_offset >= offset", "True",
+        "replication.leader:delete_records", "follower.log_start_offset >= offset", "True",
         (*STALL, "delete records orders/0 1", 50), "lemmas: has older records",
     ),
     "a log changes its topic": (

@@ -98,7 +98,7 @@ BUGS = [
     (LATE_WRITE, "leader:_request", "if _has_moved(state, leadership, source, session_id):", "if False:",
      "lemmas", "came through n1, though its session is at n2"),
     (LATE_WRITE, "leader:_revalidate", "state.now, source)", "state.now)", "lemmas", "has moved to n2"),
-    (IDLE, "leader:from_server", "leadership.tracker.touch(each, state.now)", "pass", "lemmas", "start the timeout"),
+    (IDLE, "leader:from_server", "leadership.tracker.touch(touched, state.now)", "pass", "lemmas", "start the timeout"),
     (IDLE, "connections:_touch", "state.touched[connection.session_id] = None", "pass", "lemmas", "tell the leader"),
     (IDLE, "leader:session_opened", "_schedule_expiry(state, leadership)", "pass", "lemmas", '"keeper expire"'),
     (IDLE, "client.session:ping", "    _schedule_ping(client)", "    pass", "lemmas", "next ping"),

@@ -52,7 +52,7 @@ RUNS = {
 """By name: the steps, and the ring's settings."""
 
 BUGS = [
-    ("writes", "versions:join", "not covers(other.clock, each.dot)", "False", "the merge of what it had"),
+    ("writes", "versions:join", "not covers(other.clock, version.dot)", "False", "the merge of what it had"),
     ("writes", "client:RingClient._succeed", "message.versions.clock", "NEVER_SEEN", "without replacing all"),
     ("writes", "client:RingClient._succeed", "live_values(message.versions)", "live_values(message.versions)[:1]",
      "differ from the server's reply"),
@@ -121,5 +121,5 @@ def test_a_stale_read_under_strict_quorums_has_a_check_of_its_own() -> None:
 
 
 def test_a_discarded_sibling_is_lost_even_if_the_next_write_seems_to_replace_it() -> None:
-    found = failures_with("writes", "versions:join", "not covers(other.clock, each.dot)", "False")
+    found = failures_with("writes", "versions:join", "not covers(other.clock, version.dot)", "False")
     assert "is lost" in found["acknowledged-writes"]
