@@ -49,7 +49,7 @@ from nodes.faults import DiskFault, Fault, Latency, PostponeTimer, TimerFault, W
 from nodes.losses import NO_TARGET, SERVICE_STOPPED, WENT_DOWN
 from nodes.network import Link, Network
 from nodes.node import CLIENT_WENT_DOWN, LOST_POWER, Fence, Node, Timer
-from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
+from nodes.observation import Crashed, Lost, Observation, Observer, ObserverSet, Watch
 from nodes.random_streams import BatchedStream, RandomStream
 
 if TYPE_CHECKING:
@@ -101,9 +101,9 @@ class Environment:
         self.draws: Draws | None = None
         """Overrules the random choices. Set it before the first boot."""
         self.wiring: Wiring | None = None
-        self.ends_remnants = True
-        """Whether work that is under way gets its speed back when a fault is lifted (`nodes/remnants.py`)."""
-        self._audience = Audience()
+        self.replans_lifted_faults = True
+        """Whether work that is under way gets its speed back when a fault is lifted (`nodes/lifted_faults.py`)."""
+        self._audience = ObserverSet()
         """The observers, with what each of them wants to see."""
 
     # ------------------------------------------------------------ observers
@@ -111,12 +111,12 @@ class Environment:
     def add_observer(self, observer: Observer | Watch) -> None:
         """Pass every observation to `observer` from now on, or what a `Watch` wants. It must not change the world."""
         watch = observer if isinstance(observer, Watch) else Watch(observer)
-        self._audience = Audience((*self._audience.watches, watch))
+        self._audience = ObserverSet((*self._audience.watches, watch))
 
     def remove_observer(self, observer: Observer) -> None:
         """Pass nothing more to `observer`."""
         remaining = tuple(watch for watch in self._audience.watches if watch.observer != observer)
-        self._audience = Audience(remaining)
+        self._audience = ObserverSet(remaining)
 
     @property
     def observers(self) -> tuple[Observer, ...]:
@@ -415,7 +415,7 @@ class Environment:
 
         # A sync that is under way was planned with the old latency.
         is_quicker = disk.latency < old_latency and self.transport is not None  # Runs without TCP keep their digests.
-        ends_long_sync = self.ends_remnants and is_cut_short(old_latency, disk.latency)
+        ends_long_sync = self.replans_lifted_faults and is_cut_short(old_latency, disk.latency)
         if is_quicker or ends_long_sync:
             self.agenda.hurry(Synced, node.name, self.now + disk.latency)
 

@@ -25,7 +25,7 @@ past it. Readers of a link ask its properties, such as `loss_share` and `delays_
 A loss that depends on the traffic, like that of `Limit`, has a known flaw: the screen takes the link for working.
 A check that expects progress must excuse it, as `no-stalled-reader` does.
 
-If a fault makes work take longer, `remnants.py` must plan that work again when the fault is lifted.
+If a fault makes work take longer, `lifted_faults.py` must plan that work again when the fault is lifted.
 
 A lasting fault of a disk or a clock may deserve a word in the inspector (`tui/capture/tree.py`). Random faults do not
 use a new kind: that would change the runs of the released profiles, so only a new profile may draw it.
@@ -422,7 +422,7 @@ class OfKind(Record, frozen=True):
 class Heal(Record, frozen=True):
     """Restore all links to their initial state. Nodes, disks and clocks stay as they are.
 
-    The queue of a limited link drains at once. `remnants.py` says what becomes of packets on a slow link.
+    The queue of a limited link drains at once. `lifted_faults.py` says what becomes of packets on a slow link.
     """
 
     TOUCH: ClassVar[Touch] = Touch(Target.LINKS)

@@ -151,7 +151,8 @@ class Link:
         return None
 
     def set_limit(self, bytes_per_second: int, queue: int) -> None:
-        """Limit the bandwidth; 0 is no limit. `remnants.replan_link` then moves the waiting packets to the queue."""
+        """Limit the bandwidth; 0 is no limit. `lifted_faults.replan_link` then moves the waiting packets to the
+        queue."""
         self.limit = bytes_per_second
         self.queue = queue
         self.sent_until = LONG_AGO

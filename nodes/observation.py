@@ -94,7 +94,7 @@ class Watch(NamedTuple):
         return self.service in (None, service) and (self.nodes is None or node in self.nodes)
 
 
-class Audience:
+class ObserverSet:
     """The observers of one world, in the order in which they were added. A pickled copy has none."""
 
     __slots__ = ("of_losses", "of_turns", "tap", "watches")
@@ -107,7 +107,7 @@ class Audience:
         """By service and node: what `choose` has found."""
 
     def __reduce__(self) -> tuple[object, ...]:
-        return Audience, ()
+        return ObserverSet, ()
 
     def choose(self, node: str, service: str) -> list[Observer]:
         """The observers that want the turns of this machine."""

@@ -26,9 +26,9 @@ from nodes.faults import (
     Partition,
     Release,
 )
+from nodes.lifted_faults import LinkBefore, replan_link
 from nodes.losses import DROPPED, WAS_CUT, WAS_PARTITIONED
 from nodes.network import Link
-from nodes.remnants import LinkBefore, replan_link
 
 
 class Traffic(Environment):
@@ -91,7 +91,7 @@ class Traffic(Environment):
         self._release_packets(lambda packet: True)
 
     def _replan(self, link: Link, before: LinkBefore) -> None:
-        if self.ends_remnants:
+        if self.replans_lifted_faults:
             replan_link(self, link, before)
 
     def _lose_packets(self, concerned: Callable[[Arrival], bool], reason: str) -> list[Arrival]:

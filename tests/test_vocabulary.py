@@ -18,12 +18,14 @@ BETTER = {
     "dice": "rng or RandomStream",
     "drill": "fault sequence",
     "errand": "extra request",
+    "happening": "log line or event",
     "judge": "checker or check",
     "judged": "checked",
     "judging": "checking",
     "lemma": "invariant",
     "misfortune": "fault",
     "reign": "leadership",
+    "remnant": "work that a lifted fault had slowed",
     "ruling": "result or verdict",
     "seam": "plug-in API",
     "storm": "chaos or fault schedule",
@@ -65,6 +67,22 @@ def test_no_name_has_a_private_word(sources):
 def test_a_private_word_is_noticed_in_any_name_but_not_in_a_text_or_another_word():
     source = "class RingJudge:\n    def f(self, wishes, indices, indeed):\n        self._dice = g(storm='deed')"
     assert {name for name, _ in private_names(source)} == {"RingJudge", "wishes", "_dice", "storm"}
+
+
+def variables_named_each(source):
+    """Return the lines that use a variable or a parameter named `each`."""
+    nodes = ast.walk(ast.parse(source))
+    return sorted({node.lineno for node in nodes if "each" in (getattr(node, "id", ""), getattr(node, "arg", ""))})
+
+
+def test_a_variable_is_named_after_its_item_outside_the_extras(sources):
+    core = {path: source for path, source in sources.items() if not path.startswith(("playground/extras", "examples"))}
+    suspects = (path for path, source in core.items() if re.search(r"\beach(\.\w|[,:]| in | :?= )", source))
+    assert [f"{path}:{line}" for path in suspects for line in variables_named_each(core[path])] == []
+
+
+def test_a_variable_named_each_is_noticed_but_not_the_word_in_a_text():
+    assert variables_named_each("a = 'for each in b'\nc = [each for each in b]\nd = lambda each: 1") == [2, 3]
 
 
 def test_no_docstring_begins_by_pointing_at_the_line_above(sources):

@@ -54,7 +54,7 @@ if TYPE_CHECKING:
     from playground.extras.serving.ports import Binding
     from playground.extras.serving.server import Server
     from playground.runs.playing.run import Run
-    from playground.teaching.lessons.progress import Sitting
+    from playground.teaching.lessons.progress import LessonSession
     from tui.live.what_if import WhatIf
 
     if sys.platform == "win32":
@@ -310,7 +310,7 @@ def play(
     seed: int | str = 1,
     speed: float | None = None,
     scenario: Scenario | None = None,
-    lesson: Sitting | None = None,
+    lesson: LessonSession | None = None,
     glyphs: str | None = None,
     from_zero: bool = False,
     recording: Recording | None = None,
@@ -352,7 +352,7 @@ def prepared(
     seed: int | str = 1,
     speed: float | None = None,
     scenario: Scenario | None = None,
-    lesson: Sitting | None = None,
+    lesson: LessonSession | None = None,
     glyphs: str | None = None,
     from_zero: bool = False,
     recording: Recording | None = None,
@@ -487,7 +487,7 @@ def _screen(
     seed: int | str,
     config: Config,
     scenario: Scenario | None,
-    lesson: Sitting | None,
+    lesson: LessonSession | None,
     title: str,
     from_zero: bool,
 ) -> MainScreen:
@@ -509,13 +509,13 @@ def _title(recording: Recording | None, saved_run: Sequence[str]) -> str:
     return ", ".join(filter(None, (NOT_SAVED if saved_run else "", bug)))
 
 
-def lesson_screen(lesson: Sitting, config: Config) -> MainScreen:
+def lesson_screen(lesson: LessonSession, config: Config) -> MainScreen:
     """The main screen with a lesson."""
     # Importing the widgets for Markdown takes a tenth of a second, and most runs have no lesson.
-    from tui.live.lesson import LessonRun, Taught
+    from tui.live.lesson import LessonRun, LessonScript
     from tui.screens.lesson import LessonScreen
 
-    taught = Taught(lesson)
+    taught = LessonScript(lesson)
     run = LessonRun(taught, pace(taught.player.scene.setup.spec, config, STORY_SPEED))
     return LessonScreen(run, config, lesson.greeting(taught.player))
 

@@ -16,7 +16,7 @@ STEP = 1_024
 size.)"""
 
 
-def patience(timeout: int, before: int, took: int) -> int:
+def next_fetch_timeout(timeout: int, before: int, took: int) -> int:
     """How long to wait for the next answer when the last one took `took` and was allowed `before` (us).
 
     Never less than the timeout. On a slow link it is longer, and shrinks again as answers become faster.

@@ -147,7 +147,7 @@ class Verification(NamedTuple):
     error: Error
 
 
-class Leading:
+class LeaderState:
     """What only a leader has; it ends with the leader epoch."""
 
     __slots__ = (
@@ -213,11 +213,11 @@ class SentFetch(Record, frozen=True):
 class Fetcher:
     """What a follower fetches from one leader."""
 
-    __slots__ = ("asking", "is_stale", "outstanding", "partitions", "patience", "sent", "waiting_until", "window")
+    __slots__ = ("asking", "is_stale", "outstanding", "partitions", "sent", "timeout", "waiting_until", "window")
 
     def __init__(self, max_bytes: int, timeout: int) -> None:
         self.window = FetchWindow(max_bytes, timeout)
-        self.patience = timeout
+        self.timeout = timeout
         self.sent: dict[int, SentFetch] = {}
         """By correlation id, including those that have timed out: a late answer still counts."""
         self.partitions: dict[TopicPartition, None] = {}
@@ -260,7 +260,7 @@ class Replica:
         self.high_watermark = 0
         self.leader = ""
         self.leader_epoch = -1
-        self.leading: Leading | None = None
+        self.leading: LeaderState | None = None
         self.parked: dict[tuple[str, int], None] = {}
         """Fetches that wait for something new in this partition."""
         self.unflushed = 0

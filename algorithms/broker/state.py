@@ -30,7 +30,7 @@ from algorithms.machine import CancelTimer, Effect, Explaining, Record, Send, Se
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State as RaftState
 
-CONTROLLER_PATIENCE = 300_000
+CONTROLLER_TIMEOUT = 300_000
 """How long the controller may take to answer a broker before the request is repeated (us)."""
 
 
@@ -288,7 +288,7 @@ class State(Explaining):
 
     def fetch_timeout(self, fetcher: Fetcher) -> int:
         """How long a leader may take to answer this follower (us)."""
-        return fetcher.patience
+        return fetcher.timeout
 
     def stop_listening(self) -> None:
         """End the connections of clients and followers, if there are any."""
@@ -313,7 +313,7 @@ class State(Explaining):
 
     def ask_again(self, number: int) -> None:
         """Repeat a request that has no answer, to the broker that is now believed to be the controller."""
-        self.timer(f"controller {number}", CONTROLLER_PATIENCE)
+        self.timer(f"controller {number}", CONTROLLER_TIMEOUT)
         self.send(self.controller or self._any_voter(), self.asked[number])
 
     def _any_voter(self) -> str:

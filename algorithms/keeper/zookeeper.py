@@ -23,7 +23,7 @@ from algorithms.keeper.zab.broadcast import drop, ticks_allowed
 from algorithms.keeper.zab.election import CONNECT_RETRY
 from algorithms.keeper.zab.machine import Zab
 from algorithms.keeper.zab.messages import Notification, PeerSegment, Ping
-from algorithms.keeper.zab.state import LABEL, Leading, PeerChannels
+from algorithms.keeper.zab.state import LABEL, LeaderState, PeerChannels
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Answer, Effect, Event, Ok, Record, SetTimer, TimerFired
 from algorithms.units import MS, SECOND
@@ -127,7 +127,7 @@ class QuorumPeer(Zab):
             state.cancel_timers(f"read {peer}")
             state.set_timer(f"early {peer}", EARLY_WAIT)
 
-    def _drop_slow(self, leading: Leading) -> None:
+    def _drop_slow(self, leading: LeaderState) -> None:
         """Drop the followers that answer pings but acknowledge too late, as with a stalled disk (`SyncLimitCheck`)."""
         state = self.state
         overdue = ZERO

@@ -23,7 +23,7 @@ from algorithms.paxos.proposer import (
 )
 from algorithms.paxos.reconfiguration import advance_change, after_choice, settle_change, update_peers
 from algorithms.paxos.snapshots import receive_part
-from algorithms.paxos.state import Leading, Preparation, State, become_follower
+from algorithms.paxos.state import LeaderState, Preparation, State, become_follower
 from algorithms.replicated.messages import KeepAlive, NoOp
 from algorithms.replicated.requests import advance_transfer, confirm_reads, release_held_reads
 from algorithms.replicated.server import CANCEL_ELECTION
@@ -67,7 +67,7 @@ def lead(state: State, preparation: Preparation) -> None:
     state.explain(rules.LEAD, ballot=state.ballot, count=promised)
     state.role = "leader"
     state.leader = state.name
-    leading = state.leading = Leading(state.commit_index + 1, state.settings)
+    leading = state.leading = LeaderState(state.commit_index + 1, state.settings)
     state.effects += [CANCEL_ELECTION, CancelTimer("prepare"), state.heartbeat_timer]
     if state.settings.check_quorum:
         _set_quorum_timer(state)
@@ -80,7 +80,7 @@ def lead(state: State, preparation: Preparation) -> None:
         after_choice(state, leading, state.commit_index)
 
 
-def finish_predecessors(state: State, leading: Leading, preparation: Preparation) -> None:
+def finish_predecessors(state: State, leading: LeaderState, preparation: Preparation) -> None:
     """Propose again, in its own slot, everything that phase 1 has found: an earlier leader may have chosen it.
 
     Slots without a report in between are holes. Nothing was chosen there, and a no-op fills each, because a slot can be
@@ -135,7 +135,7 @@ def is_chosen(state: State, slot: int, accepts: dict[str, None]) -> bool:
     return len(accepts.keys() & configuration.acceptors) >= needed
 
 
-def _apply_decided(state: State, leading: Leading) -> None:
+def _apply_decided(state: State, leading: LeaderState) -> None:
     """Apply the decided slots up to the first hole, then send the values that waited for alpha."""
     before = slot = state.commit_index
     while slot + 1 in leading.decided:
@@ -208,7 +208,7 @@ def heartbeat_reply(state: State, source: str, message: HeartbeatReply) -> None:
         _advance_changes(state, leading)
 
 
-def _advance_changes(state: State, leading: Leading) -> None:
+def _advance_changes(state: State, leading: LeaderState) -> None:
     advance_change(state, leading)
     settle_change(state, leading)
     if state.leading is leading and leading.transfer is not None:

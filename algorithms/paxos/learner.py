@@ -106,14 +106,14 @@ def ask(state: State, source: str) -> None:
     question = state.question
     if question is None or question.source != source:
         question = state.question = Question(source, state.window.size)
-    elif state.now < question.again_at <= state.now + state.patience:  # Otherwise, a clock was set back.
+    elif state.now < question.again_at <= state.now + state.timeout:  # Otherwise, a clock was set back.
         return
     else:
-        state.patience = max(state.patience, min(2 * state.patience, SILENCE * state.settings.heartbeat_interval))
+        state.timeout = max(state.timeout, min(2 * state.timeout, SILENCE * state.settings.heartbeat_interval))
         state.window.shrink()
         question.limit = state.window.size
         question.heard = 0
-    question.again_at = state.now + state.patience
+    question.again_at = state.now + state.timeout
     incoming = state.incoming
     slot = 0
     offset = 0
@@ -145,7 +145,7 @@ def heard_answer(state: State, source: str, size: int, asked_at: Microseconds) -
     state.question = None
     window.add(0, size, asked_at, 0)
     window.answered(0, state.now)
-    state.patience = 2 * (max(0, state.now - asked_at) + state.settings.heartbeat_interval)
+    state.timeout = 2 * (max(0, state.now - asked_at) + state.settings.heartbeat_interval)
 
 
 # ---------------------------------------------------------------- teaching

@@ -32,7 +32,7 @@ from algorithms.paxos.messages import Configuration, TakeOver
 from algorithms.paxos.proposer import begin_round, confirmed_round, prepare_timeout, propose, refused
 from algorithms.paxos.recovery import boot, force_acceptors
 from algorithms.paxos.settings import PaxosSettings
-from algorithms.paxos.state import Leading, State
+from algorithms.paxos.state import LeaderState, State
 from algorithms.paxos.view import PaxosView, view_of
 from algorithms.replicated.messages import Carried, ChangeConfiguration, ClientCommand
 from algorithms.replicated.requests import (
@@ -165,6 +165,6 @@ class PaxosServer(State):
         return TakeOver(self.ballot)
 
     @property
-    def _leadership(self) -> Leading:
+    def _leadership(self) -> LeaderState:
         assert self.leading is not None, f"{self.name} does not lead"
         return self.leading

@@ -21,7 +21,7 @@ from algorithms.paxos.messages import (
     Refused,
     Value,
 )
-from algorithms.paxos.state import Leading, Preparation, Progress, State, become_follower, promise_ballot, see
+from algorithms.paxos.state import LeaderState, Preparation, Progress, State, become_follower, promise_ballot, see
 from algorithms.replicated.window import size_of
 
 # ---------------------------------------------------------------- phase 1: prepare requests
@@ -81,12 +81,12 @@ def prepare_timeout(state: State) -> None:
             ask_one(state, preparation, name, first_slot)
     if preparation.known > state.commit_index:
         ask(state, preparation.who_knows)
-    preparation.patience *= 2
+    preparation.timeout *= 2
     _set_prepare_timer(state, preparation)
 
 
 def _set_prepare_timer(state: State, preparation: Preparation) -> None:
-    state.effects.append(SetTimer("prepare", preparation.patience, preparation.patience))
+    state.effects.append(SetTimer("prepare", preparation.timeout, preparation.timeout))
 
 
 # ---------------------------------------------------------------- phase 1: promises
@@ -110,14 +110,14 @@ def take_promise(state: State, source: str, message: Promise) -> bool:
         _learn_from(state, preparation, source, message)
     if message.next_slot:
         ask_one(state, preparation, source, message.next_slot)
-        _ask_for_patience(state, preparation)
+        _send_keepalives(state, preparation)
         return False
     preparation.asked[source] = 0
     preparation.promised[source] = None
     return True
 
 
-def _ask_for_patience(state: State, preparation: Preparation) -> None:
+def _send_keepalives(state: State, preparation: Preparation) -> None:
     """Keep the acceptors that have answered in full from timing out, while a long answer arrives in parts.
 
     Each of them would start a higher ballot, whose phase 1 takes just as long, and so on for ever. With `pre_prepare`
@@ -172,7 +172,7 @@ def refused(state: State, source: str, message: Refused) -> None:
 # ---------------------------------------------------------------- phase 2
 
 
-def assign(leading: Leading, value: Value) -> int:
+def assign(leading: LeaderState, value: Value) -> int:
     """Give `value` the next slot, without sending it yet. No slot ever gets two values in one ballot."""
     slot = leading.next_slot
     leading.next_slot = slot + 1
@@ -180,14 +180,14 @@ def assign(leading: Leading, value: Value) -> int:
     return slot
 
 
-def propose(state: State, leading: Leading, value: Value) -> int:
+def propose(state: State, leading: LeaderState, value: Value) -> int:
     """Give `value` the next slot, and send it as soon as alpha allows. Returns the slot."""
     slot = assign(leading, value)
     send_open(state, leading)
     return slot
 
 
-def send_open(state: State, leading: Leading) -> None:
+def send_open(state: State, leading: LeaderState) -> None:
     """Phase 2a for every slot that has a value, up to alpha slots after the commit index.
 
     Beyond that, it is not known yet which acceptors count. The others get the values while this server's own disk
@@ -200,7 +200,7 @@ def send_open(state: State, leading: Leading) -> None:
         offer_if_due(state, leading, name, progress)
 
 
-def offer_if_due(state: State, leading: Leading, name: str, progress: Progress) -> None:
+def offer_if_due(state: State, leading: LeaderState, name: str, progress: Progress) -> None:
     """Send new values, unless this acceptor is far behind. Then they would only delay what it has to learn, so it gets
     those that are still not chosen at the next heartbeat."""
     if progress.next_slot > leading.sent:
@@ -210,7 +210,7 @@ def offer_if_due(state: State, leading: Leading, name: str, progress: Progress) 
         offer(state, leading, name, progress)
 
 
-def _accept_own(state: State, leading: Leading, first: int, last: int) -> None:
+def _accept_own(state: State, leading: LeaderState, first: int, last: int) -> None:
     ballot = state.ballot
     slots = range(first, last + 1)
     state.write(tuple([Proposal(slot, ballot, leading.values[slot]) for slot in slots]))
@@ -220,7 +220,7 @@ def _accept_own(state: State, leading: Leading, first: int, last: int) -> None:
     leading.sent = last
 
 
-def offer(state: State, leading: Leading, name: str, progress: Progress) -> None:
+def offer(state: State, leading: LeaderState, name: str, progress: Progress) -> None:
     """Send an acceptor the values that it was not sent yet, as far as its window has room."""
     window = progress.window
     while progress.next_slot <= leading.sent and window.room:
@@ -237,11 +237,11 @@ def offer(state: State, leading: Leading, name: str, progress: Progress) -> None
         window.add(progress.next_slot - 1, size, state.now, leading.round)
 
 
-def _is_missing(leading: Leading, slot: int, name: str) -> bool:
+def _is_missing(leading: LeaderState, slot: int, name: str) -> bool:
     return slot not in leading.decided and name not in leading.accepts[slot]
 
 
-def _batch(state: State, leading: Leading, name: str, progress: Progress) -> tuple[Accept, int] | None:
+def _batch(state: State, leading: LeaderState, name: str, progress: Progress) -> tuple[Accept, int] | None:
     """The next values for an acceptor and their size in bytes; None if the window has no room for the first.
 
     A value larger than the window is sent when nothing else is in flight. If the last message fits, it is used again.
@@ -267,7 +267,7 @@ def _batch(state: State, leading: Leading, name: str, progress: Progress) -> tup
     return leading.last_batch
 
 
-def _is_same(state: State, leading: Leading, last: Accept, first: int, name: str) -> bool:
+def _is_same(state: State, leading: LeaderState, last: Accept, first: int, name: str) -> bool:
     count = len(last.values)
     return (
         last.first_slot == first
@@ -277,7 +277,7 @@ def _is_same(state: State, leading: Leading, last: Accept, first: int, name: str
     )
 
 
-def offer_lost_again(state: State, leading: Leading, name: str, progress: Progress, round: int) -> None:
+def offer_lost_again(state: State, leading: LeaderState, name: str, progress: Progress, round: int) -> None:
     """An acceptor has answered heartbeat `round`: send again the values that were sent before it and are unanswered.
 
     Links keep order, so these were lost. Nothing is sent twice before that is certain: on a thin link a value takes
@@ -293,7 +293,7 @@ def offer_lost_again(state: State, leading: Leading, name: str, progress: Progre
 # ---------------------------------------------------------------- heartbeats
 
 
-def begin_round(state: State, leading: Leading) -> None:
+def begin_round(state: State, leading: LeaderState) -> None:
     """Send a heartbeat to all peers.
 
     An acceptor that answers has promised no higher ballot so far. If a quorum of phase 2 has answered, then no other
@@ -307,7 +307,7 @@ def begin_round(state: State, leading: Leading) -> None:
         state.effects.append(Send(name, heartbeat, True))
 
 
-def confirmed_round(state: State, leading: Leading) -> int:
+def confirmed_round(state: State, leading: LeaderState) -> int:
     """The latest round that a quorum has answered; the leader answers itself at once.
 
     It is 0 until everything that phase 1 has found is chosen: among that may be the configuration that counts.

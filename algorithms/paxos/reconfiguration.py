@@ -17,7 +17,7 @@ from algorithms.paxos import rules
 from algorithms.paxos.log import span
 from algorithms.paxos.messages import Configuration, TakeOver
 from algorithms.paxos.proposer import ask_one, assign, begin_round, has_promised, propose, send_open
-from algorithms.paxos.state import Change, Leading, Progress, State, become_follower
+from algorithms.paxos.state import Change, LeaderState, Progress, State, become_follower
 from algorithms.replicated.changes import answer_done, answer_given_up, answer_if_late
 from algorithms.replicated.messages import ChangeConfiguration, NoOp
 from algorithms.replicated.server import Caller
@@ -25,7 +25,7 @@ from algorithms.replicated.server import Caller
 # ---------------------------------------------------------------- requests
 
 
-def change_configuration(state: State, leading: Leading, caller: Caller, request: ChangeConfiguration) -> None:
+def change_configuration(state: State, leading: LeaderState, caller: Caller, request: ChangeConfiguration) -> None:
     """An administrator's request. A retry of the change in progress waits for the same answer."""
     acceptors = tuple(sorted(dict.fromkeys(request.voters)))
     change = leading.change
@@ -53,7 +53,7 @@ def _why_never(state: State, acceptors: tuple[str, ...]) -> str:
     return why_broken(len(acceptors), state.quorums_among(Configuration(acceptors)))
 
 
-def _why_not_yet(state: State, leading: Leading) -> str:
+def _why_not_yet(state: State, leading: LeaderState) -> str:
     """What a change has to wait for; empty if it may begin."""
     if state.commit_index < leading.settled:
         return f"slot {leading.settled}, proposed in an earlier ballot, is not chosen yet"
@@ -62,7 +62,7 @@ def _why_not_yet(state: State, leading: Leading) -> str:
     return ""
 
 
-def is_changing(state: State, leading: Leading) -> bool:
+def is_changing(state: State, leading: LeaderState) -> bool:
     """Whether a configuration is proposed, or chosen and not in force yet, or in force without this server."""
     newest = state.configurations.newest
     if newest.slot > state.commit_index + 1 or state.name not in newest.configuration.acceptors:
@@ -70,7 +70,7 @@ def is_changing(state: State, leading: Leading) -> bool:
     return any(isinstance(value, Configuration) for value in leading.values.values())
 
 
-def update_peers(state: State, leading: Leading) -> None:
+def update_peers(state: State, leading: LeaderState) -> None:
     """Make peers of all acceptors that count for a slot not chosen yet, or may turn out to, of those that are to be
     added, and of former ones that do not know yet that they no longer count."""
     proposed = [value for value in leading.values.values() if isinstance(value, Configuration)]
@@ -86,7 +86,7 @@ def update_peers(state: State, leading: Leading) -> None:
 # ---------------------------------------------------------------- new acceptors
 
 
-def _begin(state: State, leading: Leading, caller: Caller, acceptors: tuple[str, ...], force: bool) -> None:
+def _begin(state: State, leading: LeaderState, caller: Caller, acceptors: tuple[str, ...], force: bool) -> None:
     newest = state.configurations.newest.configuration.acceptors
     learning = tuple(name for name in acceptors if name not in newest)
     leading.change = Change(state, caller, acceptors, learning, force)
@@ -105,7 +105,7 @@ def _set_learners_timer(state: State) -> None:
     state.effects.append(SetTimer("catch_up", timeout, timeout))
 
 
-def advance_change(state: State, leading: Leading) -> None:
+def advance_change(state: State, leading: LeaderState) -> None:
     """A server was heard, or a heartbeat is due: ask new acceptors that are up to date to promise this ballot, and go
     on once all of them have.
 
@@ -136,7 +136,7 @@ def _is_up_to_date(state: State, progress: Progress) -> bool:
     return progress.round > 0 and progress.commit_index + state.settings.alpha > state.commit_index
 
 
-def _probe_acceptors(state: State, leading: Leading, change: Change) -> None:
+def _probe_acceptors(state: State, leading: LeaderState, change: Change) -> None:
     """Ask the future acceptors to answer a heartbeat round before they are proposed.
 
     If no quorum of them is up, nothing could be chosen any more, not even the way back. etcd has the same check, as
@@ -149,13 +149,13 @@ def _probe_acceptors(state: State, leading: Leading, change: Change) -> None:
     _propose_if_answered(state, leading, change)
 
 
-def _propose_if_answered(state: State, leading: Leading, change: Change) -> None:
+def _propose_if_answered(state: State, leading: LeaderState, change: Change) -> None:
     needed = state.quorums_among(Configuration(change.acceptors)).phase_2
     if change.force or len(change.acceptors) - len(_silent(state, leading, change)) >= needed:
         _propose_change(state, leading, change)
 
 
-def _silent(state: State, leading: Leading, change: Change) -> list[str]:
+def _silent(state: State, leading: LeaderState, change: Change) -> list[str]:
     """The future acceptors that have not answered the round."""
     others = [name for name in change.acceptors if name != state.name]
     return [name for name in others if name not in leading.progress or leading.progress[name].round < change.round]
@@ -181,7 +181,7 @@ def check_learners(state: State) -> None:
     _give_up(state, leading, change, f"{' '.join(change.learning)} could not be reached, or did not catch up")
 
 
-def _give_up(state: State, leading: Leading, change: Change, reason: str) -> None:
+def _give_up(state: State, leading: LeaderState, change: Change, reason: str) -> None:
     leading.change = None
     state.explain(rules.GIVE_UP_CHANGE, acceptors=change.acceptors, obstacle=reason)
     update_peers(state, leading)
@@ -191,7 +191,7 @@ def _give_up(state: State, leading: Leading, change: Change, reason: str) -> Non
 # ---------------------------------------------------------------- alpha
 
 
-def _propose_change(state: State, leading: Leading, change: Change) -> None:
+def _propose_change(state: State, leading: LeaderState, change: Change) -> None:
     change.proposed = True
     state.effects.append(CancelTimer("catch_up"))
     configuration = Configuration(change.acceptors)
@@ -199,7 +199,7 @@ def _propose_change(state: State, leading: Leading, change: Change) -> None:
     state.explain(rules.ALPHA, acceptors=change.acceptors, slot=slot, start=slot + state.settings.alpha)
 
 
-def after_choice(state: State, leading: Leading, before: int) -> None:
+def after_choice(state: State, leading: LeaderState, before: int) -> None:
     """The commit index has advanced from `before`: bring a configuration that is chosen into force.
 
     Only the log says how far a change has come, so a new leader resumes the change its predecessor began.
@@ -212,7 +212,7 @@ def after_choice(state: State, leading: Leading, before: int) -> None:
         _in_force(state, leading, newest.slot)
 
 
-def _end_outdated_lease(state: State, leading: Leading, before: int) -> None:
+def _end_outdated_lease(state: State, leading: LeaderState, before: int) -> None:
     """Drop the lease if a configuration before the newest has just come into force: its acceptors have not granted it.
 
     No leader proposes two configurations less than alpha slots apart, but one may adopt them from two ballots.
@@ -223,7 +223,7 @@ def _end_outdated_lease(state: State, leading: Leading, before: int) -> None:
         leading.reads.forget_lease()
 
 
-def _fill(state: State, leading: Leading, last: int) -> None:
+def _fill(state: State, leading: LeaderState, last: int) -> None:
     """Put no-ops into the slots before the configuration counts, so as not to wait for that many commands."""
     if leading.next_slot > last:
         return
@@ -234,7 +234,7 @@ def _fill(state: State, leading: Leading, last: int) -> None:
     update_peers(state, leading)
 
 
-def _in_force(state: State, leading: Leading, first: int) -> None:
+def _in_force(state: State, leading: LeaderState, first: int) -> None:
     old = state.configuration_for(first - 1).acceptors
     new = state.configuration_for(first).acceptors
     leading.leaving.update(dict.fromkeys(name for name in old if name not in new and name != state.name))
@@ -244,7 +244,7 @@ def _in_force(state: State, leading: Leading, first: int) -> None:
     settle_change(state, leading)
 
 
-def settle_change(state: State, leading: Leading) -> None:
+def settle_change(state: State, leading: LeaderState) -> None:
     """The change is done once a quorum of the new acceptors has on disk that all slots before it are chosen. Former
     acceptors may leave once they know it too."""
     newest = state.configurations.newest
@@ -261,11 +261,11 @@ def settle_change(state: State, leading: Leading) -> None:
         _done(state, leading, know)
 
 
-def _knows(state: State, leading: Leading, name: str, slot: int) -> bool:
+def _knows(state: State, leading: LeaderState, name: str, slot: int) -> bool:
     return name == state.name or (name in leading.progress and leading.progress[name].commit_index >= slot)
 
 
-def _done(state: State, leading: Leading, know: list[str]) -> None:
+def _done(state: State, leading: LeaderState, know: list[str]) -> None:
     change = leading.change
     newest = state.configurations.newest
     if change is not None and change.proposed and change.acceptors == newest.configuration.acceptors:

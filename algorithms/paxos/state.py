@@ -29,12 +29,12 @@ class State(Server):
 
     __slots__ = (
         "acceptor", "attempt", "ballot", "configurations", "granted", "highest_round", "incoming", "learners",
-        "patience", "preparation", "promised_at", "question", "relieved", "role", "served", "snapshot", "told_commit",
+        "preparation", "promised_at", "question", "relieved", "role", "served", "snapshot", "timeout", "told_commit",
         "window",
     )  # fmt: skip
 
     settings: PaxosSettings
-    leading: Leading | None
+    leading: LeaderState | None
 
     def __init__(
         self, name: str, configuration: Configuration, settings: PaxosSettings, state_machine: StateMachine | None
@@ -53,7 +53,7 @@ class State(Server):
         self.question: Question | None = None
         self.window = Window(settings.heartbeat_interval, settings.max_in_flight_bytes)
         """How many bytes the answer to a question may have."""
-        self.patience = 2 * settings.heartbeat_interval
+        self.timeout = 2 * settings.heartbeat_interval
         """How long to wait before the question is asked again."""
         self.learners: dict[str, tuple[int, int]] = {}
         """The servers that have asked this one: up to which slot each knows, or will by the snapshot, and when it asked
@@ -164,16 +164,16 @@ class Question:
 class Preparation:
     """Phase 1 of one ballot, for all slots at once. A leader keeps it, for acceptors that are added later."""
 
-    __slots__ = ("adopted", "asked", "ballot", "handover", "known", "patience", "promised", "told_at", "who_knows")
+    __slots__ = ("adopted", "asked", "ballot", "handover", "known", "promised", "timeout", "told_at", "who_knows")
 
-    def __init__(self, ballot: Ballot, handover: Ballot, patience: int, told_at: int = NEVER) -> None:
+    def __init__(self, ballot: Ballot, handover: Ballot, timeout: int, told_at: int = NEVER) -> None:
         self.ballot = ballot
         self.handover = handover
         """The ballot of the leader that asked for this one, if any."""
         self.asked: dict[str, int] = {}
         """The acceptors that were asked, and the first slot that the answer still has to cover; 0 once it is
         complete."""
-        self.patience = patience
+        self.timeout = timeout
         """How long to wait before missing answers are asked for again; it doubles each time."""
         self.promised: dict[str, None] = {}
         """The acceptors whose answer is complete."""
@@ -233,7 +233,7 @@ class Change(PendingChange):
         """How far the new acceptors were at the last look."""
 
 
-class Leading(Leadership):
+class LeaderState(Leadership):
     """One leadership. `peers` are the other servers that the leader sends to, sorted by name."""
 
     def __init__(self, next_slot: int, settings: PaxosSettings) -> None:

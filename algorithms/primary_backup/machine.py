@@ -70,7 +70,7 @@ class PrimaryBackupMachine(Explaining):
         self.name = name
         self.settings = settings
         self.others = tuple(server for server in servers if server != name)
-        self.patience = settings.takeover_timeout * (servers.index(name) + 1) if name in servers else 0
+        self.takeover_delay = settings.takeover_timeout * (servers.index(name) + 1) if name in servers else 0
         """How long it waits for a heartbeat; 0 is for ever."""
         self.state = StateUpdate()
         """The newest that it has made as the primary, or received as a backup. It is on disk, too."""
@@ -124,8 +124,8 @@ class PrimaryBackupMachine(Explaining):
         self._wait_for_heartbeat()
 
     def _wait_for_heartbeat(self) -> None:
-        if self.patience:
-            self.effects.append(SetTimer("takeover", self.patience, self.patience))
+        if self.takeover_delay:
+            self.effects.append(SetTimer("takeover", self.takeover_delay, self.takeover_delay))
 
     def _state_update(self, source: str, update: StateUpdate) -> None:
         """A primary lives, and this is its state.
@@ -151,7 +151,7 @@ class PrimaryBackupMachine(Explaining):
         silent = self.state.primary if self.state.primary != self.name else ""
         rule = rules.TAKE_OVER if silent else rules.TAKE_OVER_FROM_NOBODY
         epoch = self.state.epoch + 1
-        self.explain(rule, epoch=epoch, primary=silent, milliseconds=self.patience // 1_000)
+        self.explain(rule, epoch=epoch, primary=silent, milliseconds=self.takeover_delay // 1_000)
         self.is_primary = True
         self.state_machine.restore(self.state.contents)
         self.backups = {name: Backup() for name in self.others}

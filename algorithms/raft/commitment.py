@@ -15,7 +15,7 @@ from algorithms.raft.membership import after_commit, learner_advanced, voters_an
 from algorithms.raft.messages import AppendEntriesResponse, InstallSnapshotResponse, LogSaved
 from algorithms.raft.replication import apply_committed, replicate
 from algorithms.raft.snapshots import send_lost_again, take_acknowledgement
-from algorithms.raft.state import Leading, Progress, State, see_newer_term
+from algorithms.raft.state import LeaderState, Progress, State, see_newer_term
 from algorithms.replicated.requests import advance_transfer, confirm_reads, release_held_reads
 
 # ---------------------------------------------------------------- answers
@@ -83,7 +83,7 @@ def _from_another_term(state: State, source: str, term: int) -> None:
         see_newer_term(state, term, source)
 
 
-def _follower_advanced(state: State, leading: Leading, source: str, progress: Progress) -> None:
+def _follower_advanced(state: State, leading: LeaderState, source: str, progress: Progress) -> None:
     """Commit and send what is possible, now that a follower's log agrees further or its window has room again."""
     if progress.match_index > state.commit_index:
         advance_commit_index(state, leading)
@@ -101,7 +101,12 @@ def _follower_advanced(state: State, leading: Leading, source: str, progress: Pr
 
 
 def _back_up(
-    state: State, leading: Leading, source: str, progress: Progress, message: AppendEntriesResponse, is_new_round: bool
+    state: State,
+    leading: LeaderState,
+    source: str,
+    progress: Progress,
+    message: AppendEntriesResponse,
+    is_new_round: bool,
 ) -> None:
     """Decrement nextIndex and retry, unless the refusal is out of date.
 
@@ -147,7 +152,7 @@ def _next_index_after_refusal(state: State, message: AppendEntriesResponse) -> i
 # ---------------------------------------------------------------- committing
 
 
-def advance_commit_index(state: State, leading: Leading) -> None:
+def advance_commit_index(state: State, leading: LeaderState) -> None:
     """If a majority has N on disk and log[N].term == currentTerm, set commitIndex = N."""
     index = agreed(state.log.configuration, leading.match_indexes())
     if index <= state.commit_index or not _may_commit(state, index):

@@ -12,7 +12,7 @@ from algorithms.raft import rules
 from algorithms.raft.log import has_majority, is_voter, members, tally
 from algorithms.raft.messages import RequestVote, RequestVoteResponse, TimeoutNow
 from algorithms.raft.replication import append_entry, begin_round
-from algorithms.raft.state import Leading, State, become_follower, see_newer_term
+from algorithms.raft.state import LeaderState, State, become_follower, see_newer_term
 from algorithms.replicated import rules as shared
 from algorithms.replicated.messages import KeepAlive, NoOp
 from algorithms.replicated.requests import advance_transfer, confirm_reads
@@ -269,7 +269,7 @@ def become_leader(state: State) -> None:
     configuration = state.configuration
     state.explain(rules.WIN, term=state.current_term, votes=tally(configuration, state.votes))
 
-    leading = Leading(state.name, configuration, state.log.last_index, state.settings, state.window_type)
+    leading = LeaderState(state.name, configuration, state.log.last_index, state.settings, state.window_type)
     state.role = "leader"
     state.leader = state.name
     state.leading = leading

@@ -30,7 +30,7 @@ from algorithms.raft.messages import AdmitLearner, Configuration, TimeoutNow
 from algorithms.raft.recovery import boot, force_voters
 from algorithms.raft.replication import append_entries, append_entry, begin_round, install_snapshot, replicate
 from algorithms.raft.settings import RaftSettings
-from algorithms.raft.state import Leading, State
+from algorithms.raft.state import LeaderState, State
 from algorithms.raft.view import RaftView, view_of
 from algorithms.replicated.messages import Carried, ChangeConfiguration, ClientCommand, TransferLeadership
 from algorithms.replicated.requests import (
@@ -161,6 +161,6 @@ class RaftServer(State):
         return TimeoutNow(self.current_term) if has >= self.log.last_index else None
 
     @property
-    def _leadership(self) -> Leading:
+    def _leadership(self) -> LeaderState:
         assert self.leading is not None, f"{self.name} does not lead"
         return self.leading

@@ -19,13 +19,13 @@ from algorithms.raft import rules
 from algorithms.raft.log import agreed, in_words, is_voter
 from algorithms.raft.messages import Configuration
 from algorithms.raft.replication import append_entry, begin_round
-from algorithms.raft.state import CatchingUp, Change, Leading, Progress, State, become_follower
+from algorithms.raft.state import CatchingUp, Change, LeaderState, Progress, State, become_follower
 from algorithms.replicated.changes import answer_done, answer_given_up, answer_if_late
 from algorithms.replicated.messages import ChangeConfiguration
 from algorithms.replicated.server import Caller
 
 
-def change_configuration(state: State, leading: Leading, caller: Caller, request: ChangeConfiguration) -> None:
+def change_configuration(state: State, leading: LeaderState, caller: Caller, request: ChangeConfiguration) -> None:
     """An administrator's request. A retry of the change in progress waits for the same answer."""
     voters = tuple(sorted(dict.fromkeys(request.voters)))
     change = leading.change
@@ -43,7 +43,7 @@ def change_configuration(state: State, leading: Leading, caller: Caller, request
         begin_change(state, leading, Change(state, caller, voters, request.force))
 
 
-def why_not_yet(state: State, leading: Leading) -> str:
+def why_not_yet(state: State, leading: LeaderState) -> str:
     """What a change has to wait for; empty if it may begin.
 
     Until an entry of its own term is committed, the leader does not know whether an earlier change is still undecided.
@@ -59,7 +59,7 @@ def why_not_yet(state: State, leading: Leading) -> str:
 # ---------------------------------------------------------------- new servers catch up
 
 
-def begin_change(state: State, leading: Leading, change: Change) -> None:
+def begin_change(state: State, leading: LeaderState, change: Change) -> None:
     """New servers first receive the log without a vote: a voter that lacks it would delay every commitment."""
     leading.change = change
     configuration = state.configuration
@@ -85,14 +85,14 @@ def _set_learners_timer(state: State) -> None:
     state.effects.append(SetTimer("catch_up", timeout, timeout))
 
 
-def admit_learner(state: State, leading: Leading, name: str) -> None:
+def admit_learner(state: State, leading: LeaderState, name: str) -> None:
     """Let `name` receive the log for good, without a vote. No majority changes by it, so it needs no joint phase."""
     configuration = state.configuration
     learners = tuple(sorted((*configuration.learners, name)))
     _append(state, leading, msgspec.structs.replace(configuration, learners=learners), rules.LEARNERS)
 
 
-def learner_advanced(state: State, leading: Leading, name: str, progress: Progress) -> None:
+def learner_advanced(state: State, leading: LeaderState, name: str, progress: Progress) -> None:
     """A new server has acknowledged entries. A round ends when it has what the log held as the round began.
 
     A round covers what was appended during the one before, so the rounds usually get shorter. When one takes less than
@@ -116,7 +116,7 @@ def learner_advanced(state: State, leading: Leading, name: str, progress: Progre
         state.explain(rules.ROUNDS, follower=name, milliseconds=took / 1000, round=catching_up.round)
 
 
-def _caught_up(state: State, leading: Leading, change: Change, name: str) -> None:
+def _caught_up(state: State, leading: LeaderState, change: Change, name: str) -> None:
     state.explain(rules.CAUGHT_UP, follower=name, index=state.log.last_index)
     del change.learning[name]
     if not change.learning:
@@ -143,7 +143,7 @@ def check_learners(state: State) -> None:
         _set_learners_timer(state)
 
 
-def _give_up(state: State, leading: Leading, change: Change, reason: str) -> None:
+def _give_up(state: State, leading: LeaderState, change: Change, reason: str) -> None:
     """The voters have not changed, and no later leader continues a change that is not joint: it has surely failed."""
     leading.change = None
     state.effects.append(CancelTimer("catch_up"))
@@ -156,7 +156,7 @@ def _give_up(state: State, leading: Leading, change: Change, reason: str) -> Non
 # ---------------------------------------------------------------- a majority of the new voters answers
 
 
-def _probe_voters(state: State, leading: Leading, change: Change) -> None:
+def _probe_voters(state: State, leading: LeaderState, change: Change) -> None:
     """Ask the new voters to answer a heartbeat round before they count.
 
     If no majority of them is up, nothing could be committed any more, not even the way back. etcd has the same check,
@@ -169,7 +169,7 @@ def _probe_voters(state: State, leading: Leading, change: Change) -> None:
     voters_answered(state, leading)
 
 
-def voters_answered(state: State, leading: Leading) -> None:
+def voters_answered(state: State, leading: LeaderState) -> None:
     """A server has answered a heartbeat round: enter the joint phase if a majority of the new voters has by now."""
     change = leading.change
     if change is None or change.joint or change.learning:
@@ -179,7 +179,7 @@ def voters_answered(state: State, leading: Leading) -> None:
         enter_joint(state, leading, change)
 
 
-def _who_is_silent(leading: Leading, change: Change) -> str:
+def _who_is_silent(leading: LeaderState, change: Change) -> str:
     rounds = leading.rounds()
     silent = [name for name in change.voters if rounds.get(name, 0) < change.round]
     there = len(change.voters) - len(silent)
@@ -189,7 +189,7 @@ def _who_is_silent(leading: Leading, change: Change) -> str:
 # ---------------------------------------------------------------- joint consensus
 
 
-def enter_joint(state: State, leading: Leading, change: Change) -> None:
+def enter_joint(state: State, leading: LeaderState, change: Change) -> None:
     """Append C_old,new: from now on, decisions need a majority of the old voters and one of the new."""
     change.joint = True
     old = state.configuration.voters
@@ -201,7 +201,7 @@ def enter_joint(state: State, leading: Leading, change: Change) -> None:
     _append(state, leading, Configuration(change.voters, old, remaining), rules.JOINT)
 
 
-def after_commit(state: State, leading: Leading) -> None:
+def after_commit(state: State, leading: LeaderState) -> None:
     """The commit index has advanced: once C_old,new is committed, append C_new; once C_new is, the change is done.
 
     Only the log says how far a change has come, so a new leader resumes the change its predecessor began.
@@ -225,6 +225,6 @@ def after_commit(state: State, leading: Leading) -> None:
         become_follower(state, state.current_term, rules.REMOVED.words())
 
 
-def _append(state: State, leading: Leading, configuration: Configuration, rule: Rule) -> None:
+def _append(state: State, leading: LeaderState, configuration: Configuration, rule: Rule) -> None:
     state.explain(rule, configuration=in_words(configuration))
     append_entry(state, leading, configuration)

@@ -15,7 +15,7 @@ from algorithms.raft.expiry import ReturningMachine
 from algorithms.raft.member import Member, MemberMachine
 from algorithms.raft.messages import Configuration
 from algorithms.raft.settings import RaftSettings
-from algorithms.raft.state import Change, Leading
+from algorithms.raft.state import Change, LeaderState
 from algorithms.replicated.changes import answer_done, answer_given_up, answer_if_late
 from algorithms.replicated.messages import ChangeConfiguration
 from algorithms.replicated.server import Caller
@@ -77,7 +77,7 @@ class StrictMember(Member):
 # ---------------------------------------------------------------- requests
 
 
-def reconfigure(state: StrictMember, leading: Leading, caller: Caller, request: ChangeConfiguration) -> None:
+def reconfigure(state: StrictMember, leading: LeaderState, caller: Caller, request: ChangeConfiguration) -> None:
     """An operator's request. A retry of the one in progress waits for the same answer."""
     goal = request.voters_after(state.configuration.voters)
     change = leading.change
@@ -94,7 +94,7 @@ def reconfigure(state: StrictMember, leading: Leading, caller: Caller, request: 
         _check_and_begin(state, leading, caller, request)
 
 
-def _check_and_begin(state: StrictMember, leading: Leading, caller: Caller, request: ChangeConfiguration) -> None:
+def _check_and_begin(state: StrictMember, leading: LeaderState, caller: Caller, request: ChangeConfiguration) -> None:
     """etcd has one error for members that are missing and for those that are new. Only the latter is worth a retry."""
     voters = state.configuration.voters
     goal = request.voters_after(voters)
@@ -113,7 +113,7 @@ def _check_and_begin(state: StrictMember, leading: Leading, caller: Caller, requ
         _change_at_once(state, leading, Step(state, caller, goal, goal))
 
 
-def _change_at_once(state: StrictMember, leading: Leading, step: Step) -> None:
+def _change_at_once(state: StrictMember, leading: LeaderState, step: Step) -> None:
     """Add or remove a voter without asking whether it runs."""
     is_alone = len(state.configuration.voters) == 1
     leading.change = step
@@ -124,7 +124,7 @@ def _change_at_once(state: StrictMember, leading: Leading, step: Step) -> None:
         answer_done(state, step.caller)
 
 
-def _continue(state: StrictMember, leading: Leading, done: Step) -> None:
+def _continue(state: StrictMember, leading: LeaderState, done: Step) -> None:
     """Begin the next step, without the 5 s for which an operator would have to wait after some."""
     steps = list(_steps_to(state, done.goal))
     if reason := _why_unsafe(state, steps, state.connected()):
@@ -164,7 +164,7 @@ def _steps_to(state: StrictMember, goal: Voters) -> Iterator[Voters]:
 # ---------------------------------------------------------------- etcd's checks
 
 
-def _why_no_learner(state: StrictMember, leading: Leading, request: ChangeConfiguration) -> str:
+def _why_no_learner(state: StrictMember, leading: LeaderState, request: ChangeConfiguration) -> str:
     """By default etcd allows one learner. One that is connected will soon vote, so the request can wait for that."""
     learners = leading.change.learning if leading.change is not None else {}
     stuck = [name for name in learners if name not in state.connected()]

@@ -27,7 +27,7 @@ from algorithms.raft.messages import (
     LogSaved,
 )
 from algorithms.raft.snapshots import begin_transmission, is_being_sent, receive_chunk, take_if_due
-from algorithms.raft.state import Leading, Progress, State, become_follower, see_newer_term
+from algorithms.raft.state import LeaderState, Progress, State, become_follower, see_newer_term
 from algorithms.replicated.messages import Carried, ClientCommand, NoOp
 from algorithms.replicated.window import size_of
 
@@ -37,7 +37,7 @@ FROM_THE_START = 1
 # ---------------------------------------------------------------- leaders: sending
 
 
-def append_entry(state: State, leading: Leading, payload: ClientCommand | Configuration | NoOp | Carried) -> int:
+def append_entry(state: State, leading: LeaderState, payload: ClientCommand | Configuration | NoOp | Carried) -> int:
     """Append an entry to the leader's log, and send it to all followers while the disk writes it. Returns its index."""
     log = state.log
     entry = Entry(state.current_term, payload)
@@ -61,7 +61,7 @@ def append_entry(state: State, leading: Leading, payload: ClientCommand | Config
     return index
 
 
-def begin_round(state: State, leading: Leading) -> None:
+def begin_round(state: State, leading: LeaderState) -> None:
     """Send a heartbeat to all followers. An answer proves that this server still led when the round began.
 
     A heartbeat is an AppendEntries without entries. Its consistency check also finds out where entries were lost. Most
@@ -94,7 +94,7 @@ def begin_round(state: State, leading: Leading) -> None:
         state.send_at_once(name, heartbeat)
 
 
-def replicate(state: State, leading: Leading, name: str, progress: Progress) -> None:
+def replicate(state: State, leading: LeaderState, name: str, progress: Progress) -> None:
     """Send a follower the entries that it lacks, as far as its window has room."""
     log = state.log
     settings = state.settings
@@ -115,7 +115,7 @@ def replicate(state: State, leading: Leading, name: str, progress: Progress) -> 
         progress.sent(last_sent, size, state.now)
 
 
-def _next_batch(state: State, leading: Leading, progress: Progress) -> tuple[AppendEntries, int] | None:
+def _next_batch(state: State, leading: LeaderState, progress: Progress) -> tuple[AppendEntries, int] | None:
     """Return a follower's next AppendEntries and its size in bytes; None if the window has no room for an entry.
 
     An entry larger than the window is sent when nothing else is in flight. If the last message fits, it is used again.
@@ -146,7 +146,7 @@ def _next_batch(state: State, leading: Leading, progress: Progress) -> tuple[App
     return leading.last_batch
 
 
-def _can_reuse(state: State, leading: Leading, message: AppendEntries, next_index: int) -> bool:
+def _can_reuse(state: State, leading: LeaderState, message: AppendEntries, next_index: int) -> bool:
     """Whether an earlier message says all that a new one for `next_index` would."""
     if message.prev_log_index != next_index - 1:
         return False
@@ -158,7 +158,7 @@ def _can_reuse(state: State, leading: Leading, message: AppendEntries, next_inde
     return is_full or next_index + count > state.log.last_index
 
 
-def _build_message(state: State, leading: Leading, next_index: int, entries: tuple[Entry, ...]) -> AppendEntries:
+def _build_message(state: State, leading: LeaderState, next_index: int, entries: tuple[Entry, ...]) -> AppendEntries:
     """Build the message that carries `entries`, the first of which has the index `next_index`."""
     prev_index = next_index - 1
     prev_term = state.log.term_at(prev_index)

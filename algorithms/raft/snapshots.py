@@ -10,7 +10,7 @@ import msgspec
 from algorithms.machine import Append, Save, Trim
 from algorithms.raft import rules
 from algorithms.raft.messages import InstallSnapshot, InstallSnapshotResponse, Snapshot
-from algorithms.raft.state import Incoming, Leading, Progress, State, Transmission
+from algorithms.raft.state import Incoming, LeaderState, Progress, State, Transmission
 
 
 def encode(snapshot: Snapshot) -> str:
@@ -69,7 +69,7 @@ def _not_needed(state: State, index: int) -> int:
 # ---------------------------------------------------------------- sending one
 
 
-def begin_transmission(state: State, leading: Leading, name: str, progress: Progress) -> None:
+def begin_transmission(state: State, leading: LeaderState, name: str, progress: Progress) -> None:
     """Send the snapshot to a follower that lacks entries which are no longer in the log."""
     snapshot = state.snapshot
     assert snapshot is not None, "a log that does not begin at 1 has a snapshot before it"
@@ -81,7 +81,7 @@ def begin_transmission(state: State, leading: Leading, name: str, progress: Prog
     _send_chunks(state, leading, name, progress, progress.transmission)
 
 
-def _send_chunks(state: State, leading: Leading, name: str, progress: Progress, transmission: Transmission) -> None:
+def _send_chunks(state: State, leading: LeaderState, name: str, progress: Progress, transmission: Transmission) -> None:
     """Send the next chunks, as far as the window has room."""
     snapshot = transmission.snapshot
     data = transmission.data
@@ -105,7 +105,7 @@ def is_being_sent(state: State, progress: Progress) -> bool:
     return bool(window.sent) and 0 <= state.now - window.sent[-1].at < lately
 
 
-def send_lost_again(state: State, leading: Leading, name: str, progress: Progress, round: int) -> None:
+def send_lost_again(state: State, leading: LeaderState, name: str, progress: Progress, round: int) -> None:
     """A follower has answered heartbeat `round`: send again the chunks that were sent before it and are unanswered.
 
     Links keep order, so these were lost. Nothing is sent twice before that is certain: on a thin link a chunk takes
@@ -123,7 +123,7 @@ def send_lost_again(state: State, leading: Leading, name: str, progress: Progres
 
 
 def take_acknowledgement(
-    state: State, leading: Leading, name: str, progress: Progress, message: InstallSnapshotResponse
+    state: State, leading: LeaderState, name: str, progress: Progress, message: InstallSnapshotResponse
 ) -> bool:
     """Continue after what has arrived; True once the follower has installed the snapshot."""
     transmission = progress.transmission

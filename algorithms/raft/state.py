@@ -29,7 +29,7 @@ class State(Server):
     __slots__ = ("current_term", "incoming", "log", "role", "snapshot", "voted_for", "votes")
 
     settings: RaftSettings
-    leading: Leading | None
+    leading: LeaderState | None
 
     heartbeats_overtake: ClassVar[bool] = False
     """Whether heartbeats and entries take different connections."""
@@ -192,7 +192,7 @@ class Change(PendingChange):
         """How far the new servers were at the last look."""
 
 
-class Leading(Leadership):
+class LeaderState(Leadership):
     """One leadership. `peers` are all other servers, sorted by name."""
 
     def __init__(

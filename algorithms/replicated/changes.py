@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from algorithms.replicated.server import Caller, Server
 
-CLIENT_PATIENCE = 950_000
+CLIENT_TIMEOUT = 950_000
 """A client with the default `change_try_timeout` tries another server a little later than this (us)."""
 
 
@@ -25,7 +25,7 @@ class PendingChange:
         self.tries = 1
         """How many tries of the request have arrived."""
         self._first_round = server.leading.round
-        self._reassure_at = server.now + CLIENT_PATIENCE
+        self._reassure_at = server.now + CLIENT_TIMEOUT
 
     def reassure(self, server: Server, rounds: Iterable[int]) -> None:
         """Ask the client to wait on while a new server is silent. `rounds` are the last that each new one has answered.
@@ -34,7 +34,7 @@ class PendingChange:
         """
         is_last_heartbeat = server.now + server.settings.heartbeat_interval > self._reassure_at
         if is_last_heartbeat and any(peer_round <= self._first_round for peer_round in rounds):
-            self._reassure_at = server.now + CLIENT_PATIENCE // 2  # Then one may be lost.
+            self._reassure_at = server.now + CLIENT_TIMEOUT // 2  # Then one may be lost.
             server.reply(self.caller, "in_progress")
 
 

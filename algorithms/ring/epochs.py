@@ -28,7 +28,7 @@ from algorithms.ring.table import Ring, with_member, zone_of
 from algorithms.ring.versions import NOTHING, Dot, add, covers
 
 Change = AddNode | RemoveNode | SetWeight
-PATIENCE = 500_000
+CHANGE_TIMEOUT = 500_000
 """How long a server pursues a change (us). The client soon asks another server, where the change may be made and then
 reverted; this server must not make it again after that."""
 
@@ -51,7 +51,7 @@ def change_request(state: State, source: str, message: ChangeRequest) -> None:
 
     if any(pending.request == message for pending in state.transition.pending):
         return  # The network delivered the request twice.
-    state.transition.pending.append(PendingChange(source, message, until=state.now + PATIENCE))
+    state.transition.pending.append(PendingChange(source, message, until=state.now + CHANGE_TIMEOUT))
     if state.proposal is None:
         propose_next(state)
 

@@ -12,7 +12,7 @@ from algorithms.ring.hints import Hint, Passing
 from algorithms.ring.messages import HintsKept, Store, Stored
 from algorithms.ring.state import State
 
-PATIENCE = 3
+MAX_HINT_INTERVALS = 3
 """For how many hint intervals a `HintsKept` holds up the end of the move."""
 
 
@@ -91,7 +91,7 @@ def confirmed(state: State, source: str, message: Stored) -> None:
 def hints_kept(state: State, source: str, message: HintsKept) -> None:
     """Hold up the end of the move. The news may arrive before the table of its epoch."""
     if message.epoch >= state.ring.epoch:
-        wait = PATIENCE * state.settings.hint_interval
+        wait = MAX_HINT_INTERVALS * state.settings.hint_interval
         state.transition.waits_until = state.now + wait
         if state.transition.settling:
             state.set_timer("settle", wait)

@@ -33,7 +33,7 @@ SETTLERS = 3
 """The number of members that wait for the end of the move, and then propose the next epoch."""
 
 
-class Taking:
+class UnitFetch:
     """Handles the outcome of an exchange that fetches one unit from one of its owners (an `exchange.Purpose`).
 
     `place` is the unit's index in `Moving.units`, and `rate` the limit in bytes a second, or 0 for none.
@@ -161,7 +161,7 @@ def _fetch(state: State, moving: Moving, place: int, unit: Unit) -> None:
     for owner in _sources_of(state, moving, place, unit):
         if owner not in moving.under_way:
             moving.under_way[owner] = place
-            purpose = Taking(place, owner, moving.epoch, _rate_per_source(state))
+            purpose = UnitFetch(place, owner, moving.epoch, _rate_per_source(state))
             anti_entropy.begin(state, owner, unit.span, purpose)
             return
 
@@ -232,7 +232,7 @@ def _report(state: State, moving: Moving) -> None:
 # ---------------------------------------------------------------- unheard owners
 
 
-class Hearing:
+class UnheardOwnerFetch:
     """Handles the outcome of an exchange that fetches what an unheard owner may have alone (an `exchange.Purpose`)."""
 
     pull = True
@@ -325,11 +325,13 @@ def retry_unheard(state: State) -> None:
 
 def _fetch_unheard(state: State) -> None:
     """Fetch the next range from each unheard owner that seems to be alive."""
-    busy_owners = [exchange.peer for exchange in state.exchanges.values() if isinstance(exchange.purpose, Hearing)]
+    busy_owners = [
+        exchange.peer for exchange in state.exchanges.values() if isinstance(exchange.purpose, UnheardOwnerFetch)
+    ]
     for unheard in state.unheard:
         if unheard.owner not in busy_owners and state.is_alive(unheard.owner):
             busy_owners.append(unheard.owner)
-            purpose = Hearing(unheard, state.settings.transfer_rate)
+            purpose = UnheardOwnerFetch(unheard, state.settings.transfer_rate)
             anti_entropy.begin(state, unheard.owner, unheard.span, purpose)
 
 

@@ -16,6 +16,7 @@ from types import CodeType, ModuleType
 from typing import Any
 
 from cluster_playground.compat.moved import MOVED
+from cluster_playground.compat.renamed_keywords import KEYWORDS, accept_old_keywords
 from cluster_playground.compat.renamed_members import MEMBERS, add_old_members
 
 ADAPTERS = {
@@ -26,9 +27,17 @@ ADAPTERS = {
 
 
 class Aliases:
-    """The finder for one table, whose entries `moved.MOVED` describes. `members` is like `renamed_members.MEMBERS`."""
+    """The finder for one table, whose entries `moved.MOVED` describes.
 
-    def __init__(self, table: Mapping[str, str], members: Mapping[str, str] | None = None) -> None:
+    `members` is like `renamed_members.MEMBERS`, and `keywords` like `renamed_keywords.KEYWORDS`.
+    """
+
+    def __init__(
+        self,
+        table: Mapping[str, str],
+        members: Mapping[str, str] | None = None,
+        keywords: Mapping[str, str] | None = None,
+    ) -> None:
         self._homes: dict[str, list[str]] = {module: [] for module in ADAPTERS}
         """By old module: where its contents are now."""
         self._renamed: dict[str, dict[str, str]] = {}
@@ -40,12 +49,12 @@ class Aliases:
                 self._renamed.setdefault(module, {})[name] = new
             else:
                 homes += new.split()
-        self._members: dict[str, dict[str, str]] = {}
+        self._members = _by_module(members or {})
         """By today's module and class: the members that had other names."""
-        for place, pairs in (members or {}).items():
-            module, _, name = place.partition(":")
+        self._keywords = _by_module(keywords or {})
+        """By today's module and function: the parameters that had other names."""
+        for module in (*self._members, *self._keywords):
             self._homes.setdefault(module, [])
-            self._members.setdefault(module, {})[name] = pairs
         packages = {name.rpartition(".")[0] + "." for name in self._homes}  # Few, and this runs at every start.
         self._parents = {name[:end] for name in packages for end, char in enumerate(name) if char == "." and end}
 
@@ -65,7 +74,8 @@ class Aliases:
             if not is_listed and not was_package:
                 return found
             members = self._members.get(name, {})
-            loader: Any = _Extending(found.loader, partial(self._moved_name, name), was_package, members)
+            keywords = self._keywords.get(name, {})
+            loader: Any = _Extending(found.loader, partial(self._moved_name, name), was_package, members, keywords)
             found.loader = loader
             return found
         # There is no file. A module without a home of its own is looked for in the new homes of its package. It may
@@ -105,6 +115,15 @@ class Aliases:
                 if hasattr(import_module(home), name):
                     return getattr(import_module(home), name)
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
+
+
+def _by_module(table: Mapping[str, str]) -> dict[str, dict[str, str]]:
+    """Group the entries of a table whose keys are `module:name`."""
+    grouped: dict[str, dict[str, str]] = {}
+    for place, pairs in table.items():
+        module, _, name = place.partition(":")
+        grouped.setdefault(module, {})[name] = pairs
+    return grouped
 
 
 def _source_of(module: str, path: Sequence[str] | None) -> ModuleSpec | None:
@@ -157,13 +176,16 @@ class _Forwarding:
 
 class _Extending:
     """The loader of a module that still has its file. It adds the look-up of the names that have left, and the
-    old names of its classes' members."""
+    old names of members and parameters."""
 
-    def __init__(self, loader: Any, look_up: Any, was_package: bool, members: Mapping[str, str]) -> None:
+    def __init__(
+        self, loader: Any, look_up: Any, was_package: bool, members: Mapping[str, str], keywords: Mapping[str, str]
+    ) -> None:
         self._loader = loader
         self._look_up = look_up
         self._was_package = was_package
         self._members = members
+        self._keywords = keywords
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._loader, name)
@@ -172,6 +194,7 @@ class _Extending:
         module.__loader__ = module.__spec__.loader = self._loader
         self._loader.exec_module(module)
         vars(module).setdefault("__getattr__", self._look_up)
+        accept_old_keywords(module, self._keywords)
         add_old_members(module, self._members)
         if adapter := ADAPTERS.get(module.__name__):
             import_module(adapter).adapt(module)
@@ -180,7 +203,7 @@ class _Extending:
             module.__class__ = _OldModule
 
 
-_ALIASES = Aliases(MOVED, MEMBERS)
+_ALIASES = Aliases(MOVED, MEMBERS, KEYWORDS)
 
 
 def keep_old_paths() -> None:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from playground.io.keywords import old_keywords
+from cluster_playground.keywords import old_keywords
 from playground.runs.chaos.drawing import SwarmDraw, as_stated
 from playground.runs.chaos.fault_kinds import KINDS, LISTED
 from playground.runs.chaos.injector import Injector, Lines

@@ -6,13 +6,13 @@ import ast
 import os
 import re
 
+from cluster_playground.keywords import old_keywords
 from nodes.world import World
 from playground.checks.verdict import CheckResult
 from playground.extras.own_code import failed_run as today
 from playground.extras.own_code.programs.transcript import Printed
 from playground.io.errors import BadInput
 from playground.io.input_file import read_text
-from playground.io.keywords import old_keywords
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Expectations

@@ -18,8 +18,8 @@ from algorithms.machine import Note, Record, Rule, Send
 from nodes.agenda import Arrival
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.session.events.happening import Sort
 from playground.session.events.log import EventLog
+from playground.session.events.log_line import Sort
 from playground.session.events.service_log import ServiceNotes
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import System
@@ -244,7 +244,7 @@ class ElectionReporter(Reporter):
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
-        self._timeline = Timeline(_ReportedElection, self.servers, self._timeline.spec, self._timeline.patience)
+        self._timeline = Timeline(_ReportedElection, self.servers, self._timeline.spec, self._timeline.slow_threshold)
         self._timeline.reporter = self  # type: ignore[attr-defined]
         self._narrator = ElectionNarrator(self._timeline, self._pass_on)
         self._narrator.timer_set = self.timer_set

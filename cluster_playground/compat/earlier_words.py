@@ -1,7 +1,7 @@
 """Wording helpers of release 0.2.0 whose successors take other arguments. `moved` points here."""
 
+from cluster_playground.keywords import old_keywords
 from playground.checks.verdict import with_guarantees
-from playground.io.keywords import old_keywords
 
 with_promises = old_keywords(promises="guarantees")(with_guarantees)
 

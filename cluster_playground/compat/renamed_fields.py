@@ -16,7 +16,7 @@ import msgspec
 from msgspec.structs import force_setattr
 
 from cluster_playground.compat.renamed_members import MEMBERS, new_names
-from playground.io.keywords import old_keywords
+from cluster_playground.keywords import old_keywords
 
 
 def _without_last(name: str) -> property:

@@ -10,23 +10,54 @@ from operator import attrgetter
 from types import ModuleType
 from typing import Any
 
+from cluster_playground.keywords import old_keywords
+
 MEMBERS = {
+    "algorithms.broker.replica:Fetcher": "patience=timeout",
     "algorithms.keeper.state:State": "reign=leadership",
     "algorithms.keeper.zab.messages:Durable": "reign=leadership",
     "algorithms.keeper.zab.state:State": "reigns=leaderships",
+    "algorithms.paxos.state:Preparation": "patience=timeout",
+    "algorithms.paxos.state:State": "patience=timeout",
+    "algorithms.primary_backup.machine:PrimaryBackupMachine": "patience=takeover_delay",
+    "nodes.environment:Environment": "ends_remnants=replans_lifted_faults",
     "nodes.faults:When": "deed=trigger",
     "playground.checks.models.catalogue:Model": "judge=check",
     "playground.checks.transactions.analysis:Analysis": "ruling=result",
     "playground.cli.handlers.check:FileVerdict": "rulings=results",
     "playground.debug.causes.graph:Point": "deeds=actions",
+    "playground.debug.causes.harm:Measured": "patience=slow_threshold",
+    "playground.debug.travel.differences:RunFigures": "shortfalls=step_warnings",
+    "playground.extras.hosts.maelstrom.guests.program:Command": "patience=timeout",
+    "playground.extras.hosts.maelstrom.guests.sandbox:Sandbox": "patience=timeout",
+    "playground.extras.hosts.maelstrom.search.clients:Request": "is_impatient=may_give_up",
+    "playground.extras.hosts.program.checks.checker:PromiseChecker": "patience=recovery_timeout",
+    "playground.extras.hosts.trio_program.machine:Launch": "patience=timeout",
+    "playground.extras.own_code.failed_run:FailedRun": "happenings=events",
+    "playground.extras.own_code.programs.trace:Trace": "happenings=events",
+    "playground.extras.serving.server:Server": "judge=run_checks",
+    "playground.figures.experience:Experience": "patience=slow_threshold",
+    "playground.figures.measure.diagnosis:Diagnosis": "stoppages=unavailabilities",
+    "playground.figures.measure.full_outages:FullOutages": "patience=slow_threshold",
+    "playground.figures.measure.server_watch:ServerWatch": "witness=context stoppages=unavailabilities",
+    "playground.figures.measure.service_context:ServiceContext": "patience=slow_threshold",
+    "playground.figures.measure.summary:OutageLog": "witness=context",
+    "playground.figures.meter:ServiceMeter": (
+        "patience=slow_threshold stoppages=unavailabilities further_stoppages=further_unavailabilities"
+    ),
+    "playground.io.fresh.inside:ChildLine": "patience=cpu_time_limit",
+    "playground.io.fresh.inside:Order": "patience=cpu_time_limit",
     "playground.runs.chaos.choices:Choices": "dice=rng",
     "playground.runs.chaos.subject:ExtraRequests": "deeds=actions",
+    "playground.runs.chaos.timeouts:ClientTimeouts": "MOST_PATIENCE=MAX_RECOVERY_TIMEOUT patience=recovery_timeout",
     "playground.runs.narration.story.outcome:Outcome": "needs_help=is_unwell",
-    "playground.runs.reports.on_screen.conclusion:Conclusion": "headline=sentence",
     "playground.runs.playing.run:CheckedService": "judges=checkers",
+    "playground.runs.reports.incident:Reaction": "stoppages=unavailabilities",
+    "playground.runs.reports.on_screen.conclusion:Conclusion": "headline=sentence",
     "playground.runs.scenarios.scenario:Scenario": "climate=swarm_draw storm=fault_schedule",
     "playground.runs.steps.script:Script": "storm=schedule add_storm=add_schedule judged=checked_claims",
-    "playground.extras.serving.server:Server": "judge=run_checks",
+    "playground.runs.steps.state:ScriptState": "shortfalls=step_warnings",
+    "playground.search.each_fault.effects:Effect": "stoppages=unavailabilities",
     "playground.session.language.resolve:Resolution": "dice=rng",
     "playground.session.language.steps:After": "deeds=actions",
     "playground.session.language.steps:At": "deeds=actions",
@@ -37,15 +68,32 @@ MEMBERS = {
     "playground.session.language.values:OnPoint": "deed=trigger",
     "playground.session.planted_bugs.catalogue:PlantedBug": "storm=chaos_scenario",
     "playground.session.planted_bugs.mutation:Collection": "storm=chaos_scenario",
+    "playground.status.elections:ElectionState": "shortage=missing_quorum",
+    "playground.status.state:ServiceState": "stoppages=unavailabilities stoppage_of=unavailability_of",
+    "playground.status.timeline:Timeline": "patience=slow_threshold",
     "playground.systems.broker.faults.kinds:BrokerFaults": "deeds=actions",
     "playground.systems.broker.faults.sequences:FaultsWithSequences": "deeds=actions",
+    "playground.systems.broker.narration.request_walkthrough:Readers": "hindrance=why_blocked",
+    "playground.systems.broker.state.groups:GroupState": "hindrance=why_blocked",
     "playground.systems.keeper.faults.kinds:KeeperFaults": "deeds=actions",
     "playground.systems.replicated.faults:LogFaults": "deeds=actions",
     "playground.systems.ring.faults.kinds:RingFaults": "deeds=actions",
+    "playground.systems.ring.state:RingState": "shortage=missing_quorum",
     "playground.testing.trial:CheckedCluster": "is_stormy=in_chaos outlast_storm=outlast_chaos",
-    "tui.live.live:LiveRun": "judges=watchers",
+    "tui.capture.log:ScreenLog": "happenings=log_excerpt",
+    "tui.control.background:Background": "patience=max_blocking_time",
+    "tui.live.live:LiveRun": "judges=watchers patience=max_blocking_time",
+    "tui.live.served:ServedRun": "patience=max_blocking_time",
+    "tui.screens.lesson_typing:CommandTyping": "patience=max_blocking_time",
 }
 """By today's module and class: each `old=new`."""
+OVERRIDABLE = (
+    "ElectionState.missing_quorum",
+    "RingState.missing_quorum",
+    "ServiceState.unavailabilities",
+    "ServiceState.unavailability_of",
+)
+"""The renamed methods that a plug-in may override under either name."""
 
 
 def new_names(pairs: str) -> dict[str, str]:
@@ -59,11 +107,38 @@ def add_old_members(module: ModuleType, classes: Mapping[str, str]) -> None:
         kind = getattr(module, name)
         names = new_names(pairs)
         for old, new in names.items():
-            setattr(kind, old, _alias(new))
+            if f"{name}.{new}" in OVERRIDABLE:
+                _keep_overrides(kind, old, new)
+            else:
+                setattr(kind, old, _alias(new))
         if issubclass(kind, tuple):
-            from playground.io.keywords import old_keywords  # Not earlier: `playground` imports this module.
+            accept = old_keywords(**names)
+            kind.__new__ = staticmethod(accept(kind.__new__))
+            kind._replace = accept(kind._replace)
 
-            kind.__new__ = staticmethod(old_keywords(**names)(kind.__new__))
+
+def _keep_overrides(kind: Any, old: str, new: str) -> None:
+    """Give a method both names, in this class and in each subclass that overrides either.
+
+    The playground uses only the new name, so it would ignore a plug-in's override of the old one. An alias that
+    forwards to the new name does not do either: an override that calls `super()` would then call itself.
+    """
+    setattr(kind, old, vars(kind)[new])
+    own_hook = vars(kind).get("__init_subclass__")
+
+    def init_subclass(subclass: type, /, **options: Any) -> None:
+        if own_hook is None:
+            super(kind, subclass).__init_subclass__(**options)
+        else:
+            own_hook.__func__(subclass, **options)
+        # The nearest definition wins, and it may be in a mixin.
+        nearest = next(vars(base) for base in subclass.__mro__ if old in vars(base) or new in vars(base))
+        member = nearest[new] if new in nearest else nearest[old]
+        if nearest.get(old) is not nearest.get(new):
+            setattr(subclass, old, member)
+            setattr(subclass, new, member)
+
+    kind.__init_subclass__ = classmethod(init_subclass)
 
 
 def _alias(new: str) -> property:

@@ -27,7 +27,7 @@ Ts = TypeVarTuple("Ts")
 BURST = 20_000
 """The most agenda items between two returns to Trio, so that Ctrl-C works."""
 
-PATIENCE = 600 * MICROSECONDS
+IDLE_TIMEOUT = 600 * MICROSECONDS
 """The most virtual time without waking any task, if nothing limits the horizon."""
 
 GRID = 1_000
@@ -43,11 +43,11 @@ NEWS = -FOREVER
 class Host:
     """A world that Trio tasks can use. Create it with `open_host`."""
 
-    def __init__(self, world: World, nursery: trio.Nursery, patience: int) -> None:
+    def __init__(self, world: World, nursery: trio.Nursery, idle_timeout: int) -> None:
         self.world = world
         self.burst = BURST
         self._nursery = nursery
-        self._patience = patience
+        self._idle_timeout = idle_timeout
         self._woken_at = world.now
         self._sleepers = 0
         self._room = WaitingRoom()
@@ -170,7 +170,7 @@ class Host:
         if limit < FOREVER or self._sleepers:
             self._woken_at = self.world.now
         if self._sleepers == 0:
-            limit = min(limit, self._woken_at + self._patience)
+            limit = min(limit, self._woken_at + self._idle_timeout)
         if self.next_at() > limit:
             trio.lowlevel.reschedule(task, Error(self.stuck("Nobody was woken for too long")))
         else:
@@ -279,18 +279,18 @@ async def _live(task_status: trio.TaskStatus[trio.Nursery]) -> None:
 
 
 @asynccontextmanager
-async def open_host(world: World, patience: int = PATIENCE) -> AsyncIterator[Host]:
+async def open_host(world: World, idle_timeout: int = IDLE_TIMEOUT) -> AsyncIterator[Host]:
     """Run `world` beside Trio tasks. At the end its time stops, and the tasks on its nodes are cancelled.
 
     Trio must run with a `SteppingClock`: `trio.run(main, clock=SteppingClock())`. A single exception from a machine, a
-    task or the body is raised as itself, not in a group. `patience` is in microseconds of virtual time.
+    task or the body is raised as itself, not in a group. `idle_timeout` is in microseconds of virtual time.
     """
     clock = trio.lowlevel.current_clock()
     assert isinstance(clock, SteppingClock), "A cluster needs virtual time: trio.run(main, clock=SteppingClock())."
     assert clock.free, "One cluster at a time can live on one clock."
     try:
         async with trio.open_nursery() as nursery:
-            host = Host(world, nursery, patience)
+            host = Host(world, nursery, idle_timeout)
             clock.attach(host)
             world.add_observer(Watch(host.observe, NO_SERVICE))
             nursery.start_soon(host.conduct_for_ever)

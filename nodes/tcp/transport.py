@@ -32,7 +32,7 @@ NO_SEQUENCE = -1
 """The sequence of a reset, which waits for no other packet and is never repeated."""
 
 
-class Surroundings(Protocol):
+class TransportEnvironment(Protocol):
     """What TCP needs of the `Environment`."""
 
     now: int
@@ -61,7 +61,7 @@ class Transport:
 
     def __init__(
         self,
-        world: Surroundings,
+        world: TransportEnvironment,
         services: Mapping[str, Service],
         clients: Collection[str] = (),
         gateways: Collection[str] = (),

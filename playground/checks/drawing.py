@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from algorithms.machine import Record, counted
+from playground.checks.counterexample import Counterexample
 from playground.checks.histories.history import Operation, Value, VerbatimOperation
 from playground.checks.histories.values import NO_KEY, plain
 from playground.checks.model import NEVER, element, end_of, value_text
-from playground.checks.witness import Witness
 from playground.io.escaping import brief
 
 COLUMNS = 60
@@ -103,16 +103,18 @@ def these(count: int) -> str:
     return f"these {count} operations" if count > 1 else "this operation"
 
 
-def draw(witness: Witness) -> str:
+def draw(counterexample: Counterexample) -> str:
     """The drawing of a register that is not linearizable, and its explanation."""
-    return proof_text(proof_of(witness))
+    return proof_text(proof_of(counterexample))
 
 
-def proof_of(witness: Witness) -> Proof:
-    subject = "The register" if witness.key == NO_KEY else f"Key {value_text(witness.key)}"
-    which = these(len(witness.operations))
+def proof_of(counterexample: Counterexample) -> Proof:
+    subject = "The register" if counterexample.key == NO_KEY else f"Key {value_text(counterexample.key)}"
+    which = these(len(counterexample.operations))
     sentence = f"{subject} is not linearizable: with a single copy of it, no order of {which} is possible."
-    return Proof("not-linearizable", sentence, witness.operations, witness.last, tuple(_reasons(witness)))
+    return Proof(
+        "not-linearizable", sentence, counterexample.operations, counterexample.last, tuple(_reasons(counterexample))
+    )
 
 
 def proof_text(proof: Proof) -> str:
@@ -177,24 +179,26 @@ def _bar(operation: Operation, ticks: dict[int, int], width: int) -> str:
     return " " * start + "├" + "─" * (end - start - 1) + "┤"
 
 
-def _reasons(witness: Witness) -> list[str]:
-    last = witness.last
-    key = "the register" if witness.key == NO_KEY else value_text(witness.key)
-    possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
-    alone = "this operation" if len(witness.operations) == 1 else "these operations"
+def _reasons(counterexample: Counterexample) -> list[str]:
+    last = counterexample.last
+    key = "the register" if counterexample.key == NO_KEY else value_text(counterexample.key)
+    possible = (
+        f"must have held {either(counterexample.possible)}" if counterexample.possible else "had no possible value"
+    )
+    alone = "this operation" if len(counterexample.operations) == 1 else "these operations"
     lines = [f"According to {alone} alone, {key} {possible} during the {brief(last.f)} of line {last.began}."]
-    if witness.spoils_others:
+    if counterexample.spoils_others:
         lines = [f"Whenever the cas of line {last.began} took effect, another of these operations is impossible."]
-    if witness.since:
-        lines.append(f"The put of line {witness.since} overwrote all that had ended before it.")
+    if counterexample.since:
+        lines.append(f"The put of line {counterexample.since} overwrote all that had ended before it.")
     shortest = (
         "None of these operations can be left out."
-        if witness.minimal
+        if counterexample.minimal
         else "The search for a shorter proof was cut short."
     )
     lines.append(
-        f"Up to line {witness.ends - 1} the history of {key} is linearizable; with line {witness.ends} "
-        f"({counted(witness.prefix, 'operation')}) it is not. {shortest}"
+        f"Up to line {counterexample.ends - 1} the history of {key} is linearizable; with line {counterexample.ends} "
+        f"({counted(counterexample.prefix, 'operation')}) it is not. {shortest}"
     )
     return lines
 

@@ -12,12 +12,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from algorithms.machine import Record
+from playground.checks.counterexample import Counterexample, refuted, shortest
 from playground.checks.histories.history import Key, Operation
 from playground.checks.holds import Holds
 from playground.checks.model import Atom, arguments, atom, expected, observes
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem
-from playground.checks.witness import Witness, refuted, shortest
 from playground.checks.zones import first_illegal, has_unique_writes
 
 FIRST_TRY = 10_000
@@ -43,7 +43,7 @@ class LinearizabilityResult(Record, frozen=True):
     keys: int
     wrong: tuple[Key, ...] = ()
     undecided: tuple[Key, ...] = ()
-    witness: Witness | None = None
+    witness: Counterexample | None = None
 
     @property
     def holds(self) -> Holds:
@@ -63,7 +63,7 @@ def check_linearizable(
 
     The search stops when `expired` returns True, or after `steps` configurations; None is the default limit. With
     `fail_fast` the first key that is not linearizable ends the search. Without `explain` it does too, and there is no
-    witness.
+    counterexample.
     """
     by_key: dict[object, list[Operation]] = {}
     for operation in operations:
@@ -74,7 +74,7 @@ def check_linearizable(
     wrong = rounds.wrong
     undecided = rounds.waiting
     first = min(wrong, key=wrong.__getitem__, default=None)
-    witness = shortest(by_key[first], *wrong[first], expired, initial) if wrong and explain else None
+    counterexample = shortest(by_key[first], *wrong[first], expired, initial) if wrong and explain else None
     names = {key: found[0].key for key, found in by_key.items()}
     holds: Holds = not wrong
     if undecided and not wrong:
@@ -85,7 +85,7 @@ def check_linearizable(
         len(by_key),
         tuple(names[key] for key in wrong),
         tuple(names[key] for key in undecided),
-        witness,
+        counterexample,
     )
 
 

@@ -14,13 +14,13 @@ from abc import ABC, abstractmethod
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Any
 
+from playground.checks.counterexample import MIN_SEARCH_BUDGET, as_of
 from playground.checks.drawing import Proof, these
 from playground.checks.histories.history import Operation
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.linearizability import STEPS, STEPS_PER_OPERATION
 from playground.checks.model import IMPOSSIBLE, NEVER, end_of
 from playground.checks.search import LOOK_AT_THE_CLOCK, LOOK_BACK
-from playground.checks.witness import PATIENCE, as_of
 
 UNDECIDED = "The search reached its limit; --time sets another, as in --time 10min."
 
@@ -195,7 +195,7 @@ class _Reduction:
         self.search = search
         self.kept = operations
         self.terms = terms
-        self.patience = PATIENCE + 2 * search.visited
+        self.search_budget = MIN_SEARCH_BUDGET + 2 * search.visited
         self.left = STEPS
         self.last_return = NEVER
         """A dead end after this position proves nothing, since operations that could resolve it have been cut off."""
@@ -241,7 +241,7 @@ class _Reduction:
         if self.left <= 0 or self.terms.expired():
             return False
         search = _Search(weaker or self.specification, operations, cut)
-        illegal = search.run(self.patience, self.terms) is False and search.dead_end()[0] <= self.last_return
+        illegal = search.run(self.search_budget, self.terms) is False and search.dead_end()[0] <= self.last_return
         self.left -= search.visited
         if illegal:
             self.search = search

@@ -8,6 +8,7 @@ from typing import Literal
 from msgspec.structs import force_setattr, replace
 
 from algorithms.machine import Record, counted
+from playground.checks.counterexample import Counterexample
 from playground.checks.drawing import draw, either, short, words
 from playground.checks.evidence import Evidence
 from playground.checks.histories.history import Operation
@@ -15,7 +16,6 @@ from playground.checks.holds import Holds, Verdict, as_holds, as_verdict
 from playground.checks.linearizability import check_linearizable
 from playground.checks.model import value_text
 from playground.checks.search import never
-from playground.checks.witness import Witness
 from playground.io.escaping import visible, visible_sentence
 from playground.io.wording import listed
 
@@ -191,23 +191,29 @@ def linearizability_result(operations: Iterable[Operation], expired: Callable[[]
     return CheckResult(name, as_verdict(found.holds), size + undecided)
 
 
-def _misplaced(witness: Witness) -> Finding:
+def _misplaced(counterexample: Counterexample) -> Finding:
     """The operation that cannot be placed, with the clients whose operations prove it and the server that answered."""
-    last = witness.last
-    clients = dict.fromkeys(operation.client for operation in witness.operations)
-    possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
+    last = counterexample.last
+    clients = dict.fromkeys(operation.client for operation in counterexample.operations)
+    possible = (
+        f"must have held {either(counterexample.possible)}" if counterexample.possible else "had no possible value"
+    )
     server = dict(last.details).get("node")
     client = last.client
-    key = short(witness.key)
+    key = short(counterexample.key)
     if last.f == "get":
         source = f" from {server}" if server else ""
         got = "found no value" if last.result is None else f"got the value {short(last.result)}"
-        right = f"the value must have been {either(witness.possible)}" if witness.possible else "no value was possible"
+        right = (
+            f"the value must have been {either(counterexample.possible)}"
+            if counterexample.possible
+            else "no value was possible"
+        )
         sentence = f"{client} read the key {key}{source} and {got}, but {right} at that time"
     else:
         through = f" (answered by {server})" if server else ""
         spoils = "whenever it took effect, another of these operations could not have had its result"
-        why = spoils if witness.spoils_others else f"at that time the key {possible}"
+        why = spoils if counterexample.spoils_others else f"at that time the key {possible}"
         sentence = f"{client}'s `{words(last)}` on key {key}{through} is impossible: {why}"
     nodes = (*clients, str(server)) if server else tuple(clients)
-    return Finding(sentence, last.ended_at, nodes, evidence=tuple(witness.operations))
+    return Finding(sentence, last.ended_at, nodes, evidence=tuple(counterexample.operations))

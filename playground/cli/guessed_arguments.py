@@ -26,7 +26,7 @@ BEGINNING = 4096
 """The bytes of a file that tell its kind."""
 
 
-class Meaning(NamedTuple):
+class ArgumentGuess(NamedTuple):
     """What an argument is, the line that uses it, and the commands that certainly cannot."""
 
     noun: str
@@ -55,7 +55,7 @@ def misplaced(command: str, words: Sequence[str]) -> str:
     return ""
 
 
-def meanings_of(word: str) -> list[Meaning]:
+def meanings_of(word: str) -> list[ArgumentGuess]:
     """All that the word stands for. One name may be both a lesson and a scenario."""
     of_file = _meaning_of_file(word) if os.path.isfile(word) else None
     if of_file:
@@ -63,31 +63,31 @@ def meanings_of(word: str) -> list[Meaning]:
     return [] if os.path.exists(word) else list(_meanings_of_name(word))
 
 
-def _meanings_of_name(name: str) -> Iterator[Meaning]:
+def _meanings_of_name(name: str) -> Iterator[ArgumentGuess]:
     if is_built_in(name):
-        yield Meaning("a scenario", f"playground run {name}", FOR_OTHER_THINGS)
+        yield ArgumentGuess("a scenario", f"playground run {name}", FOR_OTHER_THINGS)
     if system_called(name):
-        yield Meaning("a built-in system", f"playground run {name}", ("replay", "check", "test"))
+        yield ArgumentGuess("a built-in system", f"playground run {name}", ("replay", "check", "test"))
     if name in lesson_names():
-        yield Meaning("a lesson", f"playground learn {name}", _all_but("learn"))
+        yield ArgumentGuess("a lesson", f"playground learn {name}", _all_but("learn"))
     if name.endswith("-lab") and name in os.listdir(LABS):
-        yield Meaning("a lab", f"playground lab {name}", _all_but("lab"))
+        yield ArgumentGuess("a lab", f"playground lab {name}", _all_but("lab"))
 
 
-def _meaning_of_file(path: str) -> Meaning | None:
+def _meaning_of_file(path: str) -> ArgumentGuess | None:
     file = as_argument(path)
     suffix = Path(path).suffix.lower()
     beginning = _beginning(path)
     if beginning.startswith("{") and f'"{FORMAT}"' in beginning:
-        return Meaning("a saved run", f"playground open {file}", ("play", "check", "learn", "lab"))
+        return ArgumentGuess("a saved run", f"playground open {file}", ("play", "check", "learn", "lab"))
     if suffix == SCRIPT_SUFFIX:
-        return Meaning("a chaos script", f"playground run {file}", FOR_OTHER_THINGS)
+        return ArgumentGuess("a chaos script", f"playground run {file}", FOR_OTHER_THINGS)
     if suffix == SUFFIX:  # `test` takes one that it has saved.
-        return Meaning("a TOML file, not a recording or history", f"playground run {file}", ("replay", "check"))
+        return ArgumentGuess("a TOML file, not a recording or history", f"playground run {file}", ("replay", "check"))
     if suffix == ".py":
-        return Meaning("a Python program", f"playground test {file}", ("replay", "check", "learn", "lab"))
+        return ArgumentGuess("a Python program", f"playground test {file}", ("replay", "check", "learn", "lab"))
     if re.match(r'\s*[\[({].*(:type\s+:invoke|"type":\s*"invoke")', beginning):
-        return Meaning("a history", f"playground check {file}", _all_but("check"))
+        return ArgumentGuess("a history", f"playground check {file}", _all_but("check"))
     return None
 
 

@@ -13,8 +13,8 @@ from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
 from playground.runs.steps.claims import which_step
 from playground.session.events.explanation import LAST, evidence, explanation
-from playground.session.events.happening import Happening
 from playground.session.events.lines import event, text_lines
+from playground.session.events.log_line import LogLine
 from playground.session.events.run_log import RunLog
 from playground.session.language.conditions import Call, Word
 from playground.session.language.figures import BY_QUESTION, Topic
@@ -68,7 +68,7 @@ def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "
     return [heading, *text_lines(events, len(recording.spec.services), rules=False)]
 
 
-class Trouble(NamedTuple):
+class OutageOrWait(NamedTuple):
     """The time that is behind a figure: an `outage` or a `wait` (us)."""
 
     service: str
@@ -95,29 +95,29 @@ def unmet_calls(running: Run, result: RunResult) -> list[Call]:
     return []
 
 
-def trouble_behind(call: Call, running: Run) -> Trouble | None:
+def trouble_behind(call: Call, running: Run) -> OutageOrWait | None:
     """The longest outage or wait that a question about the figures has counted; None if there is none."""
     if call.function not in BY_QUESTION:
         return None
     topic = BY_QUESTION[call.function].topic
     words = [argument.text for argument in call.arguments if isinstance(argument, Word)]
-    found: list[Trouble] = []
+    found: list[OutageOrWait] = []
     for name, experience in running.experiences().items():
         figures = experience.figures
         if topic is Topic.LAG:
             groups = (own for group, own in figures.groups.items() if words in ([], [name], [group]))
             waits = (group.longest for group in groups if group.longest)
-            found += (Trouble(name, "time with unread records", wait.since, wait.until) for wait in waits)
+            found += (OutageOrWait(name, "time with unread records", wait.since, wait.until) for wait in waits)
         elif words[:1] not in ([], [name]):
             continue
         elif topic is Topic.OUTAGES:
             outage = figures.client_outages.get(words[1]) if words[1:] else figures.outage
-            found += [Trouble(name, "outage", outage.since, outage.until)] if outage else []
+            found += [OutageOrWait(name, "outage", outage.since, outage.until)] if outage else []
         elif topic is Topic.LOAD:
-            found += (Trouble(name, "overload", overload.since, overload.until) for overload in figures.overloads)
+            found += (OutageOrWait(name, "overload", overload.since, overload.until) for overload in figures.overloads)
         elif topic is Topic.REQUESTS:
-            slow = (request for request in experience.requests if request.is_troubled(experience.patience))
-            found += (Trouble(name, "wait", request.began, request.ended) for request in slow)
+            slow = (request for request in experience.requests if request.is_troubled(experience.slow_threshold))
+            found += (OutageOrWait(name, "wait", request.began, request.ended) for request in slow)
     return max(found, key=lambda trouble: trouble.until - trouble.since, default=None)
 
 
@@ -145,7 +145,7 @@ def with_evidence(checks: Sequence[CheckResult], log: RunLog, clients: Sequence[
     return tuple(_proved(check, tuple(log.lines), clients) for check in checks)
 
 
-def _proved(check: CheckResult, lines: Sequence[Happening], clients: Sequence[str]) -> CheckResult:
+def _proved(check: CheckResult, lines: Sequence[LogLine], clients: Sequence[str]) -> CheckResult:
     if not check.findings or check.findings[0].evidence:
         return check
     first, *others = check.findings

@@ -13,7 +13,7 @@ from nodes.observation import Injected, Observation, Turn, Watch
 from playground.figures.measure.moves import MoveFinder
 from playground.figures.measure.requests import Request
 from playground.figures.measure.server_watch import LOOK
-from playground.figures.measure.shortages import Shortages
+from playground.figures.measure.under_replication import UnderReplicationTracker
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
 from playground.session.session import Session
@@ -41,7 +41,7 @@ class BalanceMeter:
         self._finders: dict[tuple[Held, str], MoveFinder] = {}
         self._moves: dict[tuple[Held, str], deque[Move]] = {}
         self._moved_share = 0.0
-        self._shortages = Shortages(self._source)
+        self._under_replication = UnderReplicationTracker(self._source)
         self._work: Counter[str] = Counter()
         self._requests = 0
         self._has_begun = False
@@ -76,10 +76,10 @@ class BalanceMeter:
             self._after_faults()
         if is_news:
             self._read(seen.at)
-            self._shortages.count(seen.at)
+            self._under_replication.count(seen.at)
         elif seen.at >= self._next_look:
             self._next_look = seen.at - seen.at % LOOK + LOOK
-            self._shortages.look(seen.at)
+            self._under_replication.look(seen.at)
 
     def _begin(self, at: int) -> None:
         self._has_begun = True
@@ -91,7 +91,7 @@ class BalanceMeter:
         self._disturbed_at = None
         if self._source.changes_with_faults:
             self._read(at)
-        self._shortages.count(at)
+        self._under_replication.count(at)
 
     def _read(self, at: int) -> None:
         for finder, move in list(self._next_finders(at)):
@@ -158,9 +158,9 @@ class BalanceMeter:
         latest = list(map(self._among_members, found))
         moves = sorted((*(move for own in self._moves.values() for move in own), *latest), key=lambda move: move.until)
         moved_share = self._moved_share + sum(move.share for move in latest if move.kind.is_data)
-        shortages = self._shortages.all(now)
-        longest = max([self._shortages.longest_ended, *(period.length for period in shortages)])
-        has_data = any(shares.kind.is_data and shares.total for shares in holdings) or bool(shortages)
+        periods = self._under_replication.all(now)
+        longest = max([self._under_replication.longest_ended, *(period.length for period in periods)])
+        has_data = any(shares.kind.is_data and shares.total for shares in holdings) or bool(periods)
         spread = next((shares for shares in holdings if shares.kind.has_imbalance), None)
         busiest = max(sorted(self._work), key=self._work.__getitem__, default="")
         busiest_share = 100 * self._work[busiest] / self._requests if busiest else None
@@ -168,7 +168,7 @@ class BalanceMeter:
         return {
             "holdings": holdings,
             "moves": tuple(moves),
-            "shortages": shortages,
+            "shortages": periods,
             "moved_share": moved_share if has_data else None,
             "imbalance": imbalance,
             "under_replicated_for": longest if has_data else None,

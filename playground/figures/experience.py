@@ -27,7 +27,7 @@ from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
 from playground.session.plugin.checking import Checker, Checking
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Misread, Unread, time_behind
-from playground.status.patience import LONG
+from playground.status.slow_threshold import LONG
 from playground.status.timeline import Leadership
 
 
@@ -40,7 +40,7 @@ class Experience(NamedTuple):
     log: OutageLog
     unread: Sequence[Unread]
     """The periods in which consumer groups left records unread."""
-    patience: int
+    slow_threshold: int
     """A request that takes this long is slow."""
     has_read: bool
     """Whether any read has succeeded. Until then, a count of stale reads would say nothing."""
@@ -80,7 +80,7 @@ class Experience(NamedTuple):
             counted_in = range(since, until)
         requests = self._requests_in(counted_in.start, counted_in.stop)
         ends = Counter(request.end for request in requests)
-        slow = sum(request.is_served and request.is_troubled(self.patience) for request in requests)
+        slow = sum(request.is_served and request.is_troubled(self.slow_threshold) for request in requests)
         errors = Counter(request.error for request in requests if request.error and not request.is_served)
         plain_waits = [request.took for request in requests if request.kind is Kind.PLAIN]
 
@@ -104,12 +104,12 @@ class Experience(NamedTuple):
 
         A slow request is not placed by its end, because it may time out much later, after another fault.
         """
-        first = bisect_left(self.requests, since - self.patience, key=lambda request: request.began)
+        first = bisect_left(self.requests, since - self.slow_threshold, key=lambda request: request.began)
         last = bisect_left(self.requests, until, key=lambda request: request.began)
 
         inside = []
         for request in self.requests[first:last]:
-            counts_at = min(request.ended, request.began + self.patience)
+            counts_at = min(request.ended, request.began + self.slow_threshold)
             if since <= counts_at < until:
                 inside.append(request)
         return inside
@@ -163,7 +163,7 @@ def _times_behind(unread: Sequence[Unread], log: OutageLog) -> list[Unread]:
 
         shard_outages = (outage for outage in log.outages if outage.shard == period.shard)
         unexplained = period.length - covered(period.since, period.until, shard_outages)
-        is_worth_telling = unexplained >= LONG * log.witness.patience
+        is_worth_telling = unexplained >= LONG * log.context.slow_threshold
         if period.is_open or is_worth_telling:
             periods.append(period)
     return sorted(periods, key=lambda period: period.since)
@@ -202,7 +202,7 @@ class Measurement:
         """Forget all requests, and start at the same instant as the meter."""
         self._since = self.meter.since
         self._requests.clear()
-        self._recorder = HistoryRecorder(self.meter.patience)
+        self._recorder = HistoryRecorder(self.meter.slow_threshold)
         self._client_recorders: dict[str, HistoryRecorder] = {}
 
     # ------------------------------------------------------------ observing the run
@@ -235,7 +235,7 @@ class Measurement:
         self._requests.append(request)
         self._recorder.add(request)
         if request.client not in self._client_recorders:
-            self._client_recorders[request.client] = HistoryRecorder(self.meter.patience)
+            self._client_recorders[request.client] = HistoryRecorder(self.meter.slow_threshold)
         self._client_recorders[request.client].add(request)
 
     # ------------------------------------------------------------ snapshots
@@ -279,7 +279,7 @@ class Measurement:
             requests=requests,
             log=log,
             unread=unread,
-            patience=meter.patience,
+            slow_threshold=meter.slow_threshold,
             has_read=meter.has_read,
             stale_at=tuple(self._stale_at),
             elected=meter.later_leaders,
@@ -302,7 +302,9 @@ class Measurement:
             waits += _times_behind(meter.backlog.waits(now), log)
             waits += meter.held_back(now)
         unread = tuple((wait.since, wait.until) for wait in waits)
-        stopped = [(stoppage.since, stoppage.until) for stoppage in meter.further_stoppages(log)]
+        stopped = [
+            (unavailability.since, unavailability.until) for unavailability in meter.further_unavailabilities(log)
+        ]
         return replace(history, unread=unread, partly_down=(*history.partly_down, *stopped))
 
     def _client_history(self, client: str, log: OutageLog) -> RequestHistory:
@@ -310,7 +312,7 @@ class Measurement:
         overdue = [request for request in self.meter.overdue(log.until) if request.client == client]
         recorder = self._client_recorders.get(client)
         if recorder is None:  # None of its requests has ended yet.
-            recorder = HistoryRecorder(self.meter.patience)
+            recorder = HistoryRecorder(self.meter.slow_threshold)
         history = recorder.history(log, overdue)
         return history.with_outages(log.of_clients[client], log)
 

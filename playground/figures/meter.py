@@ -5,8 +5,8 @@
 in one `ServiceFigures` record. Times are microseconds.
 
 A *plain* request is one that a healthy service answers promptly, unlike a wait for a lock (see `requests.Kind`). It is
-*slow* once it has taken `patience`. A request that is still open at the last step, or when its client is killed or
-paused, counts as waiting if it is slow by then. Otherwise it is left out.
+*slow* once it has taken `slow_threshold`. A request that is still open at the last step, or when its client is killed
+or paused, counts as waiting if it is slow by then. Otherwise it is left out.
 """
 
 from __future__ import annotations
@@ -40,9 +40,9 @@ from playground.session.plugin.registry import system_of
 from playground.session.spec import LoadSpec
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import Unread
-from playground.status.patience import PAUSE, SILENCE
-from playground.status.stoppage import Stoppage
+from playground.status.slow_threshold import PAUSE, SILENCE
 from playground.status.timeline import Leadership, Timeline
+from playground.status.unavailability import Unavailability
 from playground.status.values import Health
 
 NO_LIMITS = LoadSpec()
@@ -80,7 +80,7 @@ class ServiceMeter:
         self._clients = frozenset(timeline.servers.clients)
         self._workload_clients = workload.clients if workload else ()
         self._skips_start = skips_start
-        self.patience = timeline.patience
+        self.slow_threshold = timeline.slow_threshold
         self.shard_noun = self._kind.shard_noun
 
         self.lengthy: dict[tuple[str, int], OpenRequest] = {}
@@ -98,7 +98,7 @@ class ServiceMeter:
         has_capacity = limits.capacity > 0
         self.load: LoadMeter | None = None
         if (has_capacity or self._system.has_own_queues) and (part := capacity_of(timeline.spec.kind)):
-            self.load = LoadMeter(part.gauges(timeline.servers.world, timeline.servers.service), self.patience)
+            self.load = LoadMeter(part.gauges(timeline.servers.world, timeline.servers.service), self.slow_threshold)
 
         # Without a capacity, the balancer's full queues still count as outages, which scripts may expect.
         self._servers = ServerWatch(timeline, self._on_new_diagnosis, self.load if has_capacity else None)
@@ -110,10 +110,10 @@ class ServiceMeter:
         self.since = since
         self.open: dict[tuple[str, int], OpenRequest] = {}
         """The open plain requests, by client and request number, oldest first."""
-        self.outages = Outages(self._servers.witness, self._workload_clients, self._servers.down)
+        self.outages = Outages(self._servers.context, self._workload_clients, self._servers.down)
         self.client_outages: dict[str, Outages] = {}
         self.backlog = self._system.inspection.backlog(self._timeline)
-        self._tally = Tally(self.patience)
+        self._tally = Tally(self.slow_threshold)
         self._longest_plain_wait = 0
         self._first_asked_at: int | None = None
 
@@ -224,7 +224,7 @@ class ServiceMeter:
         if self.load is not None:
             self.load.begin(turn.at)
         if client not in self.client_outages:
-            self.client_outages[client] = Outages(self._servers.witness)
+            self.client_outages[client] = Outages(self._servers.context)
         self.outages.begin(request)
         self.client_outages[client].begin(request)
 
@@ -296,7 +296,7 @@ class ServiceMeter:
         ended_outage = 0
         if opened.kind is Kind.PLAIN:
             is_served = end in (End.OK, End.REFUSED)
-            if is_served and any(map(self._servers.witness.is_down, opened.parts)):
+            if is_served and any(map(self._servers.context.is_down, opened.parts)):
                 self._servers.look(at)  # The servers have probably recovered since they were last diagnosed.
             if is_served and self.load is not None:
                 self.load.serve(at - opened.began)
@@ -326,7 +326,7 @@ class ServiceMeter:
     def counts(self, request: Request) -> bool:
         """Return whether the figures include this request. An unanswered one is included only once it is slow."""
         if request.end is End.WAITING:
-            return request.kind is Kind.PLAIN and request.took >= self.patience
+            return request.kind is Kind.PLAIN and request.took >= self.slow_threshold
         return request.kind is not Kind.UNCOUNTED
 
     # ------------------------------------------------------------ live readings
@@ -357,9 +357,9 @@ class ServiceMeter:
         return self._tally.slow + ends[End.FAILED] + ends[End.UNKNOWN] + ends[End.WAITING]
 
     @property
-    def stoppages(self) -> tuple[Stoppage, ...]:
+    def unavailabilities(self) -> tuple[Unavailability, ...]:
         """The work that the servers could not do when they were last diagnosed."""
-        return self._servers.witness.diagnoses.latest.stoppages
+        return self._servers.context.diagnoses.latest.unavailabilities
 
     @property
     def later_leaders(self) -> list[Leadership]:
@@ -396,7 +396,7 @@ class ServiceMeter:
         """Return how long the oldest unread record has waited; 0 unless that is longer than a healthy group takes."""
         if not self.backlog:
             return 0
-        too_long = PAUSE * self.patience
+        too_long = PAUSE * self.slow_threshold
         waits = self.backlog.waits(now)
         return max((wait.length for wait in waits if wait.is_open and wait.length >= too_long), default=0)
 
@@ -436,7 +436,7 @@ class ServiceMeter:
             of_clients=of_clients,
             clients=workload_clients if workload_clients else clients,
             sent=self.outages.sent,
-            witness=self._servers.witness,
+            context=self._servers.context,
             shard_noun=self.shard_noun,
             ready_at=self._startup.ready_at,
             forgotten=self.outages.forgotten,
@@ -460,11 +460,11 @@ class ServiceMeter:
             unasked.append(interval if is_still_down else replace(interval, is_open=False))
         return log._replace(unasked=unasked)
 
-    def further_stoppages(self, log: OutageLog) -> list[Stoppage]:
+    def further_unavailabilities(self, log: OutageLog) -> list[Unavailability]:
         """Return the work that the servers could not do, where the outages in the `log` do not already show it."""
-        present, _ = self._servers.stoppages.present(log.until)
-        stoppages = (*present, *self._servers.stoppages.ended)
-        return [stoppage for stoppage in stoppages if is_further(stoppage, log)]
+        present, _ = self._servers.unavailabilities.present(log.until)
+        unavailabilities = (*present, *self._servers.unavailabilities.ended)
+        return [unavailability for unavailability in unavailabilities if is_further(unavailability, log)]
 
     # ------------------------------------------------------------ summing up
 
@@ -498,14 +498,14 @@ class ServiceMeter:
         figures = with_throughput(figures, self._first_asked_at, now)
         figures = with_load(figures, self.load_log(now), self._limits)
 
-        stayed_down, stayed_down_for = self._servers.stoppages.present(now)
+        stayed_down, stayed_down_for = self._servers.unavailabilities.present(now)
         figures = replace(
             figures,
             title=self.title,
             error=self._tally.most_common_error,
             stayed_down=stayed_down,
             stayed_down_for=stayed_down_for,
-            came_back=tuple(self._servers.stoppages.ended),
+            came_back=tuple(self._servers.unavailabilities.ended),
         )
         return explained(figures, log)
 
@@ -513,7 +513,7 @@ class ServiceMeter:
         """Return those `figures` that the steps of a timeline read, for a `log` that lacks the earlier outages."""
         figures = self._figures_since(self.mark(log.until), log)
         figures = with_consumer_lag(figures, self.backlog, log.until)
-        further = tuple(self.further_stoppages(log))
+        further = tuple(self.further_unavailabilities(log))
         shows_load = is_worth_showing(self.load_log(log.until), self._limits)
         return replace(figures, title=self.title, further_stoppages=further, shows_load=shows_load)
 
@@ -591,8 +591,8 @@ def explained(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
     from playground.figures.explain.periods import gravest_periods
     from playground.figures.released_fields import with_released_fields
 
-    stoppages = (*figures.stayed_down, *figures.came_back)
-    further = tuple(stoppage for stoppage in stoppages if is_further(stoppage, log))
+    unavailabilities = (*figures.stayed_down, *figures.came_back)
+    further = tuple(unavailability for unavailability in unavailabilities if is_further(unavailability, log))
     figures = replace(figures, periods=gravest_periods(log), further_stoppages=further)
     return with_released_fields(figures, log)
 

@@ -8,7 +8,7 @@ from itertools import takewhile
 from algorithms.machine import counted
 from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.meter import ServiceMeter
-from playground.status.patience import PAUSE, SILENCE
+from playground.status.slow_threshold import PAUSE, SILENCE
 from playground.status.values import RequestCounts
 from playground.status.words import lasting
 
@@ -29,7 +29,7 @@ class RecentRequests:
 
     def __init__(self, meter: ServiceMeter) -> None:
         self._meter = meter
-        self._patience = meter.patience
+        self._slow_threshold = meter.slow_threshold
         self.succeeded = 0
         self.last_served = 0
         """When the request began that succeeded last."""
@@ -52,7 +52,7 @@ class RecentRequests:
         if request.kind is not Kind.PLAIN:
             self._count(at, OK if request.is_served else FAILED)
             return
-        is_slow = request.took >= self._patience
+        is_slow = request.took >= self._slow_threshold
         if is_slow:
             self._waits.append((request.began, at))
         if request.is_served:
@@ -87,7 +87,7 @@ class RecentRequests:
         """Whether an outage goes on, a request has waited for long, or requests fail although no outage does."""
         outages = self._meter.outages
         if self._meter.present_outage(now) or any(
-            request.took >= PAUSE * self._patience for request in self._meter.overdue(now)
+            request.took >= PAUSE * self._slow_threshold for request in self._meter.overdue(now)
         ):
             return True
         recently = now - SILENCE
@@ -103,7 +103,7 @@ class RecentRequests:
         """The clients with an overdue request, each with its longest wait (us)."""
         found: dict[str, int] = {}
         for request in self._meter.open.values():
-            if now - request.began < self._patience:
+            if now - request.began < self._slow_threshold:
                 break
             found.setdefault(request.client, now - request.began)
         return found

@@ -7,9 +7,9 @@ from msgspec import field
 from algorithms.machine import Record
 from playground.status.backlog import LONG_UNREAD, Misread, Unread
 from playground.status.causes import Cause
-from playground.status.holdings import Move, Shares, Shortage
+from playground.status.holdings import Move, Shares, UnderReplication
 from playground.status.phases import Phase
-from playground.status.stoppage import Stoppage
+from playground.status.unavailability import Unavailability
 
 WHOLLY = 0.9
 """The shards of a service fail and return one by one, so it counts as wholly down from this share of the time on."""
@@ -225,9 +225,9 @@ class ServiceFigures(Record, frozen=True):
     """Both kinds by group, with their causes."""
     hindered_for: int = 0
     """How long requests had to pass an overloaded server."""
-    stayed_down: tuple[Stoppage, ...] = ()
+    stayed_down: tuple[Unavailability, ...] = ()
     """What the servers could not do at the last step, whether or not a client asked for it."""
-    came_back: tuple[Stoppage, ...] = ()
+    came_back: tuple[Unavailability, ...] = ()
     """What they could not do earlier, for lack of a majority or of replicas."""
     stayed_down_for: int = 0
     """How long some part of `stayed_down` had been down."""
@@ -243,7 +243,7 @@ class ServiceFigures(Record, frozen=True):
     """The time of the longest outage, with the most shards that were down at once."""
     periods: tuple[Period, ...] = ()
     """What was down, with the causes. A long run keeps only the gravest."""
-    further_stoppages: tuple[Stoppage, ...] = ()
+    further_stoppages: tuple[Unavailability, ...] = ()
     """The long ones among `stayed_down` and `came_back` that no outage covers, such as those of commits."""
     title: str = ""
     """What sentences call the service, such as "Raft" or "the ring"."""
@@ -252,7 +252,7 @@ class ServiceFigures(Record, frozen=True):
     imbalance: int | None = None
     """What the fullest member holds at the last step, in percent of the mean."""
     under_replicated_for: int | None = None
-    """The longest of the `shortages`."""
+    """The longest of the `periods`."""
     busiest_share: float | None = None
     """The share of the clients' requests on which the `busiest` server has worked, in percent."""
     busiest: str = ""
@@ -260,7 +260,7 @@ class ServiceFigures(Record, frozen=True):
     """Who holds how much at the last step."""
     moves: tuple[Move, ...] = ()
     """In the order of their ends. A long run keeps only the latest."""
-    shortages: tuple[Shortage, ...] = ()
+    shortages: tuple[UnderReplication, ...] = ()
     throughput: float | None = None
     """The requests that were served in a second, from the first request on."""
     utilization: float | None = None

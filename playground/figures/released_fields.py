@@ -15,8 +15,8 @@ from playground.figures.measure.intervals import NEARLY_ALL
 from playground.figures.measure.summary import OutageLog, down_throughout, longest_of
 from playground.figures.record import Outage, ServiceFigures
 from playground.status.cause_words import in_words
-from playground.status.patience import LONG, VERY_LONG
 from playground.status.phases import Phase
+from playground.status.slow_threshold import LONG, VERY_LONG
 
 MOST_FURTHER = 2
 
@@ -70,7 +70,7 @@ def wider_than(longest: Outage | None, log: OutageLog) -> Outage | None:
     """
     if longest is None or not longest.shards:
         return None
-    very_long = VERY_LONG * log.witness.patience
+    very_long = VERY_LONG * log.context.slow_threshold
     long = [outage for outage in log.outages if outage.length >= very_long]
     apart = {(outage.since, outage.until): outage for outage in long if abs(outage.since - longest.since) >= very_long}
     others = (down_throughout(outage, long, log) for outage in apart.values())
@@ -80,11 +80,11 @@ def wider_than(longest: Outage | None, log: OutageLog) -> Outage | None:
 
 def further_than(known: Sequence[Outage], log: OutageLog) -> tuple[Outage, ...]:
     """The longest few of the long outages that overlap neither each other nor the `known` ones, in order of time."""
-    patience = log.witness.patience
+    slow_threshold = log.context.slow_threshold
     left = [
         outage
         for outage in log.outages
-        if outage.since >= max(log.ready_at, patience) and outage.length >= LONG * patience
+        if outage.since >= max(log.ready_at, slow_threshold) and outage.length >= LONG * slow_threshold
     ]
     further: list[Outage] = []
     for _ in range(MOST_FURTHER):

@@ -16,18 +16,18 @@ MOST_ERRORS = 100
 class Tally:
     """Counts requests by outcome, latency and error, without keeping the requests themselves."""
 
-    def __init__(self, patience: int) -> None:
-        self._patience = patience
+    def __init__(self, slow_threshold: int) -> None:
+        self._slow_threshold = slow_threshold
         self.ends: Counter[End] = Counter()
         self.slow = 0
-        """How many requests were served, but took `patience` or longer."""
+        """How many requests were served, but took `slow_threshold` or longer."""
         self.in_time = 0
         """How many requests were served within the `DEADLINE`."""
         self.too_late = 0
         """How many requests missed the `DEADLINE`, or were not served at all."""
         self.longest_wait = 0
         self.latencies = Latencies()
-        self.failures = Spans(patience)
+        self.failures = Spans(slow_threshold)
         """The periods in which requests failed or ended with an unknown outcome."""
         self.last_failed = 0
         """When the latest of those requests began."""
@@ -39,7 +39,7 @@ class Tally:
         """Count a request that has ended."""
         self.ends[request.end] += 1
         self.longest_wait = max(self.longest_wait, request.took)
-        if request.has_latency(self._patience):
+        if request.has_latency(self._slow_threshold):
             self.latencies.add(request.took, request.is_served)
 
         is_in_time = request.meets(DEADLINE)
@@ -53,7 +53,7 @@ class Tally:
             self.last_failed = max(self.last_failed, request.began)
 
         if request.is_served:
-            if request.is_troubled(self._patience):
+            if request.is_troubled(self._slow_threshold):
                 self.slow += 1
             self.served_at.append(request.ended)
             while self.served_at[0] <= request.ended - SECOND:

@@ -32,7 +32,7 @@ HISTORY = 500 * MB
 HISTORY_LINE = 100 * MB
 """A list of all events may be one line."""
 
-PATIENCE = 2.0
+PIPE_TIMEOUT = 2.0
 """Seconds that a pipe may stay without a writer."""
 
 ENCODINGS = (
@@ -126,7 +126,7 @@ def _open_pipe(path: str | os.PathLike[str], name: str) -> BinaryIO:
     if sys.platform == "win32" or not hasattr(os, "O_NONBLOCK"):  # There it does not wait.
         return open(path, "rb")
     pipe = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
-    if not select.select([pipe], [], [], PATIENCE)[0] and _has_no_writer(pipe):
+    if not select.select([pipe], [], [], PIPE_TIMEOUT)[0] and _has_no_writer(pipe):
         os.close(pipe)
         raise BadInput(f"{name} cannot be read: it is a pipe without a writer")
     os.set_blocking(pipe, True)

@@ -25,7 +25,7 @@ from playground.session.language.names import no_such
 from playground.session.planted_bugs.catalogue import PlantedBug, planted_bug
 from playground.session.planted_bugs.mutation import Mutation, Probe, planted
 
-PATIENCE = 3.0
+CHECK_TIME_LIMIT = 3.0
 """Seconds of processor time for checking one run. What is undecided by then catches nothing."""
 
 Result = Literal["caught", "unnoticed", "no effect", "never reached", "equivalent"]
@@ -174,7 +174,7 @@ def _play(scenario: str, profile: str, seed: int, bug: Mutation | None, pairs: P
                 if pairs:
                     pairs.world = running.session.world
                 running.play()
-                end = process_time() + PATIENCE
+                end = process_time() + CHECK_TIME_LIMIT
                 result = running.result(lambda: process_time() > end)
         except Crash as crash:
             if bug is None:

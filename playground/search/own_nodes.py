@@ -11,7 +11,7 @@ from typing import NamedTuple
 from playground.checks.evidence import Evidence
 from playground.checks.verdict import CheckResult
 from playground.runs.scenarios.scenario import Scenario
-from playground.search.told import Told
+from playground.search.failure_description import FailureDescription
 from playground.session.own_code import hosting, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE, module_of
 from playground.session.recording import Recording
@@ -37,7 +37,7 @@ class Counterexample(NamedTuple):
     before_settling: Recording
     """The same without the final healing, after which servers must converge or serve. That may take `settle` (us)."""
     settle: int
-    told: Told
+    told: FailureDescription
     is_hurried: bool = False
     """Whether a deadline has ended its shrinking."""
     result: CheckResult | None = None

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from playground.debug.stored.saving import origin_of
 from playground.io.errors import BadInput
-from playground.search.told import Told
+from playground.search.failure_description import FailureDescription
 from playground.session.origin import PackedLines
 from playground.session.own_code import is_hosted
 from playground.session.recording import Recording, StoredRun, save
@@ -15,18 +15,18 @@ from playground.session.recording import Recording, StoredRun, save
 WHAT = "the story of the found run"
 
 
-def save_with_story(recording: Recording, told: Told, recipe: str = "") -> bytes:
+def save_with_story(recording: Recording, told: FailureDescription, recipe: str = "") -> bytes:
     """The content of the file."""
     story = PackedLines.of([msgspec.json.encode(told)])
     return save(recording, replace(origin_of(recording), story=story, recipe=recipe))
 
 
-def story_of(stored: StoredRun | None) -> Told | None:
+def story_of(stored: StoredRun | None) -> FailureDescription | None:
     """None if no search found the run, one of an earlier release did, or the story was too large. Raises BadInput."""
     if stored is None or stored.origin.story is None or stored.origin.story.omitted:
         return None
     try:
-        told = msgspec.json.decode(stored.origin.story.content(WHAT), type=Told)
+        told = msgspec.json.decode(stored.origin.story.content(WHAT), type=FailureDescription)
     except (msgspec.DecodeError, RecursionError):
         raise BadInput(f"{WHAT} is damaged") from None
     if not is_hosted(stored.recording.spec) or told.servers != stored.recording.spec.nodes:

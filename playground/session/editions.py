@@ -15,26 +15,40 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol, runtime_checkable
 if TYPE_CHECKING:
     from playground.io.release import Release
 
-FIRST = 1
-"""The edition of every release up to 0.2.0, and so of each file that has gateways and names no edition."""
-SECOND = 2
-"""The edition of release 0.3.0."""
-THIRD = 3
-"""The edition of release 0.4.0."""
-FOURTH = 4
-LATEST = FOURTH
-"""What real clients get."""
+PROTOCOL_1 = 1
+"""The protocol edition of every release up to 0.2.0, and so of each file that has gateways and names no edition."""
+PROTOCOL_2 = 2
+"""The protocol edition of release 0.3.0."""
+PROTOCOL_3 = 3
+"""The protocol edition of release 0.4.0."""
+PROTOCOL_4 = 4
+LATEST_PROTOCOL = PROTOCOL_4
+"""The protocol edition that real clients get."""
 
+RUNTIME_1 = 1
+"""The runtime edition of releases up to 0.5.0."""
+RUNTIME_2 = 2
+"""The runtime edition of releases 0.6.0 to 1.1.0."""
 LATEST_RUNTIME = 3
-"""What programs get. Releases up to 0.5.0 had the first, and those up to 1.1.0 the second."""
-EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": FIRST}, "1.2.0": {"runtime_edition": SECOND}}
+"""The runtime edition that programs get."""
+EARLIER_RUNTIMES = {"0.6.0": {"runtime_edition": RUNTIME_1}, "1.2.0": {"runtime_edition": RUNTIME_2}}
 """The `settings_before` of a system that runs programs."""
 
+ZONES_1 = 1
+"""The zone edition of releases up to 0.6.0."""
 LATEST_ZONES = 2
-"""The rules by which nodes get a service's own zones or racks. Releases up to 0.6.0 had the first."""
+"""The current rules by which nodes get a service's own zones or racks."""
 
+FAULTS_1 = 1
+"""The fault edition in which work in progress keeps its slow speed after the fault is lifted."""
 LATEST_FAULTS = 2
-"""What a fault leaves behind when it is lifted. In the first, work that is under way keeps its slow speed."""
+"""The fault edition in which lifting a fault also speeds up the work in progress (`nodes/lifted_faults.py`)."""
+
+PRODUCTION_1 = 1
+PRODUCTION_2 = 2
+PRODUCTION_3 = 3
+PRODUCTION_4 = 4
+PRODUCTION_5 = 5
 
 FAULT_EDITION = "fault_edition"
 ZONE_EDITION = "zone_edition"
@@ -118,7 +132,13 @@ _OF_1_2 = _OF_1_1._replace(
     allocates_tokens=True,
     stripes_replicas=True,
 )
-PRODUCTION = {1: _OF_0_8, 2: _OF_0_9, 3: _OF_1_0, 4: _OF_1_1, 5: _OF_1_2}
+PRODUCTION = {
+    PRODUCTION_1: _OF_0_8,
+    PRODUCTION_2: _OF_0_9,
+    PRODUCTION_3: _OF_1_0,
+    PRODUCTION_4: _OF_1_1,
+    PRODUCTION_5: _OF_1_2,
+}
 LATEST_PRODUCTION = max(PRODUCTION)
 """What `use production` gives."""
 
@@ -126,7 +146,7 @@ LATEST_PRODUCTION = max(PRODUCTION)
 def fault_edition_of(release: Release | None) -> int:
     """The edition of a run that names none. `release` has stored it; None if a person wrote it."""
     if release is not None and release.is_before("1.2.0"):
-        return FIRST
+        return FAULTS_1
     return LATEST_FAULTS
 
 

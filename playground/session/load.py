@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from algorithms.machine import Save
 from algorithms.units import SECOND
-from nodes.remnants import shorten_timer
+from nodes.lifted_faults import shorten_timer
 from playground.io.ranges import TRAFFIC
 from playground.session.workload import LOAD, NEXT, Load, Workload
 
@@ -74,7 +74,7 @@ def why_too_heavy(spec: Spec, factor: float) -> str:
 def set_load(world: World, spec: Spec, factor: float) -> None:
     """Scale every workload. A pause that has begun keeps its length, unless a low load has stretched it by much."""
     before = load_of(world, spec)
-    was_stretched = world.ends_remnants and before < min(factor, 1)
+    was_stretched = world.replans_lifted_faults and before < min(factor, 1)
     for client, service in busy_clients(spec):
         world.node(client).disk.durable.do(service, Save(LOAD, Load(factor)))
         if isinstance(machine := world.machine(client, service), Workload):

@@ -80,7 +80,7 @@ def _applies(part: Production, rules: editions.ProductionRules) -> bool:
 def _rules_of(edition: object) -> editions.ProductionRules:
     """An edition that does not exist counts as the first. It is reported when the setting itself is read."""
     known = (rules for number, rules in editions.PRODUCTION.items() if number == edition)
-    return next(known, editions.PRODUCTION[editions.FIRST])
+    return next(known, editions.PRODUCTION[editions.PRODUCTION_1])
 
 
 def derived_settings(service: ServiceSpec, asked: Mapping[str, Any], edition: object) -> Iterable[str]:

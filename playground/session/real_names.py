@@ -23,15 +23,15 @@ from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import Changes
 from playground.session.real_values import read_ours, read_real, text_of, write_ours
 from playground.session.recording import cluster_table, value_of
-from playground.session.setting_names import Meaning, meanings_of, our_meaning, real_names_of, spelling_of
+from playground.session.setting_names import ServiceSetting, meanings_of, our_meaning, real_names_of, spelling_of
 from playground.session.spec import ServiceSpec, Spec, service_of
 from playground.session.spec_tables import read_names
 
 
-class Reading(NamedTuple):
+class ResolvedSetting(NamedTuple):
     """What one key and its value have been understood as."""
 
-    meaning: Meaning
+    meaning: ServiceSetting
     fields: Mapping[str, Any]
     """By path."""
     is_translated: bool = True
@@ -71,14 +71,14 @@ def _with_real_timings(service: ServiceSpec) -> ServiceSpec:
     return service.with_values(timings.settings, timings.client, {}) if timings else service
 
 
-def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> Reading | None:
+def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> ResolvedSetting | None:
     """None for what is left to the reader of tables. Raises BadInput."""
     if spec.load.capacity and key in WITH_CAPACITY and not in_service:
         return None  # It is for all services, and no short name of one.
     ours = our_meaning(key, spec)
     if ours:
         with suppress(BadInput):  # It comes first: `broker.retention.bytes=0` has our meaning of 0.
-            return Reading(ours, {ours.path: read_ours(ours.service.kind, ours.path, value)}, ours.key != key)
+            return ResolvedSetting(ours, {ours.path: read_ours(ours.service.kind, ours.path, value)}, ours.key != key)
     meanings = meanings_of(key, spec, in_service or ours is not None)
     if ours and ours.key == key:
         return _real_word(meanings[0] if len(meanings) == 1 else ours, value)
@@ -89,26 +89,26 @@ def read_setting(spec: Spec, key: str, value: Any, in_service: bool = False) -> 
     if (meaning := meanings[0] if meanings else ours) is None:
         return None
     try:
-        return Reading(meaning, read_real(meaning.service.kind, meaning.path, value, meaning.notation))
+        return ResolvedSetting(meaning, read_real(meaning.service.kind, meaning.path, value, meaning.notation))
     except BadInput as error:
         raise BadInput(f'"{key}" {error}') from None
 
 
-def _real_word(meaning: Meaning, value: Any) -> Reading | None:
+def _real_word(meaning: ServiceSetting, value: Any) -> ResolvedSetting | None:
     """Our own names take the real system's words, as in `ring.w=QUORUM`. They have no unit that goes without saying."""
     with suppress(BadInput):
         notation = meaning.notation._replace(only_words=True)
-        return Reading(meaning, read_real(meaning.service.kind, meaning.path, value, notation))
+        return ResolvedSetting(meaning, read_real(meaning.service.kind, meaning.path, value, notation))
     return None
 
 
-def _may_take(meaning: Meaning, value: Any) -> bool:
+def _may_take(meaning: ServiceSetting, value: Any) -> bool:
     """`consistency=QUORUM` can only be Cassandra's."""
     notation = meaning.notation
     return not notation.only_words or text_of(value).lower() in map(str.lower, notation.words)
 
 
-def translated(spec: Spec, readings: Sequence[Reading], cluster: Mapping[str, Any]) -> dict[str, Any]:
+def translated(spec: Spec, readings: Sequence[ResolvedSetting], cluster: Mapping[str, Any]) -> dict[str, Any]:
     """Our keys and values, with those that follow from them. They overrule the untranslated. Raises BadInput."""
     found: dict[str, Any] = {}
     for service in spec.services:
@@ -122,11 +122,11 @@ def translated(spec: Spec, readings: Sequence[Reading], cluster: Mapping[str, An
                 fields["", path] = field
                 wanted.add(("", path))
         for client, path in sorted(wanted):
-            found[Meaning(service, path, client).key] = write_ours(service.kind, path, fields[client, path])
+            found[ServiceSetting(service, path, client).key] = write_ours(service.kind, path, fields[client, path])
     return found
 
 
-def _precedence(reading: Reading) -> int:
+def _precedence(reading: ResolvedSetting) -> int:
     fallbacks = spelling_of(reading.meaning.service.kind).fallbacks
     name = reading.meaning.real_name
     return fallbacks.index(name) if name in fallbacks else len(fallbacks)
@@ -174,7 +174,7 @@ def conflicts_in(spec: Spec, settings: Sequence[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(remarks))
 
 
-def _with_meanings(spec: Spec, settings: Sequence[str]) -> Iterator[tuple[str, Meaning]]:
+def _with_meanings(spec: Spec, settings: Sequence[str]) -> Iterator[tuple[str, ServiceSetting]]:
     """The settings that belong to a service, each with what it sets."""
     for setting in settings:
         with suppress(BadInput):
@@ -202,7 +202,7 @@ def real_spelling(spec: Spec, setting: str) -> str:
     return setting
 
 
-def _spellings(ours: Meaning, field: Any) -> Iterator[tuple[str, str]]:
+def _spellings(ours: ServiceSetting, field: Any) -> Iterator[tuple[str, str]]:
     """The keys and values that may stand for this one, the most usual first."""
     kind = ours.service.kind
     if name := next((name for name, path in real_names_of(kind).items() if path == ours.path), None):

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from playground.io.errors import BadInput, together
 from playground.io.tables import DEEPEST, Table, merged
 from playground.session.product_names import ProductNames
-from playground.session.real_names import Reading, as_setting, outline, read_setting, translated
+from playground.session.real_names import ResolvedSetting, as_setting, outline, read_setting, translated
 from playground.session.recording import cluster_table
 from playground.session.setting_names import real_names_of, why_no_setting
 from playground.session.spec import Spec
@@ -102,9 +102,9 @@ def _entries(values: dict[str, Any], above: tuple[str, ...] = ()) -> Iterator[_E
             yield _Entry((*above, key), value)
 
 
-def _readings(cluster: Table, entries: list[_Entry], spec: Spec) -> list[tuple[_Entry, Reading]]:
+def _readings(cluster: Table, entries: list[_Entry], spec: Spec) -> list[tuple[_Entry, ResolvedSetting]]:
     """The entries that have a meaning, with it. Raises BadInput, with a note for each further mistake."""
-    read: list[tuple[_Entry, Reading]] = []
+    read: list[tuple[_Entry, ResolvedSetting]] = []
     mistakes = []
     examined = 0
     for entry in entries:
@@ -124,7 +124,7 @@ def _readings(cluster: Table, entries: list[_Entry], spec: Spec) -> list[tuple[_
     return read
 
 
-def _reading(cluster: Table, entry: _Entry, spec: Spec) -> Reading | None:
+def _reading(cluster: Table, entry: _Entry, spec: Spec) -> ResolvedSetting | None:
     is_quoted = any("." in part for part in entry.parts)
     in_service = False
     if entry.parts[1:] and any(entry.parts[0] == service.name for service in spec.services):

@@ -37,7 +37,7 @@ SIMILAR = 0.85
 """How alike two names are if one is a typing mistake. Different real settings share most of their letters."""
 
 
-class Meaning(NamedTuple):
+class ServiceSetting(NamedTuple):
     """One setting of one service."""
 
     service: ServiceSpec
@@ -120,16 +120,16 @@ def _without_prefixes(name: str, kind: str) -> set[str]:
     return {plain(name), *(plain(name).removeprefix(f"{plain(prefix)}_") for prefix in spelling_of(kind).prefixes)}
 
 
-def our_meaning(key: str, spec: Spec) -> Meaning | None:
+def our_meaning(key: str, spec: Spec) -> ServiceSetting | None:
     """The setting whose full name this is. Dots and hyphens may stand for its underscores."""
     for split in _splits(key, spec, in_service=True):
         path = split.table + re.sub(r"[.-]", "_", split.name)
         if path in _paths_of(split.service):
-            return Meaning(split.service, path, split.client)
+            return ServiceSetting(split.service, path, split.client)
     return None
 
 
-def meanings_of(key: str, spec: Spec, in_service: bool = False) -> list[Meaning]:
+def meanings_of(key: str, spec: Spec, in_service: bool = False) -> list[ServiceSetting]:
     """Every setting that the key can mean. `in_service` says that its first word certainly names a service."""
     if key.partition(".")[0] in OF_THE_CLUSTER:
         return []
@@ -144,7 +144,7 @@ def _known_names(kind: str, settings: type[Record], client: type[Record]) -> fro
     return frozenset((*map(plain, real_names_of(kind)), *settings.__struct_fields__, *client.__struct_fields__))
 
 
-def _meanings(split: _Split) -> list[Meaning]:
+def _meanings(split: _Split) -> list[ServiceSetting]:
     kind = split.service.kind
     names = _without_prefixes(split.name, kind)
     if names.isdisjoint(_known_names(kind, type(split.service.settings), type(split.service.client))):
@@ -153,7 +153,9 @@ def _meanings(split: _Split) -> list[Meaning]:
     ours = [("", path) for path in _paths_of(split.service) if path.removeprefix(CLIENT) in names]
     if ours and not found and not any(_unmodelled(split.name, kind)):
         found = ours
-    return [Meaning(split.service, path, split.client, real) for real, path in found if path.startswith(split.table)]
+    return [
+        ServiceSetting(split.service, path, split.client, real) for real, path in found if path.startswith(split.table)
+    ]
 
 
 def why_no_setting(key: str, spec: Spec) -> str:

@@ -10,8 +10,8 @@ from nodes.world import World
 from playground.session.capacity import under_load
 from playground.session.plugin.registry import system_of
 from playground.session.settings_in_force import timeout_in_words
-from playground.status.patience import patience_on
 from playground.status.servers import Servers
+from playground.status.slow_threshold import slow_threshold_for
 from playground.status.state import ServiceState
 from playground.status.story import Narrator
 from playground.status.timeline import Timeline
@@ -40,12 +40,12 @@ def title_of(spec: Spec, service: str) -> str:
 def timelines_of(world: World, spec: Spec) -> dict[str, Timeline]:
     """A timeline for each service, from the present state on. The caller attaches them."""
     found = {}
-    patience = patience_on(spec.network.slowest)
+    slow_threshold = slow_threshold_for(spec.network.slowest)
     for service in spec.services:
         kind = state_of(system_of(service.kind))
         timeline: type[Timeline] = getattr(kind, "timeline_class", Timeline)
         found[service.name] = timeline(
-            kind, Servers(world, service.name, spec.clients), under_load(spec, service), patience
+            kind, Servers(world, service.name, spec.clients), under_load(spec, service), slow_threshold
         )
         found[service.name].name_timeout = partial(timeout_in_words, service)
         found[service.name].take()

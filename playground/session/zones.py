@@ -85,7 +85,7 @@ def zone_edition_in(release: Release | None, spec: Spec) -> int:
         and release.is_before("0.7.0")
         and any(_own_zoning(spec, service) for service in spec.services)
     ):
-        return editions.FIRST
+        return editions.ZONES_1
     return editions.LATEST_ZONES
 
 
@@ -116,7 +116,7 @@ def nodes_in(spec: Spec, zone: str, nodes: tuple[str, ...]) -> tuple[str, ...]:
 def settings_in_zones(spec: Spec, service: ServiceSpec) -> Record:
     """The settings of a service's servers, with the zones over which they spread their replicas."""
     own = _own_zoning(spec, service)
-    if own and service.members and spec.zone_edition == editions.FIRST:
+    if own and service.members and spec.zone_edition == editions.ZONES_1:
         return service.settings  # A broker then takes the rack at its place among the members.
     zoning = own or (_in_turn(spec.zones, spec.nodes) if spec.zone_aware else ())
     return system_of(service.kind).machines.in_zones(service.settings, zoning) if zoning else service.settings
@@ -131,5 +131,5 @@ def _own_zoning(spec: Spec, service: ServiceSpec) -> Zoning:
     zones = system_of(service.kind).machines.own_zones(service.settings, spec.nodes)
     named = tuple(f"{node}={zone}" for node, zone in zip(spec.nodes, zones, strict=False))
     wants_further = spec.script_rules or len(zones) > len(spec.nodes)
-    has_further = wants_further and all(zones) and spec.zone_edition != editions.FIRST
+    has_further = wants_further and all(zones) and spec.zone_edition != editions.ZONES_1
     return (*(entry for entry in named if not entry.endswith("=")), *(zones if has_further else ()))

@@ -80,12 +80,12 @@ class ElectionNarrator(Narrator):
     def status(self, state: ElectionState) -> Status:
         if state.leader or state.eligible:
             return state.status
-        return replace(state.status, sentence=f"{self._shortage(state)}.")
+        return replace(state.status, sentence=f"{self._missing_quorum(state)}.")
 
     def response(self, state: ElectionState, before: object) -> Response:
         return election_response(state)
 
-    def _shortage(self, state: ElectionState) -> str:
+    def _missing_quorum(self, state: ElectionState) -> str:
         """Why nobody can be elected.
 
         A count of other voters than the story has named last would seem wrong, so such voters are named instead.
@@ -96,7 +96,7 @@ class ElectionNarrator(Narrator):
             for name, own in views.items():
                 if name in own.voters:
                     return f"{name} cannot reach enough of its known {state.voters_noun} ({', '.join(own.voters)})"
-        return state.shortage
+        return state.missing_quorum
 
     def tell_turn(self, turn: Turn) -> None:
         """Say what else a turn with a cue did. It comes before the result, such as that the server has caught up."""

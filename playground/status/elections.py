@@ -14,7 +14,7 @@ from playground.status.cause_words import in_words
 from playground.status.causes import NO_SPACE, Cause, Missing, Reason, missing_among
 from playground.status.servers import Servers
 from playground.status.state import WHOLE, Leader, ServiceState
-from playground.status.stoppage import Lack, Stoppage, Work
+from playground.status.unavailability import MissingResource, Unavailability, Work
 from playground.status.values import HEADLINE, Health, Offer, Status
 from playground.status.words import lasting, they
 
@@ -162,7 +162,7 @@ class ElectionState(ServiceState):
         if not self.leader:
             return ()
         timeline = self.timeline
-        goal = min(timeline.progress_before(timeline.patience).get("", 0), self.everyone[self.leader].committed)
+        goal = min(timeline.progress_before(timeline.slow_threshold).get("", 0), self.everyone[self.leader].committed)
         found = []
         for name in self.reached(self.leader):
             own = self.everyone[name]
@@ -191,7 +191,7 @@ class ElectionState(ServiceState):
             return self._led()
         if self.eligible:
             return self._election()
-        return Status(Health.DOWN, f"no {self.quorum_noun}", f"{self.shortage}.")
+        return Status(Health.DOWN, f"no {self.quorum_noun}", f"{self.missing_quorum}.")
 
     @property
     def electorate(self) -> Servers:
@@ -243,12 +243,12 @@ class ElectionState(ServiceState):
         missing = self.electorate.missing(self.voters)
         return missing_among(self.electorate, missing, [name for name in self.voters if name not in missing])
 
-    def stoppage_of(self, work: Work, cause: str) -> Stoppage:
+    def unavailability_of(self, work: Work, cause: str) -> Unavailability:
         if self.eligible and not self.lack_of_room:
-            return Stoppage(work, Lack.NOTHING, cause)
+            return Unavailability(work, MissingResource.NOTHING, cause)
         quorums = (count for own in self.everyone.values() for _, count in own.to_win)
         needed = max(quorums, default=len(self.voters) // 2 + 1)
-        return Stoppage(work, Lack.MAJORITY, cause, replicas=len(self.voters), needed=needed)
+        return Unavailability(work, MissingResource.MAJORITY, cause, replicas=len(self.voters), needed=needed)
 
     def _led(self) -> Status:
         """The status while a leader works. Of several troubles, the first one below is told."""
@@ -280,7 +280,7 @@ class ElectionState(ServiceState):
 
     def _not_following(self, present: Sequence[str]) -> list[str]:
         """The voters among `present` that do not name the leader, although they have had time to hear of it."""
-        if self.world.now - self.timeline.seat.since < self.timeline.patience:
+        if self.world.now - self.timeline.seat.since < self.timeline.slow_threshold:
             return []
         followers = (name for name in present if self.everyone[name].role not in (CANDIDATE, LEADER))
         return [name for name in followers if self.everyone[name].leader != self.leader]
@@ -403,14 +403,14 @@ class ElectionState(ServiceState):
         return f"{needs}, and {they(rivals, 'is', 'are', 3)} competing with it." if rivals else f"{needs}."
 
     @property
-    def shortage(self) -> str:
+    def missing_quorum(self) -> str:
         """Why nobody is eligible, as a sentence without its full stop."""
         clause = in_words(self.lack_of_voters)
         return clause[0].upper() + clause[1:]
 
     @property
     def lack_of_voters(self) -> Cause:
-        """The count behind the `shortage`."""
+        """The count behind the `missing_quorum`."""
         if not any(map(self.servers.runs, self.members)):
             return Cause(Reason.NO_SERVER, subject="server")
         quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)

@@ -210,7 +210,7 @@ class Move(Record, frozen=True):
         return [name for name in self.before.counts if name not in self.after.counts or name in self.leaving]
 
 
-class Shortage(Record, frozen=True):
+class UnderReplication(Record, frozen=True, tag="Shortage"):
     """A time in which some data lacked a running copy that had caught up."""
 
     kind: Held
@@ -241,7 +241,7 @@ class Holders:
     data = Held.COPIES
     """What it is `lacking`."""
     replaced_after = 0
-    """See `Shortage`."""
+    """See `UnderReplication`."""
     changes_with_faults = True
     """Whether a fault alone can change its holdings, before any machine has had a turn."""
 
@@ -269,7 +269,7 @@ class Holders:
         return iter(())
 
     def too_few_copies(self) -> tuple[int, int] | None:
-        """See `Shortage.copies`."""
+        """See `UnderReplication.copies`."""
         return None
 
     def suspects(self, lacked: Sequence[str]) -> Collection[str] | None:

@@ -20,7 +20,7 @@ PARTLY_CUT_OFF = "partly cut off"
 SPLIT = "network is split"
 
 
-def hindrance(node: Node) -> str:
+def degradation(node: Node) -> str:
     """What holds back a node that runs: `disk full`, `slow` or `slow disk`; empty if nothing does."""
     if node.disk.full:
         return "disk full"
@@ -41,7 +41,7 @@ def has_slow_disk(node: Node) -> bool:
     return node.disk.latency > node.disk.usual_latency
 
 
-class Absence(NamedTuple):
+class UnavailableNodes(NamedTuple):
     """Nodes that are missing for one `trouble`. If that is `SPLIT`, no side counts as the missing one."""
 
     trouble: str
@@ -203,7 +203,7 @@ class Servers:
         """Whether a fault can make answers between these nodes late or lose them, even if all can `talk`."""
         links = (link for name in among for link in self.world.network.links_from[name].values())
         is_disturbed = any(link.is_disturbed and link.target in among for link in links)
-        return is_disturbed or any(hindrance(self.world.node(name)) for name in among)
+        return is_disturbed or any(degradation(self.world.node(name)) for name in among)
 
     def first_timer(self, timer: str, among: Iterable[str]) -> tuple[int, str]:
         """When this timer runs out first on one of these servers, and on which; (0, "") if it is set on none."""
@@ -226,18 +226,20 @@ class Servers:
         """
         return self.absence_of(names).clause
 
-    def absence_of(self, names: Sequence[str]) -> Absence:
+    def absence_of(self, names: Sequence[str]) -> UnavailableNodes:
         """The `absence` as a record."""
         trouble = self._common_trouble(names, "out of reach")
         rest = self._outnumbered(names) if trouble in (CUT_OFF, PARTLY_CUT_OFF) else []
-        return Absence(trouble, tuple(names), tuple(rest))
+        return UnavailableNodes(trouble, tuple(names), tuple(rest))
 
-    def absences(self, names: Sequence[str]) -> tuple[Absence, ...]:
+    def absences(self, names: Sequence[str]) -> tuple[UnavailableNodes, ...]:
         """Why these nodes are missing: a record for those that are down, one for those that are cut off, and so on."""
         by_trouble: dict[str, list[str]] = {}
         for name in names:
             by_trouble.setdefault(self.trouble(name), []).append(name)
-        return tuple(Absence(SPLIT) if self.is_split(own) else self.absence_of(own) for own in by_trouble.values())
+        return tuple(
+            UnavailableNodes(SPLIT) if self.is_split(own) else self.absence_of(own) for own in by_trouble.values()
+        )
 
     def awaited(self, names: Sequence[str]) -> str:
         """`n3, which is down`, or `n3 and n5, which are cut off`: the missing servers that something waits for."""

@@ -4,8 +4,8 @@
 leads, what is down and why, and how healthy the service is. It is a base class: each system overrides the answers that
 it knows better. The service's `Timeline` makes the states, and remembers what they need to know of the past.
 
-A *shard* is a part of the data that can fail alone, such as a partition of a topic. A *stoppage* is work that the
-servers cannot do, whoever asks. A *clause* is a piece of a sentence, which the caller builds into a whole one.
+A *shard* is a part of the data that can fail alone, such as a partition of a topic. An *unavailability* is work that
+the servers cannot do, whoever asks. A *clause* is a piece of a sentence, which the caller builds into a whole one.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from playground.status.cause_words import in_words
 from playground.status.causes import Cause, Reason, common_cause, missing_among
 from playground.status.seats import Seat
 from playground.status.servers import Servers
-from playground.status.stoppage import Lack, Stoppage, Work
+from playground.status.unavailability import MissingResource, Unavailability, Work
 from playground.status.values import Health, Status
 
 WHOLE = ""
@@ -34,7 +34,7 @@ class Past(Protocol):
 
     servers: Servers
     spec: Any
-    patience: int
+    slow_threshold: int
     seat: Seat
     shards: dict[Any, Seat]
     elected: list[Any]
@@ -297,12 +297,15 @@ class ServiceState:
 
     @classmethod
     def inputs(cls, machine: Any) -> object:
-        """Return a cheap cache key that changes whenever this machine's turn can change `why_down` or `stoppages`.
+        """Return a cheap cache key that changes whenever this machine's turn can change `why_down` or
+        `unavailabilities`.
 
         The figures cache those answers until a fault comes or one of the keys changes. A subclass that overrides the
         answers, but not this method, is asked afresh at every diagnosis.
         """
-        has_own_answers = cls.why_down is not ServiceState.why_down or cls.stoppages is not ServiceState.stoppages
+        has_own_answers = (
+            cls.why_down is not ServiceState.why_down or cls.unavailabilities is not ServiceState.unavailabilities
+        )
         if has_own_answers or cls.has_leaders:
             return object()  # It equals no earlier key, so nothing is cached.
         return None
@@ -314,12 +317,12 @@ class ServiceState:
             return {WHOLE: self.leader}
         return {}
 
-    def stoppages(self) -> list[Stoppage]:
+    def unavailabilities(self) -> list[Unavailability]:
         """Return the work that the servers cannot do now, whoever asks. By default, that of the `down_shards`.
 
         A shard that is down for both writes and reads is listed only under writes.
         """
-        stoppages = []
+        unavailabilities = []
         listed: set[str] = set()
         for work in (Work.WRITES, Work.READS):
             down = self.causes[work is Work.READS]
@@ -331,9 +334,9 @@ class ServiceState:
             cause = down.get(WHOLE)
             if cause is None:
                 cause = common_cause(down[shard] for shard in shards)
-            stoppage = self.stoppage_of(work, in_words(cause))
-            stoppages.append(replace(stoppage, shards=shards, shard_count=len(self.shards), why=cause))
-        return stoppages
+            unavailability = self.unavailability_of(work, in_words(cause))
+            unavailabilities.append(replace(unavailability, shards=shards, shard_count=len(self.shards), why=cause))
+        return unavailabilities
 
     def _expand_whole(self, shards: Collection[str]) -> Collection[str]:
         """Replace `WHOLE` with the names of all shards, if the service has any."""
@@ -341,9 +344,9 @@ class ServiceState:
             return self.shards
         return shards
 
-    def stoppage_of(self, work: Work, cause: str) -> Stoppage:
-        """Return the `Stoppage` that says what the `down_shards` lack for their reads or their writes."""
-        return Stoppage(work, Lack.REPLICAS, cause)
+    def unavailability_of(self, work: Work, cause: str) -> Unavailability:
+        """Return the `Unavailability` that says what the `down_shards` lack for their reads or their writes."""
+        return Unavailability(work, MissingResource.REPLICAS, cause)
 
     def servers_of(self, shard: str) -> list[str]:
         """Return the servers that requests to this shard wait for. `WHOLE` stands for any shard."""

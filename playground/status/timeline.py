@@ -11,10 +11,10 @@ import msgspec
 from nodes.faults import Kill, PowerLoss, Restart, StopService
 from nodes.observation import NO_SERVICE, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
-from playground.status.patience import PATIENCE
 from playground.status.seats import Seat as Seat
 from playground.status.seats import Vacancy as Vacancy
 from playground.status.servers import Servers
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from playground.status.state import ServiceState
 from playground.status.values import Health
 
@@ -42,15 +42,17 @@ class Timeline:
 
     It takes a state whenever the leaders may have changed: after a fault, and after a turn that changes a server's
     `mark`. Progress and health change too often for that. They are known only at the instants at which a monitor calls
-    `sample` and the `note_` methods. `spec` is the service's `ServiceSpec`, and `patience` the time after which a
+    `sample` and the `note_` methods. `spec` is the service's `ServiceSpec`, and `slow_threshold` the time after which a
     request is slow.
     """
 
-    def __init__(self, kind: type[ServiceState], servers: Servers, spec: Any, patience: int = PATIENCE) -> None:
+    def __init__(
+        self, kind: type[ServiceState], servers: Servers, spec: Any, slow_threshold: int = SLOW_THRESHOLD
+    ) -> None:
         self.kind = kind
         self.servers = servers
         self.spec = spec
-        self.patience = patience
+        self.slow_threshold = slow_threshold
         self.leaderships: deque[Leadership] = deque(maxlen=MAX_LEADERSHIPS)
         """A leadership lasts until its server steps down, goes down or is replaced, even while it cannot commit."""
         self.elected: list[Leadership] = []
@@ -211,7 +213,7 @@ class Timeline:
         """Note the progress, and who is behind."""
         now = self.servers.world.now
         self.behind = state.behind
-        if not self._samples or now - self._samples[-1][0] >= max(SAMPLE_GAP, self.patience // 10):
+        if not self._samples or now - self._samples[-1][0] >= max(SAMPLE_GAP, self.slow_threshold // 10):
             self._samples.append((now, state.progress))
 
     def note_episode(self, at: int, is_busy: bool) -> None:

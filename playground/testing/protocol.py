@@ -169,7 +169,7 @@ def _explain(
         for advice in other_plugins.advice_on_setup(item):
             _add_section(report, advice)
     if report.when == "call" and report.failed and trial is not None and trial.failure:
-        _add_section(report, "\n".join(Inquest(item, following, trial).lines()))
+        _add_section(report, "\n".join(ScheduleShrinker(item, following, trial).lines()))
         item.config.stash.setdefault(FAILED, {})[_without_seed(item)] = trial.scenario.seed
 
 
@@ -188,7 +188,7 @@ def _add_section(report: pytest.TestReport, text: str) -> None:
         report.sections.append(("cluster playground", text))
 
 
-class Inquest:
+class ScheduleShrinker:
     """Finds out how little of its fault schedule the `first` trial of a test needs to fail in the same way."""
 
     def __init__(self, item: pytest.Function, following: pytest.Item | None, first: Trial) -> None:

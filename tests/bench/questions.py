@@ -27,7 +27,7 @@ import tui.screens.answers  # noqa: F401  The first question would pay for the i
 from algorithms.units import SECOND
 from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.session.default_cluster import showcase
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from tui.dashboard.board import Board
 from tui.dashboard.picture import Viewpoint
 from tui.live.live import LiveRun
@@ -54,7 +54,7 @@ def watch(run: LiveRun, seconds: float) -> None:
             pass
 
 
-def cost(run: LiveRun, key: str, node: str = "n1", service: str = "raft", line: Happening | None = None) -> float:
+def cost(run: LiveRun, key: str, node: str = "n1", service: str = "raft", line: LogLine | None = None) -> float:
     """The processor time of the key's action, with a stand-in for the screen."""
     took = []
 

@@ -45,9 +45,9 @@ async def kill() -> tuple[float, ...]:
 async def lesson() -> tuple[float, ...]:
     """Milliseconds for the first key in a lesson that is recorded as a move."""
     from playground.teaching.lessons.library import Course
-    from playground.teaching.lessons.progress import Sitting
+    from playground.teaching.lessons.progress import LessonSession
 
-    main = lesson_screen(Sitting(Course(), "one-copy"), Config())
+    main = lesson_screen(LessonSession(Course(), "one-copy"), Config())
     app = PlaygroundApp(main)
     async with app.run_test(size=SIZE):
         while True:

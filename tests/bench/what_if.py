@@ -28,7 +28,7 @@ from tui.live.last_fault import last_fault
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import started
 from tui.live.what_if import WhatIf, suggestions
-from tui.systems.questions import Question
+from tui.systems.what_if import Question
 
 TREE = Path(__file__).resolve().parents[2]
 TILES = ("ring", "raft", "broker")

@@ -78,7 +78,7 @@ def attributes_of(kind):
     for base in filter(_is_ours, kind.__mro__):
         names.update(vars(base), inspect.get_annotations(base))
         for method in filter(inspect.isfunction, vars(base).values()):
-            names.update(_assigned_in(method))
+            names.update(_assigned_in(inspect.unwrap(method)))
     return {name for name in names if not name.startswith("_") or name in PROTOCOLS}
 
 

@@ -9,8 +9,8 @@ from playground.figures.measure.diagnosis import Diagnoses, Diagnosis
 from playground.figures.measure.intervals import Interval
 from playground.figures.measure.outages import Outages
 from playground.figures.measure.requests import End, OpenRequest
+from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.summary import OutageLog, longest_of
-from playground.figures.measure.witness import Witness
 from playground.status.causes import Cause, Missing, Reason
 
 SERVERS = ("n1", "n2", "n3")
@@ -38,7 +38,7 @@ class Watched(Outages):
     """Outages whose diagnoses a test gives."""
 
     def __init__(self, is_sharded, down=None, clients_take_turns=False):
-        self.witness = Witness(100 * MS, is_sharded, Diagnoses(), clients_take_turns)
+        self.witness = ServiceContext(100 * MS, is_sharded, Diagnoses(), clients_take_turns)
         self.down = down
         super().__init__(self.witness, down=down)
 
@@ -100,7 +100,7 @@ def servers(down=(), cause=ELECTION, isolated=(), **fields):
 
 def witness_of(looks, is_sharded=True, **fields):
     """The servers lack nothing until the first of these `looks`."""
-    witness = Witness(100 * MS, is_sharded, Diagnoses(), **fields)
+    witness = ServiceContext(100 * MS, is_sharded, Diagnoses(), **fields)
     for at, each in ({-10_000: servers()} | looks).items():
         witness.diagnoses.add(each, at * MS)
     return witness

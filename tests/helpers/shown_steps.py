@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from playground.search.told import Told
+from playground.search.failure_description import FailureDescription
 
 ENTRY = re.compile(r"^(?=[ \d-]{6}  \S|\d+-\d+  ) *(\d+)(?:-(\d+))?  (.*(?:\n {12}.*)*)", re.MULTILINE)
 MENTION = re.compile(r"\b[Ss]teps? (\d+)(?: to (\d+))?")
@@ -20,7 +20,7 @@ SIGNS = {
 """By the words for a needed fault: how a step shows it."""
 
 
-def shown_steps(text: str, told: Told) -> set[int]:
+def shown_steps(text: str, told: FailureDescription) -> set[int]:
     """A folded exchange shows only its timer or request, and a gap shows nothing."""
     shown = set()
     for first, last, words in ENTRY.findall(text):
@@ -32,7 +32,7 @@ def shown_steps(text: str, told: Told) -> set[int]:
     return shown
 
 
-def unseen(text: str, told: Told) -> list[str]:
+def unseen(text: str, told: FailureDescription) -> list[str]:
     """The steps that the text names, and the faults that the failure needs, as far as the text does not show them."""
     named = {int(number) for pair in MENTION.findall(" ".join(text.split())) for number in pair if number}
     steps = [f"step {number}" for number in sorted(named - shown_steps(text, told))]

@@ -21,7 +21,7 @@ from algorithms.machine import Effect, Event, Record
 from algorithms.raft.machine import RaftMachine, RaftServer
 from algorithms.raft.messages import Configuration
 from algorithms.raft.settings import RaftSettings
-from algorithms.raft.state import Leading
+from algorithms.raft.state import LeaderState
 from algorithms.raft.view import RaftView
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
@@ -76,7 +76,7 @@ class Puppet(RaftMachine):
         view = self._views[self._name]
         server.role, server.current_term = view.role, view.term
         if view.role == "leader":
-            server.leading = Leading(self._name, server.configuration, 0, server.settings)
+            server.leading = LeaderState(self._name, server.configuration, 0, server.settings)
         return server
 
 

@@ -36,9 +36,9 @@ def _nothing_depends_on_real_time(request: pytest.FixtureRequest, monkeypatch: p
     """Only the monkey, which expects no answer, gets the screen as people do."""
     if request.path.name != "test_monkey.py":
         monkeypatch.setattr(Waiting, "after", 600.0)
-        monkeypatch.setattr(Background, "patience", 600.0)
+        monkeypatch.setattr(Background, "max_blocking_time", 600.0)
         monkeypatch.setattr(LessonControl, "reaction_time", 0.0)
-        monkeypatch.setattr(CommandTyping, "patience", 0.0)
+        monkeypatch.setattr(CommandTyping, "max_blocking_time", 0.0)
         monkeypatch.setattr("textual.constants.TEXTUAL_ANIMATIONS", "none")
         monkeypatch.setattr("textual.app.wait_for_idle", until_idle)
         monkeypatch.setattr("textual.pilot.wait_for_idle", until_idle)

@@ -14,9 +14,9 @@ from playground.cli.main import _main
 from playground.io.errors import BadInput
 from playground.runs.reports.on_screen.conclusion import conclude
 from playground.runs.reports.on_screen.ending import Ending
+from playground.search.failure_description import Fact, ToldStep
 from playground.search.own_nodes import search_node
 from playground.search.stored_story import save_with_story, story_of
-from playground.search.told import Fact, ToldStep
 from playground.session.own_code import hosting
 from playground.session.recording import read, save
 from tui.config import Config

@@ -13,7 +13,7 @@ from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.parser import read_lesson
 from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.web import web_page
 
 
@@ -32,7 +32,7 @@ def test_a_web_page_folds_the_commands_only_after_the_two_hours(name, is_built_i
 
 
 def deeper_sitting():
-    sitting = Sitting(Course(), "repair")
+    sitting = LessonSession(Course(), "repair")
     sitting.lesson = one_goal("repair")
     sitting.attempt = Attempt("repair", sitting.lesson.edition)
     return sitting

@@ -37,7 +37,7 @@ CRASH = ("go 1s", "kill leader(raft)", "go 2s")
 @pytest.fixture(autouse=True)
 def go_always_arrives(monkeypatch: pytest.MonkeyPatch) -> None:
     """However slow the computer is."""
-    monkeypatch.setattr(live.LiveRun, "patience", 600.0)
+    monkeypatch.setattr(live.LiveRun, "max_blocking_time", 600.0)
 
 
 def screen(scenario: str = "") -> MainScreen:
@@ -209,7 +209,7 @@ async def test_jumps_go_by_faults_events_and_marks() -> None:
 
 @pytest.mark.parametrize("key", ["escape", "x", "space"])
 async def test_a_long_replay_takes_keys_and_ends_with_escape_or_a_change(monkeypatch, key: str) -> None:
-    monkeypatch.setattr(Background, "patience", 0.0)
+    monkeypatch.setattr(Background, "max_blocking_time", 0.0)
     main = screen()
     async with PlaygroundApp(main).run_test() as pilot, asyncio.timeout(300):
         typed(main, *CRASH, "go before", "kill n1")
@@ -228,7 +228,7 @@ async def test_a_long_replay_takes_keys_and_ends_with_escape_or_a_change(monkeyp
 
 
 async def test_an_answer_that_comes_during_help_opens_afterwards(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Background, "patience", 0.0)
+    monkeypatch.setattr(Background, "max_blocking_time", 0.0)
     main, is_known = screen(), Event()
     async with PlaygroundApp(main).run_test() as pilot, asyncio.timeout(300):
         main.inquiry.background.ask("thinking", is_known.wait, str)

@@ -12,7 +12,7 @@ from playground.io.errors import BadInput
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.player import is_step
 from tui.live.answer_line import answer_line
-from tui.live.lesson import LessonRun, Taught
+from tui.live.lesson import LessonRun, LessonScript
 from tui.live.pace import Pace
 
 KEEPER = 'services = ["keeper"]\nnodes = 1\nclients = ["Ada", "Bob"]\nkeeper.client.session_timeout = "600ms"'
@@ -32,7 +32,7 @@ def sitting(cluster, setup, blocks=""):
 
 
 def running(cluster, setup, blocks=""):
-    return closing(LessonRun(Taught(sitting(cluster, setup, blocks)), Pace(1)))
+    return closing(LessonRun(LessonScript(sitting(cluster, setup, blocks)), Pace(1)))
 
 
 def caption_after(run, line):

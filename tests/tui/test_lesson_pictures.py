@@ -13,7 +13,7 @@ from helpers.tiers import cases
 from playground.io.errors import BadInput
 from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.sheet import question
 
 QUIZ = "```quiz\nWhich?\n- The first. {right}\n- The second.\n- The third.\n```\n"
@@ -114,4 +114,4 @@ async def test_a_small_screen_has_the_picture_above_the_caption_during_a_run_and
 
 @pytest.mark.parametrize("name", cases(slow=["split-votes"], long=names()[::5]))
 async def test_each_question_of_the_course_is_whole_beside_its_picture_on_a_small_screen(name):
-    assert await torn_questions(Sitting(Course(None, "en"), name)) == []
+    assert await torn_questions(LessonSession(Course(None, "en"), name)) == []

@@ -13,8 +13,8 @@ from helpers.tiers import cases
 
 from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import Sitting
-from tui.live.lesson import LessonRun, Taught
+from playground.teaching.lessons.progress import LessonSession
+from tui.live.lesson import LessonRun, LessonScript
 from tui.live.pace import Pace
 from tui.screens.lesson_typing import CommandTyping
 
@@ -29,7 +29,7 @@ def _own_folder(tmp_path, monkeypatch):
 def test_the_history_does_not_depend_on_the_frames_between_two_commands():
     histories = []
     for frames in (0, 7, 150):
-        with closing(LessonRun(Taught(written(AIM)), Pace(0.02))) as run:
+        with closing(LessonRun(LessonScript(written(AIM)), Pace(0.02))) as run:
             for line in ("kill n1", "put x 1", "kill n2"):
                 run.do(line)
                 for _ in range(frames):
@@ -90,7 +90,7 @@ async def test_at_a_goal_a_single_letter_is_the_dashboards_key():
 
 
 async def test_at_a_goal_commands_need_no_colon_and_no_key_costs_points(monkeypatch):
-    monkeypatch.setattr(CommandTyping, "patience", 600.0)
+    monkeypatch.setattr(CommandTyping, "max_blocking_time", 600.0)
     async with reading(written(AIM, '[cluster]\nservices = ["ring"]\n'), SIZES[0]) as reader:
         player = reader.screen.lesson.player
         await reader.press("end")
@@ -107,7 +107,7 @@ async def test_at_a_goal_commands_need_no_colon_and_no_key_costs_points(monkeypa
 @pytest.mark.parametrize(("name", "seed"), cases(slow=[("hunt-stutter", 0)], long=[(name, 1) for name in names()]))
 async def test_enter_leads_from_a_stray_command_in_any_scene_to_the_scripted_one(name, seed):
     rng = Random(f"{name} {seed}")
-    async with reading(Sitting(Course(None, "en"), name), SIZES[0]) as reader:
+    async with reading(LessonSession(Course(None, "en"), name), SIZES[0]) as reader:
         player = reader.screen.lesson.player
         while player.stage is not Stage.OVER and player.exercise is None:
             lesson = reader.screen.lesson

@@ -15,7 +15,7 @@ from playground.teaching.lessons.attempt import state_digest
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.sheet import what_runs
 from playground.teaching.lessons.slides import LONGEST, paragraphs_of, slide_counts, slides_of
 from tui.views.lesson_check import advice_on_pictures
@@ -137,4 +137,4 @@ def test_the_check_notes_a_caption_that_the_picture_does_not_bear_out(caption, s
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["paxos-for-one-value", "groups-and-rebalancing"])
 def test_a_lesson_that_is_written_as_scenes_shows_all_that_it_names(name):
-    assert advice_on_pictures(Sitting(Course(), name)) == []
+    assert advice_on_pictures(LessonSession(Course(), name)) == []

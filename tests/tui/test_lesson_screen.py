@@ -19,9 +19,9 @@ from playground.session.language import parse_condition
 from playground.teaching.lessons import Stage, names
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 from playground.teaching.lessons.sheet import Passage, sheet, what_runs
-from tui.live.lesson import LessonRun, Taught
+from tui.live.lesson import LessonRun, LessonScript
 from tui.live.pace import Pace
 from tui.screens.lesson_keys import LessonControl
 
@@ -36,7 +36,7 @@ def _own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_no_checks_are_said_to_pass_beside_a_page_on_which_one_fails() -> None:
-    taught = Taught(Sitting(Course(None, "en"), "hunt-stutter"))
+    taught = LessonScript(LessonSession(Course(None, "en"), "hunt-stutter"))
     with closing(Watched(run=LessonRun(taught, Pace(1.0)), may_go_back=True)) as board:
         for move in (taught.player.advance, taught.player.give_up):
             move()
@@ -61,7 +61,7 @@ def test_the_sketch_of_modulo_marks_the_hashes_that_get_another_remainder() -> N
 
 
 async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> None:
-    async with reading(Sitting(Course(None, "en"), "modulo-and-ring")) as reader:
+    async with reading(LessonSession(Course(None, "en"), "modulo-and-ring")) as reader:
         screen = reader.screen
         assert not any(each.allow_select for each in screen.query("Tutor, Part"))
         tutor = screen.query_one("#tutor")
@@ -72,7 +72,7 @@ async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> N
 
 @pytest.mark.parametrize("size", cases(slow=[pytest.param((48, 44))], long=[pytest.param((120, 36))]))
 async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
-    async with reading(Sitting(Course(None, "en"), "first-look"), size) as reader:
+    async with reading(LessonSession(Course(None, "en"), "first-look"), size) as reader:
         player = reader.screen.lesson.player
         view = reader.screen.lesson.view
 
@@ -150,7 +150,9 @@ def words_of(text):
     return re.findall(r"[A-Za-z0-9]+|[\u4e00-\u9fff]", re.sub(r"```\w+", "", text))
 
 
-async def never_shown(sitting: Sitting, size: tuple[int, int], key: tuple[str, ...] = ("n",)) -> list[tuple[int, str]]:
+async def never_shown(
+    sitting: LessonSession, size: tuple[int, int], key: tuple[str, ...] = ("n",)
+) -> list[tuple[int, str]]:
     """Play with one key. Returns the words of each page that were never in sight; a Chinese word is one character."""
     wanted: dict[tuple[int, str], None] = {}
     seen: dict[int, str] = {}
@@ -228,7 +230,7 @@ def readings():
     ("name", "language", "size"), cases(slow=[("hunt-silent-watch", "en", SIZES[0])], long=readings()), ids=str
 )
 async def test_every_word_of_every_lesson_is_seen(name: str, language: str, size: tuple[int, int]) -> None:
-    assert await never_shown(Sitting(Course(None, language), name), size) == []
+    assert await never_shown(LessonSession(Course(None, language), name), size) == []
 
 
 async def test_keys_scroll_to_the_question_and_alternate_with_the_cluster() -> None:
@@ -269,7 +271,7 @@ async def test_another_cluster_and_the_next_lesson_get_their_own_panes() -> None
 
 
 def test_a_run_has_nothing_due_once_a_goal_has_got_a_fresh_cluster() -> None:
-    taught = Taught(written(ELECT + "```cluster\n```\n" + AIM))
+    taught = LessonScript(written(ELECT + "```cluster\n```\n" + AIM))
     with closing(LessonRun(taught, Pace(1.0))):
         while taught.player.goal is None:
             taught.player.advance()
@@ -279,7 +281,7 @@ def test_a_run_has_nothing_due_once_a_goal_has_got_a_fresh_cluster() -> None:
 
 
 def test_a_long_run_quickens_and_ends_within_ten_seconds_of_frames() -> None:
-    run = LessonRun(Taught(written("```run\nwait 20s\n```\nEnd.\n")), Pace(0.02, hurry=1.0))
+    run = LessonRun(LessonScript(written("```run\nwait 20s\n```\nEnd.\n")), Pace(0.02, hurry=1.0))
     try:
         run.taught.player.advance()
         for _ in range(100):
@@ -330,7 +332,7 @@ async def test_a_watched_lesson_is_reloaded_on_its_page_and_survives_a_mistake()
 
 async def test_a_key_that_comes_too_late_to_hurry_a_run_skips_no_page(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(LessonControl, "reaction_time", 600.0)
-    async with reading(Sitting(Course(), "one-copy"), (120, 60)) as reader:
+    async with reading(LessonSession(Course(), "one-copy"), (120, 60)) as reader:
         player = reader.screen.lesson.player
         while player.stage is not Stage.RUNNING:
             reader.screen.lesson.action_grow()
@@ -400,7 +402,7 @@ async def test_an_overview_of_all_tiles_has_tabs_only_for_their_status(hidden, h
 
 
 async def test_the_console_of_a_lesson_knows_wait_and_does_not_offer_the_key_that_turns_the_page():
-    async with reading(Sitting(Course(None, "en"), "modulo-and-ring")) as reader:
+    async with reading(LessonSession(Course(None, "en"), "modulo-and-ring")) as reader:
         for line in ("help wait", "wait 1", "wait", "add node"):
             await reader.type(line)
         said = reader.screen.console.plain
@@ -409,7 +411,7 @@ async def test_the_console_of_a_lesson_knows_wait_and_does_not_offer_the_key_tha
 
 
 async def test_the_console_and_the_palette_offer_only_what_a_lesson_does() -> None:
-    async with reading(Sitting(Course(None, "en"), "first-look")) as reader:
+    async with reading(LessonSession(Course(None, "en"), "first-look")) as reader:
         for line in ("go", "go start", "mark here", "switch main"):
             assert "only by pages" in answer(reader.pilot.app, line)
         await reader.pilot.press("ctrl+p")

@@ -21,11 +21,11 @@ from playground.teaching.lessons.check import prove
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.text import text_of
 from playground.teaching.lessons.walk import steps_on, walked_service
 from playground.teaching.lessons.web import web_page
-from tui.live.lesson import LessonRun, Taught
+from tui.live.lesson import LessonRun, LessonScript
 from tui.live.pace import Pace
 
 pytestmark = pytest.mark.slow
@@ -46,7 +46,7 @@ def _own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def steps_on_screen(sitting, page):
     """The sentences at which the screen's run stops, each as it is at its stop."""
     sitting.attempt = Attempt(sitting.lesson.name, sitting.lesson.edition, page, page)
-    with closing(LessonRun(Taught(sitting), Pace(1.0))) as run:
+    with closing(LessonRun(LessonScript(sitting), Pace(1.0))) as run:
         run.go_on()
         following = run.walk.following
         while following.has_unseen or not run.is_page_held:
@@ -89,7 +89,9 @@ def test_the_handout_leaves_out_the_steps_that_would_answer_a_question():
 def test_each_walk_of_the_course_has_the_same_steps_without_a_screen(name):
     taught = load(name)
     for page in (each for each in range(len(taught.pages)) if walked_service(taught, each) is not None):
-        assert steps_on_screen(Sitting(Course(None, "en"), name), page) == [it.text for it in steps_on(taught, page)]
+        assert steps_on_screen(LessonSession(Course(None, "en"), name), page) == [
+            it.text for it in steps_on(taught, page)
+        ]
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from playground.teaching.lessons import LessonPlayer, Stage, load
 from playground.teaching.lessons.attempt import Attempt
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.sheet import checklist
 from playground.teaching.lessons.walk import steps_on
 
@@ -34,7 +34,7 @@ def player_at(taught, number):
 
 def sitting_at(name, words, edition=load):
     taught, number = page_with(name, words, edition)
-    sitting = Sitting(Course(None, "en"), name)
+    sitting = LessonSession(Course(None, "en"), name)
     sitting.lesson = taught
     sitting.attempt = Attempt(name, taught.edition, number, number)
     return sitting

@@ -126,7 +126,7 @@ def test_a_long_way_back_goes_on_from_frame_to_frame_and_ends_there(
 ) -> None:
     run.run_to(9 * SECOND)
     run.branches.keyframes.kept.clear()  # From a keyframe, no way is long.
-    monkeypatch.setattr(live.LiveRun, "patience", 0.0)
+    monkeypatch.setattr(live.LiveRun, "max_blocking_time", 0.0)
     past = moment(run, 8 * SECOND)
     assert past.now < 8 * SECOND
     assert not past.standing

@@ -6,7 +6,7 @@ import pytest
 
 from nodes.faults import Constant, Exponential, Uniform
 from playground.io.amounts import duration
-from tui.live.pace import CROSSING, LADDER, UNLIMITED, Pace, Shortfall, gentle, typical
+from tui.live.pace import CROSSING, LADDER, UNLIMITED, Pace, SlowdownDetector, gentle, typical
 
 
 def test_the_ladder_ends_at_both_ends() -> None:
@@ -54,7 +54,7 @@ def test_durations_take_the_unit_a_person_would() -> None:
 
 
 def test_a_speed_that_the_computer_does_not_reach_is_not_claimed() -> None:
-    shortfall = Shortfall()
+    shortfall = SlowdownDetector()
     for reached, words in ((4.04, " asked, 4x reached"), (90, "")):
         for _ in range(4):
             shortfall.note(100, reached, 0.25)

@@ -22,7 +22,7 @@ from playground.runs.scenarios.scenario import load
 from playground.session.spec import Spec
 from playground.session.workload import WorkloadSpec
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.input.actions import add_machine
@@ -74,14 +74,14 @@ def partitioned_while_a_node_joins() -> PlaygroundApp:
 
 def with_a_file_on_the_ring() -> PlaygroundApp:
     """A scene of the first hour, which the README shows."""
-    sitting = Sitting(Course(), "file-on-three-nodes")
+    sitting = LessonSession(Course(), "file-on-three-nodes")
     sitting.attempt.page = 1
     return PlaygroundApp(lesson_screen(sitting, Config()))
 
 
 def after_a_stale_read() -> PlaygroundApp:
     """A lesson, taken up at a question."""
-    sitting = Sitting(Course(), "one-copy")
+    sitting = LessonSession(Course(), "one-copy")
     sitting.attempt.page = 8
     return PlaygroundApp(lesson_screen(sitting, Config()))
 

@@ -13,7 +13,7 @@ from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import next_to_take, offers_after, short_path
 from playground.teaching.lessons.parser import read_lesson
 from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 
 COURSE = Course()
 PATH = list(SHORT_PATH)
@@ -70,7 +70,7 @@ def test_a_teachers_course_keeps_its_order_even_with_our_names():
         Path(f"{name}.md").write_text(source(AIM))
     own = Course(".")
     assert short_path(own) == []
-    assert [offer.cover.name for offer in Sitting(own, "first-look").offers()] == ["silence"]
+    assert [offer.cover.name for offer in LessonSession(own, "first-look").offers()] == ["silence"]
 
 
 @pytest.mark.slow
@@ -82,7 +82,7 @@ def test_the_list_has_the_course_in_its_order_and_ends_with_the_next_lesson():
 
 
 def one_page_of(name):
-    sitting = Sitting(COURSE, name)
+    sitting = LessonSession(COURSE, name)
     sitting.lesson = read_lesson(source("One page.\n"), name, name)
     return sitting
 

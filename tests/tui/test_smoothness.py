@@ -13,8 +13,8 @@ from helpers.tiers import cases
 from playground.session.spec import Spec
 from tui.control import travel
 from tui.live import driver, runs
+from tui.live.health_cache import TICK
 from tui.live.pace import AUTOMATIC, Pace
-from tui.live.readings import TICK
 from tui.live.runs import fresh, moment
 
 

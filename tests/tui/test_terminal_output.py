@@ -15,7 +15,7 @@ from textual.strip import Strip
 from tui import config
 from tui.terminal.abilities import colour_depth, needs_ascii
 from tui.terminal.colours import FIXED_COLOURS, Pen, nearest_of_256, pen_of
-from tui.terminal.flow import PATIENCE, Flow
+from tui.terminal.flow import RESPONSE_TIMEOUT, Flow
 from tui.terminal.output import Output
 
 RED, BOLD_RED = Style(color="#ff0000"), Style(color="#ff0000", bold=True)
@@ -131,8 +131,8 @@ def test_a_terminal_that_stops_answering_still_gets_frames():
     send(flow, 100, 0.0)
     flow.answered(0.01)
     send(flow, 20_000, 1.0)
-    assert flow.is_ready(1.1 + PATIENCE)
-    assert not send(flow, 20_000, 2 + PATIENCE)
+    assert flow.is_ready(1.1 + RESPONSE_TIMEOUT)
+    assert not send(flow, 20_000, 2 + RESPONSE_TIMEOUT)
 
 
 def test_blocking_writes_limit_the_speed_below_that_of_the_link_for_a_while():

@@ -34,7 +34,7 @@ def keyframes_by_turns(monkeypatch: pytest.MonkeyPatch) -> None:
     """So that nothing here depends on how fast the computer is."""
     monkeypatch.setattr(live, "TIME_PER_KEYFRAME", 0)
     monkeypatch.setattr(live, "FEWEST_TURNS", 150)
-    monkeypatch.setattr(live.LiveRun, "patience", 600.0)
+    monkeypatch.setattr(live.LiveRun, "max_blocking_time", 600.0)
     monkeypatch.setattr(stride, "LONGEST_STRIDE", 150_000)
     monkeypatch.setattr(stride, "JUMP_STRIDE_SECONDS", 600.0)
 

@@ -17,13 +17,13 @@ from nodes.faults import Kill, Pause, PowerLoss
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from nodes.world import World
 from playground.runs.commands.no_effect import is_void
-from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, join
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.selection import Selection
 from playground.session.events.sentences import is_routine
 from playground.session.spec import ServiceSpec, Spec
 from tui.capture.changes import Changes
-from tui.capture.happenings import Happenings
+from tui.capture.log_excerpt import LogExcerpt
 from tui.systems.registry import display_of
 
 MAX_LINES = 5_000
@@ -58,7 +58,7 @@ class ScreenLog(EventLog):
         """Set it, so that a fault which changes nothing gets no line and no mark."""
         self.changes = Changes(self.displays, busy)
         self._under_load = {name: self.services[name].routine_under_load for name in busy}
-        self._shown: Happenings | None = None
+        self._shown: LogExcerpt | None = None
 
     @classmethod
     def of(cls, spec: Spec) -> ScreenLog:
@@ -100,7 +100,7 @@ class ScreenLog(EventLog):
         """Important events of this service, and all faults of nodes and links."""
         return tuple((at, sort) for at, sort, whose in self.marks if not whose or whose == service)
 
-    def add(self, line: Happening) -> None:
+    def add(self, line: LogLine) -> None:
         """Add a note to a recent line that can hold it, else as a new line."""
         self._shown = None
         if self._is_workload(line):
@@ -111,13 +111,13 @@ class ScreenLog(EventLog):
         if line.loud and (not self.marks or self.marks[-1] != (line.at, line.sort, line.service)):
             self.marks.append((line.at, line.sort, line.service))
 
-    def _is_workload(self, line: Happening) -> bool:
+    def _is_workload(self, line: LogLine) -> bool:
         """Whether the line only tells that a service under load does its usual work."""
         return line.words is not None and line.words.rule in self._under_load.get(line.service, ())
 
     # ------------------------------------------------------------ looking
 
-    def happenings(self, filter: str = "", service: str = "", routine: bool = False) -> Happenings:
+    def log_excerpt(self, filter: str = "", service: str = "", routine: bool = False) -> LogExcerpt:
         """The latest lines that match `filter`; with `service`, only its own and the faults.
 
         Routine is left out, unless `routine` or the words of the filter ask for it. The same object is
@@ -132,7 +132,7 @@ class ScreenLog(EventLog):
                 lines = (line for line in lines if matches(line))
             if not routine and not (matches and matches.others):
                 lines = (line for line in lines if not is_routine(line) and not self._is_workload(line))
-            shown = self._shown = Happenings(tuple(islice(lines, SHOWN))[::-1], *asked)
+            shown = self._shown = LogExcerpt(tuple(islice(lines, SHOWN))[::-1], *asked)
         return shown
 
     def _selection(self, text: str) -> Selection:

@@ -23,7 +23,7 @@ KEY_SECONDS = 0.04
 class Background:
     """The status line shows the progress. Escape cancels, and so does a new question or a change to the run."""
 
-    patience = 0.0
+    max_blocking_time = 0.0
     """Real seconds for which a question may hold up the screen, so that a quick answer comes at once."""
 
     def __init__(self, screen: Screen[Any], playback: Playback, voice: Voice) -> None:
@@ -38,7 +38,7 @@ class Background:
         self.cancel()
         self._playback.stand_still()
         job = Job(work)
-        if job.has_ended(within=self.patience):
+        if job.has_ended(within=self.max_blocking_time):
             return then(job.result())
         progress = Progress(doing, job, self._playback.run.end)
         asked_at = self._moment()

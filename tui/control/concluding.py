@@ -46,7 +46,7 @@ class Concluding:
                 self._take(finale, job)
                 self._voice.paint()
 
-        if job.has_ended(within=Background.patience):
+        if job.has_ended(within=Background.max_blocking_time):
             self._take(finale, job)
         else:
             timer = self._screen.set_interval(INTERVAL, take)

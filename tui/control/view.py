@@ -9,7 +9,7 @@ from typing import Protocol
 
 from textual.widget import Widget
 
-from playground.session.events.happening import Happening
+from playground.session.events.log_line import LogLine
 from tui.dashboard.picture import Picture, Viewpoint
 
 
@@ -36,7 +36,7 @@ class View(Protocol):
     def text(self) -> str:
         """The part with the focus, for the clipboard."""
 
-    def picked_event(self) -> Happening | None:
+    def picked_event(self) -> LogLine | None:
         """The event that `why` explains, if one is selected."""
 
     def show_message(self) -> None:

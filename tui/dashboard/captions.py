@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from nodes.node import KILLED, SHUT_DOWN
-from playground.status.servers import hindrance
+from playground.status.servers import degradation
 from playground.status.words import lasting, listed
 from tui.dashboard.picture import Picture
 from tui.systems.registry import display_of
@@ -23,12 +23,12 @@ def fault_of(picture: Picture, name: str) -> tuple[str, ...]:
     return whole, f"{state} {lasting(age)}", cause, state
 
 
-def hindrance_of(picture: Picture, name: str) -> tuple[str, ...]:
+def degradation_of(picture: Picture, name: str) -> tuple[str, ...]:
     """What hinders a server that runs."""
     node = picture.run.session.world.node(name)
     if stopped := [picture.called(service) for service in node.factories if service not in node.machines]:
         return f"{listed(stopped)} stopped", *(("partly stopped", "part off") if node.machines else ("stopped",))
-    words = hindrance(node) or ("disk lies" if node.disk.lying else "")
+    words = degradation(node) or ("disk lies" if node.disk.lying else "")
     return (words, words.replace("disk", "").strip()) if words else ()
 
 

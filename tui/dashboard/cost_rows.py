@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from playground.debug.travel.keyframes import progress_of
 from playground.runs.narration.story.episode import MOST_ACTIONS
-from playground.status.patience import PATIENCE
 from playground.status.response import Stage
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from playground.status.values import Line
 from tui.dashboard.action_names import names_of_actions
 from tui.dashboard.narrative import is_action, lines_of
@@ -114,7 +114,7 @@ def rows_so_far(run: LiveRun, services: Sequence[str]) -> list[CostRow]:
     if not steps:
         return []
 
-    told = takewhile(lambda line: line.at > steps[0].time.start - PATIENCE, lines_of(run, ()))
+    told = takewhile(lambda line: line.at > steps[0].time.start - SLOW_THRESHOLD, lines_of(run, ()))
     actions = [line for line in told if is_action(line)]
     actions.reverse()
     return [CostRow(step.time, _names(run, step, actions), _cells(run, step)) for step in steps]

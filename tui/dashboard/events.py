@@ -8,9 +8,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 from rich.cells import cell_len
 
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.sentences import in_all, repeats, sentence
-from tui.capture.happenings import SORTS
+from tui.capture.log_excerpt import SORTS
 from tui.dashboard.layout import EVENTS
 from tui.dashboard.picture import EventPlace, Picture, draw_box, draw_hint
 from tui.dashboard.short_names import ShortNames
@@ -30,15 +30,15 @@ INDENT = 11
 """Columns before the sentence: the time and the glyph."""
 
 
-class Shown(Struct, frozen=True):
+class EventRow(Struct, frozen=True):
     """One row: an event, or a continuation of one. `part` is its number within the event."""
 
-    line: Happening
+    line: LogLine
     text: str
     part: int
 
 
-def visible(place: EventPlace, size: tuple[int, int], has_tags: bool) -> tuple[Shown, ...]:
+def visible(place: EventPlace, size: tuple[int, int], has_tags: bool) -> tuple[EventRow, ...]:
     """The rows in sight in a box of this size, from top to bottom."""
     width, height = size
     rows = max(0, height - 2)
@@ -48,13 +48,13 @@ def visible(place: EventPlace, size: tuple[int, int], has_tags: bool) -> tuple[S
     return rows_of(lines[: len(lines) - place.back], width - 3, rows, place.picked, has_tags)
 
 
-def folded(lines: Sequence[Happening], count: int) -> tuple[Happening, ...]:
+def folded(lines: Sequence[LogLine], count: int) -> tuple[LogLine, ...]:
     """The last `count` lines, with repeats joined, so that routine does not push an election out of sight.
 
     Between two important events, the latest line of each rule stands for the others.
     """
-    groups: list[list[Happening]] = []
-    stretch: dict[tuple[str, ...], list[Happening]] = {}
+    groups: list[list[LogLine]] = []
+    stretch: dict[tuple[str, ...], list[LogLine]] = {}
     for line in reversed(lines):
         loud = line.loud
         key = (line.service, line.node, line.text) if loud else (line.service, line.rule or line.text)
@@ -69,29 +69,29 @@ def folded(lines: Sequence[Happening], count: int) -> tuple[Happening, ...]:
     return tuple(replace(group[0], more=sum(line.more + 1 for line in group) - 1) for group in reversed(groups[:count]))
 
 
-def rows_of(lines: Sequence[Happening], width: int, rows: int, picked: int, has_tags: bool) -> tuple[Shown, ...]:
+def rows_of(lines: Sequence[LogLine], width: int, rows: int, picked: int, has_tags: bool) -> tuple[EventRow, ...]:
     """The last `rows` rows of these lines."""
-    shown: list[Shown] = []
+    shown: list[EventRow] = []
     for line in reversed(lines):
         if len(shown) >= rows:
             break
         parts = _parts(line, width, picked == line.number, _tag(line, has_tags), rows + 2 >= ROOM_FOR_REPEATS)
-        shown += [Shown(line, text, part) for part, text in reversed(list(enumerate(parts)))]
+        shown += [EventRow(line, text, part) for part, text in reversed(list(enumerate(parts)))]
     return tuple(reversed(shown[:rows]))
 
 
-def _tag(line: Happening, has_tags: bool) -> str:
+def _tag(line: LogLine, has_tags: bool) -> str:
     """The service's name. A fault has none, since it concerns all."""
     return f"{line.service} " if line.service and has_tags else ""
 
 
-def whole(line: Happening) -> str:
+def whole(line: LogLine) -> str:
     """The sentence with the section of the paper and the rule."""
     origin = ", ".join(filter(None, (_cited(line.source), line.rule and f"rule {line.rule}")))
     return in_all(sentence(line)) + (f" ({origin})" if origin else "")
 
 
-def _parts(line: Happening, width: int, picked: bool, tag: str, is_tall: bool) -> list[str]:
+def _parts(line: LogLine, width: int, picked: bool, tag: str, is_tall: bool) -> list[str]:
     """The text in rows. Important and selected events are shown in full, others only if two rows can be spared."""
     text = whole(line) if picked else in_all(sentence(line))
     room = width - INDENT - len(tag)
@@ -137,7 +137,7 @@ def _hints(place: EventPlace, keys: Mapping[str, str]) -> Iterator[str]:
     yield f"{keys['filter']}: filter"
 
 
-def _draw_row(row: Canvas, picture: Picture, shown: Shown, tag: str) -> None:
+def _draw_row(row: Canvas, picture: Picture, shown: EventRow, tag: str) -> None:
     """The time, the sort, the sentence, and its source if the log has the focus and there is room."""
     line = shown.line
     colors = row.colors

@@ -22,7 +22,7 @@ from tui.dashboard.form_fields import Field, Value, fields_of
 from tui.dashboard.picture import draw_box, draw_hint
 from tui.drawing.canvas import Canvas
 from tui.live.what_if import WhatIf, spec_of
-from tui.systems.questions import Question
+from tui.systems.what_if import Question
 
 AFRESH = "s"
 """The key that starts the new cluster without the faults so far."""

@@ -12,7 +12,7 @@ from algorithms.zoning import Zoning, zone_in
 from playground.runs.commands.topology import Side, SideLabel, side_label, voting
 from playground.session.load import load_of
 from playground.session.zones import zoning_of
-from tui.dashboard.captions import fault_of, hindrance_of, role_of
+from tui.dashboard.captions import degradation_of, fault_of, role_of
 from tui.dashboard.link_lines import ABOVE, BELOW, NAMES, Room, draw_links
 from tui.dashboard.picture import Picture, draw_box
 from tui.drawing.canvas import Canvas
@@ -270,8 +270,8 @@ def _pointer(canvas: Canvas, place: range) -> None:
 def _faults(canvas: Canvas, picture: Picture, servers: Mapping[str, range], slot: int, room: Room) -> None:
     """The words for a server that has stopped may reach below its neighbours, since its sign shows whose they are."""
     faults = {name: fault_of(picture, name) for name in servers}
-    hindrances = {name: hindrance_of(picture, name) for name in servers if not faults[name]}
-    captioned = [name for name in servers if faults[name] or hindrances[name]]
+    degradations = {name: degradation_of(picture, name) for name in servers if not faults[name]}
+    captioned = [name for name in servers if faults[name] or degradations[name]]
     with_roles = [name for name in servers if role_of(picture, name) and name not in captioned]
 
     def room_beside(name: str, others: list[str]) -> int:
@@ -280,7 +280,7 @@ def _faults(canvas: Canvas, picture: Picture, servers: Mapping[str, range], slot
 
     for name in captioned:
         if not faults[name]:
-            _caption(canvas, servers[name], hindrances[name], slot - 1, canvas.colors.gold, room)
+            _caption(canvas, servers[name], degradations[name], slot - 1, canvas.colors.gold, room)
             continue
         # For a neighbour's role, a fault gives up its longest wording, but not its age.
         longest, *shorter = faults[name]

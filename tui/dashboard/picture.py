@@ -18,7 +18,7 @@ from playground.session.session import Session
 from playground.session.zones import nodes_in, zone_names
 from playground.status.details import Detail
 from playground.status.values import Health, Line, Offer, Status
-from tui.capture.happenings import Happenings
+from tui.capture.log_excerpt import LogExcerpt
 from tui.capture.tree import Path, Row
 from tui.dashboard.layout import TILE
 from tui.drawing.canvas import Canvas, Machine
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 class EventPlace(Struct):
     """The lines of the event log, and the user's place in them."""
 
-    shown: Happenings = field(default_factory=Happenings)
+    shown: LogExcerpt = field(default_factory=LogExcerpt)
     back: int = 0
     """So many lines are newer than the last one in sight."""
     picked: int = 0

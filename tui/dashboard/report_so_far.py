@@ -11,7 +11,7 @@ from playground.debug.travel.keyframes import progress_of
 from playground.figures.measure.history import RequestHistory
 from playground.runs.reports.figure_table import run_rows
 from playground.runs.reports.headline import headline_so_far
-from playground.runs.reports.holdings_table import Development, developments
+from playground.runs.reports.holdings_table import HoldingHistory, developments
 from playground.runs.reports.layout import headed_table, timeline_lines, wrapped
 from playground.runs.reports.so_far import overview_so_far
 from playground.runs.reports.strips import Strips, histories_of, names_of_strips
@@ -42,7 +42,7 @@ class ReportSoFar(NamedTuple):
     timeline: list[Text]
     table: list[Text]
     headline: list[Text]
-    holdings: list[Development]
+    holdings: list[HoldingHistory]
 
 
 _LATEST: WeakKeyDictionary[LiveRun, tuple[object, ReportSoFar]] = WeakKeyDictionary()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.runs.reports.holdings_table import Development, change_of
+from playground.runs.reports.holdings_table import HoldingHistory, change_of
 from tui.drawing.canvas import Canvas
 
 NARROWEST = 27
@@ -15,11 +15,11 @@ MOST_NODES = 10
 EXTREMES = 3
 
 
-def rows_of_bars(found: Sequence[Development], width: int) -> int:
+def rows_of_bars(found: Sequence[HoldingHistory], width: int) -> int:
     return sum(map(_height, _bands(found, width)))
 
 
-def draw_bars(canvas: Canvas, found: Sequence[Development]) -> None:
+def draw_bars(canvas: Canvas, found: Sequence[HoldingHistory]) -> None:
     across = _across(found, canvas.width)
     stride = (canvas.width + GAP) // across
     y = 0
@@ -29,21 +29,21 @@ def draw_bars(canvas: Canvas, found: Sequence[Development]) -> None:
         y += _height(band)
 
 
-def _across(found: Sequence[Development], width: int) -> int:
+def _across(found: Sequence[HoldingHistory], width: int) -> int:
     return max(1, min(len(found), (width + GAP) // (NARROWEST + GAP)))
 
 
-def _bands(found: Sequence[Development], width: int) -> list[Sequence[Development]]:
+def _bands(found: Sequence[HoldingHistory], width: int) -> list[Sequence[HoldingHistory]]:
     across = _across(found, width)
     return [found[first : first + across] for first in range(0, len(found), across)]
 
 
-def _height(band: Sequence[Development]) -> int:
+def _height(band: Sequence[HoldingHistory]) -> int:
     """With an empty row and the titles above the bars."""
     return 2 + max(len(_nodes(history)) for history in band)
 
 
-def _nodes(history: Development) -> list[str]:
+def _nodes(history: HoldingHistory) -> list[str]:
     """An empty name stands for those that are left out."""
     if len(history.nodes) <= MOST_NODES:
         return history.nodes
@@ -52,7 +52,7 @@ def _nodes(history: Development) -> list[str]:
     return ranked if len(ranked) <= MOST_NODES else [*ranked[:EXTREMES], "", *ranked[-EXTREMES:]]
 
 
-def _draw_block(canvas: Canvas, history: Development) -> None:
+def _draw_block(canvas: Canvas, history: HoldingHistory) -> None:
     counts = history.after.counts
     canvas.fitted(0, 1, history.label, canvas.colors.bright, bold=True)
     ratio = f"max/mean {history.after.imbalance}%"

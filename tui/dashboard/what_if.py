@@ -16,7 +16,7 @@ from tui.drawing.canvas import Canvas
 from tui.live.answering import Answer
 from tui.live.contrast import LEAST_UNREAD
 from tui.live.effects import Effect
-from tui.systems.questions import LastFault, Question
+from tui.systems.what_if import LastFault, Question
 
 WIDTH = 78
 MARGIN = 3

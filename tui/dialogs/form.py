@@ -12,7 +12,7 @@ from tui.dialogs.window import MOVES, Window, pressing
 from tui.drawing.canvas import Canvas, Target
 from tui.drawing.glyphs import Glyphs
 from tui.live.what_if import WhatIf
-from tui.systems.questions import Question
+from tui.systems.what_if import Question
 
 STEPS = {"right": 1, "plus": 1, "equals_sign": 1, "left": -1, "minus": -1}
 

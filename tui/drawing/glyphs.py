@@ -12,7 +12,7 @@ from enum import Enum
 
 from msgspec import Struct
 
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 
 
 class Role(Enum):

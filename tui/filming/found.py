@@ -10,7 +10,7 @@ from algorithms.machine import counted
 from playground.io.escaping import visible
 from playground.io.pages import render, source
 from playground.io.svg import Svg, element, picture
-from playground.search.told import Told
+from playground.search.failure_description import FailureDescription
 from playground.session.plugin.catalogue import OWN_CODE
 from playground.session.recording import Recording
 from tui.dashboard.picture import draw_box
@@ -49,7 +49,7 @@ class Paragraph(NamedTuple):
 class Film:
     """Its places are the start (0), each step, and the `end`, at which the facts contradict each other."""
 
-    def __init__(self, told: Told, recording: Recording) -> None:
+    def __init__(self, told: FailureDescription, recording: Recording) -> None:
         self._stage: Stage = import_module(f"tui.systems.{OWN_CODE}.film").Stage(told, recording)
         self.machines = self._stage.machines
         self._steps = len(told.steps)

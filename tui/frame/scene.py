@@ -13,7 +13,7 @@ from algorithms.machine import Record
 from nodes.world import World
 from playground.checks.harm import StaleRead
 from playground.runs.commands.topology import Topology
-from playground.session.events.happening import Happening
+from playground.session.events.log_line import LogLine
 from playground.session.events.service_log import ServiceNotes
 from playground.session.plugin.followed import Followed
 from playground.session.session import Session
@@ -81,7 +81,7 @@ class Scene:
     memory: Memory
     flights: Callable[[], list[Flight]]
     """Returns the service's messages that are under way, and those that were just lost."""
-    lines: Sequence[Happening] = ()
+    lines: Sequence[LogLine] = ()
     """The event log of all services."""
     followed: Followed | None = None
     """What the user follows in this service: a request, or its reaction to an action."""
@@ -144,10 +144,10 @@ class Scene:
 
         Those seconds stand still in a pause, so a still picture also asks that little virtual time has passed since.
         """
-        is_recent = not self.time.is_still or self.world.now - at <= self.timeline.patience
+        is_recent = not self.time.is_still or self.world.now - at <= self.timeline.slow_threshold
         return is_recent and self.time.age(at) <= seconds
 
-    def latest_lines(self) -> Iterator[Happening]:
+    def latest_lines(self) -> Iterator[LogLine]:
         """What the service's machines have noted lately, the newest first."""
         return (line for line in islice(reversed(self.lines), RECENT_LINES) if line.service == self.spec.name)
 

@@ -13,7 +13,7 @@ from msgspec import Struct
 from algorithms.zoning import zone_in
 from nodes.world import World
 from playground.io.browser import hint
-from playground.runs.commands.shortfalls import trouble_of
+from playground.runs.commands.step_warnings import trouble_of
 from playground.session.session import Session
 from playground.session.zones import nodes_in, zoning_with_clients
 

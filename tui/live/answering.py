@@ -20,10 +20,10 @@ from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.session.timings import time_to_settle
 from tui.live.contrast import LEAST_UNREAD, Difference, Topic, differences, longest_unread, sentence
-from tui.live.effects import Aftermath, Effect
+from tui.live.effects import Effect, PostFaultRun
 from tui.live.last_fault import last_fault
 from tui.live.what_if import concerned
-from tui.systems.questions import Count, FaultKind, LastFault, Question
+from tui.systems.what_if import Count, FaultKind, LastFault, Question
 
 SHORTEST = 2 * SECOND
 LONGEST = 6 * SECOND
@@ -89,8 +89,8 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
     longest = _longest_watch(question, fault, old, spec)
     known = _known_effect(question, since, longest)
     repetition = repeat()
-    other = Aftermath.from_start(repetition.session, repetition.play_to, services)
-    runs = [other] if known else [Aftermath.of_branch(old, session.seed, since, services), other]
+    other = PostFaultRun.from_start(repetition.session, repetition.play_to, services)
+    runs = [other] if known else [PostFaultRun.of_branch(old, session.seed, since, services), other]
     # A scenario's step may wait for a condition, so only a trial tells when it comes under the new settings.
     trial = repeat() if _is_scripted(fault, branches) else None
     measure_progress(partial(_share_played, runs, since + longest, trial))
@@ -147,14 +147,14 @@ def _known_effect(question: Question, since: int, length: int) -> Effect | None:
     return Effect(since, episode.history, episode.cost.figures)
 
 
-def _share_played(runs: Sequence[Aftermath], end: int, trial: Repetition | None) -> float:
+def _share_played(runs: Sequence[PostFaultRun], end: int, trial: Repetition | None) -> float:
     parts = [run.progress(end) for run in runs]
     if trial:
         parts.append((trial.session.world.now, trial.end))
     return sum(played for played, _ in parts) / sum(whole for _, whole in parts)
 
 
-def _pass_repeated_fault(run: Aftermath, repetition: Repetition, at: int) -> None:
+def _pass_repeated_fault(run: PostFaultRun, repetition: Repetition, at: int) -> None:
     """A fault that is aimed at the leader comes later in a run that has none yet."""
     run.pass_fault(at)
     while run.since < at + repetition.delay:
@@ -177,7 +177,7 @@ def _instant_in(new: Branch, fault: LastFault, old: Branch) -> int:
     return repeated.at if repeated.kind is fault.kind else fault.at + new.end - old.end
 
 
-def _watch(runs: Sequence[Aftermath], longest: int, count: Count | None) -> dict[str, Effects]:
+def _watch(runs: Sequence[PostFaultRun], longest: int, count: Count | None) -> dict[str, Effects]:
     """Go on until the runs have differed and both have come to rest, or for the `longest` time."""
     times = range(SHORTEST - SECOND, longest + SECOND, SECOND)
     for earlier, effects in pairwise(_both(runs, time) for time in times):
@@ -190,7 +190,7 @@ def _watch(runs: Sequence[Aftermath], longest: int, count: Count | None) -> dict
     return effects
 
 
-def _both(runs: Sequence[Aftermath], time: int) -> dict[str, Effects]:
+def _both(runs: Sequence[PostFaultRun], time: int) -> dict[str, Effects]:
     old, new = (run.after(time) for run in runs)
     return {name: (old[name], new[name]) for name in old}
 

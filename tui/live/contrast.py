@@ -19,7 +19,7 @@ from playground.figures.words.outages import what_is_down
 from playground.status.backlog import Unread
 from playground.status.words import lasting
 from tui.live.effects import Effect
-from tui.systems.questions import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count
+from tui.systems.what_if import FULLEST, MOVED_COPIES, SERVED_REQUESTS, STOPPED, STOPPED_PARTITIONS, Count
 
 LEAST_OUTAGE = 100 * MS
 LEAST_UNREAD = 300 * MS

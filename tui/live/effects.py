@@ -28,7 +28,7 @@ from playground.session.failure import crash_handler
 from playground.session.plugin.system import Watcher
 from playground.session.session import Session, play_again
 from playground.status.backlog import Unread
-from tui.systems.questions import FULLEST, MOVED, STOPPED
+from tui.systems.what_if import FULLEST, MOVED, STOPPED
 
 LOOK = 100_000
 """How often a run is asked whether it has started."""
@@ -106,7 +106,7 @@ class EffectMeter:
 
     def _observe(self, seen: Observation) -> None:
         for request in filter(self.meter.counts, self._measurement.take(seen)):
-            if request.has_latency(self.meter.patience):
+            if request.has_latency(self.meter.slow_threshold):
                 self._latencies.add(request.took, request.is_served)
         if not self._harm.counts_reads:
             self._harm.stale = self.meter.stale_reads
@@ -128,7 +128,7 @@ class EffectMeter:
         return Effect(cost.since, self._measurement.history(now), figures, unread, load)
 
 
-class Aftermath:
+class PostFaultRun:
     """A run that goes on after its fault, for as long as the caller wants to see more. `play_to` moves its session."""
 
     def __init__(self, session: Session, play_to: Callable[[int], None], meters: dict[str, EffectMeter]) -> None:
@@ -140,12 +140,12 @@ class Aftermath:
         """The instant of the fault."""
 
     @classmethod
-    def from_start(cls, session: Session, play_to: Callable[[int], None], services: Sequence[str]) -> Aftermath:
+    def from_start(cls, session: Session, play_to: Callable[[int], None], services: Sequence[str]) -> PostFaultRun:
         """For a session at time 0."""
         return cls(session, play_to, {name: EffectMeter.from_start(session, name) for name in services})
 
     @classmethod
-    def of_branch(cls, branch: Branch, seed: int | str, before: int, services: Sequence[str]) -> Aftermath:
+    def of_branch(cls, branch: Branch, seed: int | str, before: int, services: Sequence[str]) -> PostFaultRun:
         """For a branch that the screen has shown. It goes on from the last keyframe `before` this instant."""
         recording = branch.recording(seed)
         keyframe = branch.keyframes.before(before - 1, branch.interventions)

@@ -15,7 +15,7 @@ from playground.session.language.values import SetLoad, names_in
 from playground.session.recording import Intervention
 from playground.session.spec import Spec
 from playground.status.words import listed
-from tui.systems.questions import FaultKind, LastFault
+from tui.systems.what_if import FaultKind, LastFault
 
 STOPS = {faults.Kill: "killed", faults.PowerLoss: "powered off", faults.ShutDown: "shut down", faults.Pause: "paused"}
 CUTS = (faults.Partition, faults.Cut)

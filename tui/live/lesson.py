@@ -18,14 +18,14 @@ from playground.session.spec import Spec
 from playground.teaching.lessons import LessonPlayer, Stage
 from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.experiment import Experiment
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.walk import walked_service
 from tui.capture.log import ScreenLog
 from tui.input.key_commands import CannotNow
 from tui.live.following import Following
+from tui.live.health_cache import HealthCache
 from tui.live.live import MOMENT, LiveRun
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.readings import Readings
 from tui.live.story import Story
 from tui.live.verdict import Verdict
 
@@ -63,10 +63,10 @@ class PageWalk:
         return self.following.shown - self.back
 
 
-class Taught:
+class LessonScript:
     """A lesson as the script of a live run. It outlives its runs: each scene of the player has one."""
 
-    def __init__(self, sitting: Sitting) -> None:
+    def __init__(self, sitting: LessonSession) -> None:
         self.sitting = sitting
         self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open)
         self.player.stays_for_answers = True
@@ -123,7 +123,7 @@ class Taught:
 class LessonRun(LiveRun):
     """The current scene of a lesson. The reader's commands go through its player."""
 
-    def __init__(self, taught: Taught, pace: Pace) -> None:
+    def __init__(self, taught: LessonScript, pace: Pace) -> None:
         self.taught = taught
         self.scene = taught.player.scene
         taught.on_screen = self.scene
@@ -293,7 +293,7 @@ class LessonRun(LiveRun):
         past.watchers = watching(past.session, None)
         past.monitor = Monitor(past.session.world, session.spec, past.watchers)
         past.monitor.follow(past.session)
-        past.readings = Readings(past.monitor, past.session.world)
+        past.readings = HealthCache(past.monitor, past.session.world)
         past.session.kept = session.kept
         past.following = None
         play_again(past.session, session.recording().first(commands), at)

@@ -24,7 +24,7 @@ from playground.debug.travel.keyframes import Contents, Draft, Keyframe, parts_o
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.narration.story.steps import NextStep
 from playground.runs.narration.story.watchers import watching
-from playground.session.events.happening import Happening
+from playground.session.events.log_line import LogLine
 from playground.session.language import Command, write
 from playground.session.plugin.running import Done
 from playground.session.plugin.system import Watcher
@@ -33,7 +33,7 @@ from tui.capture.log import ScreenLog
 from tui.live.breakpoints import Breakpoints
 from tui.live.finale import Finale
 from tui.live.following import Following
-from tui.live.pace import Pace, Shortfall, speed_words
+from tui.live.pace import Pace, SlowdownDetector, speed_words
 from tui.live.pacer import Pacer
 from tui.live.stops import Stops
 from tui.live.story import Remembered, Scripted, Story
@@ -69,7 +69,7 @@ UNPICKLABLE = (PicklingError, TypeError, AttributeError)
 class LiveRun:
     """A cluster on the screen. Call `advance` once per frame, `work` in between, and always `close`."""
 
-    patience = MOMENT
+    max_blocking_time = MOMENT
     """Real seconds for which a jump in time may hold up everything else."""
     actor = ""
     """Who gives the commands that the user does not, in a run whose scenario is not in `branches`."""
@@ -167,7 +167,7 @@ class LiveRun:
         self.pace = pace
         self.real_speed = 0.0
         """Virtual seconds per real second, over the last frame."""
-        self._shortfall = Shortfall()
+        self._slowdown = SlowdownDetector()
         self.behind = False
         """The last frame had too much work, so virtual time is slower than requested."""
         self.horizon = session.world.now
@@ -284,7 +284,7 @@ class LiveRun:
 
         It is given up if a command changes the world between two steps.
         """
-        draft = Draft((Display, Happening), self._contents)
+        draft = Draft((Display, LogLine), self._contents)
         moment = progress_of(self.session)
         for part in (*parts_of(self.session.world, self.watchers), self.log):
             draft.write(part)
@@ -325,7 +325,7 @@ class LiveRun:
         """Measure the frame that has just ended. It took so many real seconds, with all its stalls."""
         self.real_speed = (self.now - self._frame_began_at) / (seconds * 1e6) if seconds > 0 else 0.0
         wanted = self._pacer.tempo.speed if self.pace.automatic else self.pace.speed
-        self._shortfall.note(wanted if self.following is None else 0.0, self.real_speed, seconds)
+        self._slowdown.note(wanted if self.following is None else 0.0, self.real_speed, seconds)
 
     def advance(self, seconds: float) -> None:
         """Start a frame: set how far `work` may run. `seconds` is the real time since the last frame.
@@ -396,8 +396,8 @@ class LiveRun:
         if self.rushing_to is not None:
             return f"fast-forward to {self.rushing_to / 1e6:.3f} s"
         if self.pace.automatic:
-            return self._pacer.tempo.words_at(self._shortfall.speed(self._pacer.tempo.speed))
-        return speed_words(self.pace.speed) + self._shortfall.words(self.pace.speed)
+            return self._pacer.tempo.words_at(self._slowdown.speed(self._pacer.tempo.speed))
+        return speed_words(self.pace.speed) + self._slowdown.words(self.pace.speed)
 
     def is_lively(self, service: str) -> bool:
         """Whether the service's tile needs every frame. At the automatic pace, a wait does not."""
@@ -572,11 +572,12 @@ class LiveRun:
     def rush_to(self, at: int) -> None:
         """Run to the instant `at` as fast as possible, and pause there, or where a scenario first ends.
 
-        After `patience` the work continues from frame to frame, so that keys are still handled. Raises `failure`.
+        After `max_blocking_time` the work continues from frame to frame, so that keys are still handled. Raises
+        `failure`.
         """
         self._begin_jump(at)
         self.rushing_to = at
-        self.paused = self.work(self.patience)
+        self.paused = self.work(self.max_blocking_time)
         self.rushing_to = None if self.paused else at
         if self.failure is not None:
             raise self.failure

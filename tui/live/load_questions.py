@@ -8,7 +8,7 @@ from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.figures.measure.load import FULL
 from tui.live.live import LiveRun
-from tui.systems.questions import SERVED_REQUESTS, FaultKind, LastFault, Question
+from tui.systems.what_if import SERVED_REQUESTS, FaultKind, LastFault, Question
 
 MORE_NODES = 2
 """Two keep the number of voters odd."""

@@ -90,7 +90,7 @@ def _slowdown(speed: float) -> str:
     return f"{float(f'{1 / speed:.{digits}g}'):g}"
 
 
-class Shortfall:
+class SlowdownDetector:
     """Notices when the computer cannot keep the requested speed. It looks at whole seconds, since frames vary."""
 
     def __init__(self) -> None:

@@ -19,8 +19,8 @@ from nodes.draws import typical
 from nodes.world import World
 from playground.runs.narration.story.monitor import Monitor
 from playground.status.values import Line, Status
+from tui.live.health_cache import HealthCache
 from tui.live.pace import CALM, speed_words
-from tui.live.readings import Readings
 
 CROSSING = 0.6
 """Real seconds in which a message of an episode crosses a link."""
@@ -51,7 +51,7 @@ Some exchanges have thousands of messages, and some never come to an end.
 DOUBLING = 0.3
 """From then on, the speed doubles in this many real seconds."""
 
-IMPATIENCE = 1.2
+SPEED_DOUBLING_TIME = 1.2
 """While something is awaited whose time is unknown, the speed doubles in each such span of real seconds."""
 
 GIVING_UP = 8.0
@@ -76,7 +76,7 @@ class Tempo(NamedTuple):
         return speed_words(reached) if self.speed and self.words == speed_words(self.speed) else self.words
 
 
-class Attention:
+class ServicePace:
     """The speed that suits one service, from how long the viewer has already watched it do the same thing."""
 
     def __init__(self, title: str, slow: float, calm: float) -> None:
@@ -141,13 +141,13 @@ class Attention:
             self._waited += seconds
 
     def _waiting_speed(self, due: int, now: int) -> float:
-        impatient = min(FASTEST, self._calm * _doubled(self._waited / IMPATIENCE))
+        accelerated = min(FASTEST, self._calm * _doubled(self._waited / SPEED_DOUBLING_TIME))
         if due <= now:
-            return impatient
+            return accelerated
         if self._timer[0] != due:
             left = max(WAIT - self._waited, WAIT / 4)  # Timers that run out without news share one wait.
             self._timer = due, min(FASTEST, max(DRAINING, (due - now) / 1e6 / left))
-        return self._timer[1] if self._waited < WAIT else max(self._timer[1], impatient)
+        return self._timer[1] if self._waited < WAIT else max(self._timer[1], accelerated)
 
 
 class Pacer:
@@ -156,14 +156,14 @@ class Pacer:
     def __init__(self, monitor: Monitor, world: World) -> None:
         self._monitor = monitor
         self._world = world
-        self.readings = Readings(monitor, world)
+        self.readings = HealthCache(monitor, world)
         self._latency = max(1, typical(world.network.usual))
         self._slow = min(1.0, max(0.001, self._latency / 1e6 / CROSSING))
         self._calm = max(CALM, self._slow)
         self.stride = self._latency
         """During an episode it is so short that no message crosses a link unseen (us)."""
         self.tempo = Tempo(self._calm, speed_words(self._calm))
-        self._attention = {name: Attention(monitor.title(name), self._slow, self._calm) for name in monitor.services}
+        self._attention = {name: ServicePace(monitor.title(name), self._slow, self._calm) for name in monitor.services}
         self._read = monitor.told
         self._told: dict[tuple[str, str], int] = {}
         """When each service last told each line without its numbers, since something was last done to the cluster."""
@@ -253,7 +253,7 @@ class Pacer:
         for attention in self._attention.values():
             attention.refresh()
 
-    def _take_outcome(self, attention: Attention, watched: Sequence[str]) -> None:
+    def _take_outcome(self, attention: ServicePace, watched: Sequence[str]) -> None:
         """Late, time stands only on the end of a slow motion, and on the last outcome."""
         self._owes_hold = self._is_late(watched) and not attention.exchange
         if not self._owes_hold:
@@ -288,8 +288,8 @@ class Pacer:
         return has_begun
 
     def _idle(self, awaits_step: bool) -> Tempo:
-        if awaits_step and self._idled > IMPATIENCE / 2:
-            speed = min(FASTEST, self._calm * _doubled(self._idled / IMPATIENCE))
+        if awaits_step and self._idled > SPEED_DOUBLING_TIME / 2:
+            speed = min(FASTEST, self._calm * _doubled(self._idled / SPEED_DOUBLING_TIME))
             return Tempo(speed, "fast-forward to the next step")
         return Tempo(self._calm, speed_words(self._calm))
 

@@ -198,7 +198,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
         other = _restored(keyframe, branch, near if NEAR < near - keyframe.at < DIRECT else keyframe.at, run.pace)
     other.branches = branches
     other.story = Remembered(other.session, branch)
-    other.patience = run.patience
+    other.max_blocking_time = run.max_blocking_time
     other.watched = run.watched
     other.actor = run.actor
     other.awaited = run.awaited if branch is left and at >= run.now else {}

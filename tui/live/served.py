@@ -14,7 +14,7 @@ from playground.extras.serving.ports import Binding, Limits, Ports
 from playground.extras.serving.server import Server, warm_up
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
@@ -42,7 +42,7 @@ class PlainPump(Pump):
 class ServedRun(LiveRun):
     """Call `serve` every few milliseconds, and close `ports` in the end. Raises BadInput if a port is taken."""
 
-    patience = LONGEST_STALL
+    max_blocking_time = LONGEST_STALL
 
     def __init__(self, scenario: Scenario, binding: Binding) -> None:
         log = ScreenLog.of(scenario.spec)

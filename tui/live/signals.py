@@ -16,7 +16,7 @@ from playground.io.signals import handled
 NUMBERS = tuple(getattr(signal, name) for name in ("SIGINT", "SIGTERM", "SIGHUP", "SIGALRM") if hasattr(signal, name))
 """Windows has only the first two. The alarm is set by this module."""
 
-PATIENCE = 2
+EXIT_TIMEOUT = 2
 """Seconds that the screen has to leave."""
 
 
@@ -61,7 +61,7 @@ class Ending:
         self.number = self.number or number
         if self.leave is None:
             raise SystemExit(self.code)
-        _alarm(PATIENCE)
+        _alarm(EXIT_TIMEOUT)
         if not again:
             self.leave()
             return

@@ -19,7 +19,7 @@ from playground.session.variation import USE, as_options, asked_by, in_words, ke
 from tui.live.last_fault import last_fault
 from tui.live.live import LiveRun
 from tui.live.load_questions import load_questions
-from tui.systems.questions import LastFault, Question, SeenEpisode, Situation
+from tui.systems.what_if import LastFault, Question, SeenEpisode, Situation
 
 WHAT_IF = "what if"
 """How a heading with changes begins, and all that a narrow header keeps of it."""

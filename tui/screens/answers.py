@@ -22,7 +22,7 @@ from playground.debug.travel.sharing import recorded
 from playground.debug.violations import VIOLATION, checked, violation
 from playground.io.escaping import brief
 from playground.runs.playing.run import check_names
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.recording import Recording
 from tui.control.controls import Controls
 from tui.screens.causes import Causes
@@ -95,7 +95,7 @@ class Answers:
         answer = self._traced(since, until, check.service, lambda graph: of_violation(graph.complete(), check))
         return partial(Causes, graph=answer.graph, answer=answer, proof=proof), answer.heading
 
-    def event(self, line: Happening) -> Answer:
+    def event(self, line: LogLine) -> Answer:
         """Why a line of the event log happened."""
         # TCP sends a lost packet again, so the fate of its message is decided later.
         is_open = line.sort is Sort.LOST and self._run.spec.has_tcp

@@ -39,7 +39,7 @@ STRIDE = 50_000
 """How far an arrow key moves both runs at first (us)."""
 
 
-class Glimpse(NamedTuple):
+class HistoryFrame(NamedTuple):
     """One of the histories at one instant, with its latest event."""
 
     picture: Picture
@@ -85,7 +85,7 @@ class Side(NamedTuple):
         start = self.keyframes.before(max(0, at + self.delay), recording.interventions)
         return Replay(recording.spec, recording.seed, start=start)
 
-    def glimpse(self, at: int, service: str, run: Replay | None = None) -> Glimpse:
+    def glimpse(self, at: int, service: str, run: Replay | None = None) -> HistoryFrame:
         """Play to this instant (us), in the `run` from `before` if the caller has it."""
         recording = self.recording
         run = run or self.before(at)
@@ -95,10 +95,10 @@ class Side(NamedTuple):
         last = next((line for line in reversed(run.log.lines) if line.service in ("", service)), None)
         # It is one of two tiles, so on a small screen it is as calm as those of the dashboard.
         picture = Board().take(run, Viewpoint((service, service), service=service))
-        return Glimpse(picture, f"{last.at / 1e6:.3f} {sentence(last)}" if last else "")
+        return HistoryFrame(picture, f"{last.at / 1e6:.3f} {sentence(last)}" if last else "")
 
 
-def glimpses(sides: Sequence[Side], at: int, service: str) -> list[Glimpse]:
+def glimpses(sides: Sequence[Side], at: int, service: str) -> list[HistoryFrame]:
     """Both histories at this instant (us)."""
     runs = [side.before(at) for side in sides]
     began = sum(run.now for run in runs)
@@ -171,13 +171,13 @@ def _figures(side: Side, services: Sequence[str]) -> RunFigures:
 class BothRuns(Sheet):
     """Keys move two histories through time. Subclasses draw their `glimpses`."""
 
-    def __init__(self, controls: Controls, sides: Sequence[Side], first: list[Glimpse]) -> None:
+    def __init__(self, controls: Controls, sides: Sequence[Side], first: list[HistoryFrame]) -> None:
         super().__init__(controls)
         self.sides = sides
         self.stride = STRIDE
         self._show(first)
 
-    def _show(self, glimpses: list[Glimpse]) -> None:
+    def _show(self, glimpses: list[HistoryFrame]) -> None:
         self.glimpses = glimpses
         self.at = glimpses[0].picture.run.now
         self.service = glimpses[0].picture.view.service
@@ -239,7 +239,7 @@ class BothRuns(Sheet):
         """Where the runs diverge. This plays them up to there."""
         return _parting(self.sides)
 
-    def _at_parting(self) -> list[Glimpse]:
+    def _at_parting(self) -> list[HistoryFrame]:
         parting = self.parting()
         return glimpses(self.sides, parting.at, self.service) if parting else self.glimpses
 

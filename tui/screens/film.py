@@ -10,7 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.driver import Driver
 from textual.geometry import Size
 
-from playground.search.told import Told
+from playground.search.failure_description import FailureDescription
 from playground.session.recording import Recording
 from tui.config import Config, load
 from tui.drawing.canvas import Canvas
@@ -87,6 +87,6 @@ class FilmApp(App[bool]):
         return canvas
 
 
-def show_film(told: Told, recording: Recording) -> bool:
+def show_film(told: FailureDescription, recording: Recording) -> bool:
     """Show it until the user leaves. Returns whether they have asked for the dashboard. Raises BadInput."""
     return bool(FilmApp(Film(told, recording), load(os.environ)).run())

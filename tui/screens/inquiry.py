@@ -14,7 +14,7 @@ from playground.debug.travel.journal import past_of
 from playground.io.errors import BadInput, NothingFails
 from playground.session.events.sentences import in_all
 from playground.session.timelines import title_of
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from tui.control.background import Background
 from tui.control.controls import Controls
 from tui.dashboard.picture import Cell
@@ -36,7 +36,7 @@ def _with_heading(heading: str, answer: Answer) -> Answer:
 def _ends_with_typed_request(run: LiveRun, cell: Cell) -> bool:
     """Whether the user has sent a request since the cell's action. It has no row, but is the latest news."""
     return any(
-        intervention.is_request and intervention.at >= cell.time.start + PATIENCE
+        intervention.is_request and intervention.at >= cell.time.start + SLOW_THRESHOLD
         for intervention in run.session.interventions[-1:]
     )
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from playground.teaching.lessons.lesson import ENGLISH
 from playground.teaching.lessons.onward import GO_DEEPER, HUNT, Offer
 from playground.teaching.lessons.sheet import Passage, Tone, in_english
-from tui.live.lesson import Taught
+from tui.live.lesson import LessonScript
 from tui.views.lesson import LessonView
 
 DETOUR_ACTIONS = {GO_DEEPER: "deeper", HUNT: "hunt"}
@@ -17,7 +17,7 @@ DETOUR_ACTIONS = {GO_DEEPER: "deeper", HUNT: "hunt"}
 class Ending:
     """The offers at the end of a lesson. `key_names` has the key of each action, as it is shown."""
 
-    def __init__(self, taught: Taught, view: LessonView, key_names: Mapping[str, str]) -> None:
+    def __init__(self, taught: LessonScript, view: LessonView, key_names: Mapping[str, str]) -> None:
         self._sitting = taught.sitting
         self._player = taught.player
         self._view = view

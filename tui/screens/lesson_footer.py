@@ -12,7 +12,7 @@ from playground.teaching.lessons import Stage
 from playground.teaching.lessons.showing import first_command
 from tui.control.controls import Controls
 from tui.input.keys import BY_ACTION, SHORT_LABELS
-from tui.live.lesson import Taught
+from tui.live.lesson import LessonScript
 from tui.screens.lesson_ending import Ending
 from tui.views.lesson import LessonView
 from tui.widgets.keybar import Button
@@ -27,7 +27,7 @@ class LessonFooter:
     """Makes the buttons of a lesson. `key_names` has the key of each action, as it is shown."""
 
     def __init__(
-        self, controls: Controls, taught: Taught, view: LessonView, ending: Ending, key_names: Mapping[str, str]
+        self, controls: Controls, taught: LessonScript, view: LessonView, ending: Ending, key_names: Mapping[str, str]
     ) -> None:
         self._screen = controls.screen
         self._sitting = taught.sitting

@@ -21,13 +21,13 @@ from playground.session.language.table import STEPS
 from playground.teaching.lessons import Stage
 from playground.teaching.lessons.lesson import Cover
 from playground.teaching.lessons.player import is_step
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.sheet import Passage
 from playground.teaching.lessons.showing import PRESSABLE
 from tui.control.controls import Controls
 from tui.input.completion import TIME_TRAVEL
 from tui.input.keys import LESSON_KEYS
-from tui.live.lesson import LessonRun, Taught
+from tui.live.lesson import LessonRun, LessonScript
 from tui.screens.lesson_ending import Ending
 from tui.screens.lesson_footer import LessonFooter
 from tui.screens.lesson_yes_no import Confirmation, YesNoKeys, lacks_bet
@@ -50,7 +50,11 @@ class LessonControl:
     """Real seconds after the end of a run in which the key that goes on was still meant to hurry it."""
 
     def __init__(
-        self, controls: Controls, board: DashboardView, taught: Taught, replace_screen: Callable[[LessonRun, str], None]
+        self,
+        controls: Controls,
+        board: DashboardView,
+        taught: LessonScript,
+        replace_screen: Callable[[LessonRun, str], None],
     ) -> None:
         self._controls = controls
         self._screen = controls.screen
@@ -372,11 +376,11 @@ class LessonControl:
             self._replace_screen(run, greeting)
 
     def _take(self, cover: Cover) -> None:
-        self._begin(Sitting(self.sitting.course, cover.name, self.sitting.progress))
+        self._begin(LessonSession(self.sitting.course, cover.name, self.sitting.progress))
 
-    def _begin(self, sitting: Sitting, greeting: str = "") -> None:
+    def _begin(self, sitting: LessonSession, greeting: str = "") -> None:
         self.run.close()
-        taught = Taught(sitting)
+        taught = LessonScript(sitting)
         if sitting.name == self.sitting.name:  # Its author has changed the file.
             taught.first_slide = max(0, self.view.index - len(self.player.decided))
         self._go_over(LessonRun(taught, self.run.own_pace), greeting or sitting.greeting(taught.player))

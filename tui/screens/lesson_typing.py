@@ -23,7 +23,7 @@ AT_ONCE = ("grow", "branches", "leave")
 class CommandTyping:
     """Sees each key before the bindings do. A letter that can begin a command waits a moment for the next one."""
 
-    patience = 0.5
+    max_blocking_time = 0.5
     """Real seconds for which it waits."""
 
     def __init__(self, screen: MainScreen, lesson: LessonControl) -> None:
@@ -62,8 +62,8 @@ class CommandTyping:
         if action in (*AT_ONCE, lesson.wanted_action):
             return False
         self._letter = letter
-        if self.patience:
-            self._timer = screen.app.set_timer(self.patience, lambda: self._press(letter))
+        if self.max_blocking_time:
+            self._timer = screen.app.set_timer(self.max_blocking_time, lambda: self._press(letter))
         return self._timer is not None
 
     def _begins_command(self, letters: str) -> bool:

@@ -26,9 +26,9 @@ from tui.screens.tools import Tools
 if TYPE_CHECKING:
     from tui.live.answering import Answer
     from tui.live.what_if import WhatIf
-    from tui.screens.comparison import Glimpse
+    from tui.screens.comparison import HistoryFrame
     from tui.screens.inquiry import Inquiry
-    from tui.systems.questions import Question
+    from tui.systems.what_if import Question
 
 MOST_EARLIER = 5
 """Runs that stay in memory after another has taken their place. Each has its keyframes."""
@@ -150,7 +150,7 @@ class Restarting:
     def _watch(self, answer: Answer) -> None:
         from tui.screens.watching import Watching, first_glimpses
 
-        def show(first: list[Glimpse]) -> str:
+        def show(first: list[HistoryFrame]) -> str:
             self._controls.screen.app.push_screen(Watching(self._controls, answer, first))
             return ""
 

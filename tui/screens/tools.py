@@ -32,7 +32,7 @@ from tui.live.runs import keep_branches
 from tui.screens.saving import Saving, saved
 
 if TYPE_CHECKING:
-    from playground.teaching.lessons.progress import Sitting
+    from playground.teaching.lessons.progress import LessonSession
     from tui.screens.shelves import Item
 
 
@@ -55,7 +55,7 @@ class Loaded(Message):
 class LessonChosen(Message):
     """Asks the app to open a lesson in place of the cluster."""
 
-    def __init__(self, sitting: Sitting) -> None:
+    def __init__(self, sitting: LessonSession) -> None:
         super().__init__()
         self.sitting = sitting
 
@@ -174,13 +174,13 @@ class Tools:
 
     def _open(self, item: Item) -> None:
         from playground.teaching.lessons.library import Course
-        from playground.teaching.lessons.progress import ProgressStore, Sitting
+        from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
         if item.topics:
             self._practise(item.topics)
         elif item.number:
             course = Course(item.folder) if item.folder else Course(language=self.language)
-            self._screen.app.post_message(LessonChosen(Sitting(course, item.name, ProgressStore())))
+            self._screen.app.post_message(LessonChosen(LessonSession(course, item.name, ProgressStore())))
         else:
             self._replace_run(load(item.scenario), plays=True)
 

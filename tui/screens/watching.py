@@ -11,7 +11,7 @@ from tui.dashboard.what_if import draw_sentence, run_names
 from tui.drawing.canvas import Canvas
 from tui.filming.replay import Replay
 from tui.live.answering import SOON, Answer
-from tui.screens.comparison import BothRuns, Glimpse, Side, glimpses
+from tui.screens.comparison import BothRuns, HistoryFrame, Side, glimpses
 
 ROOMY = 28
 """From so many rows on, the sentence has an empty row above and below it."""
@@ -28,7 +28,7 @@ def sides_of(answer: Answer, seed: int | str) -> tuple[Side, Side]:
     return one, other
 
 
-def first_glimpses(answer: Answer, seed: int | str) -> list[Glimpse]:
+def first_glimpses(answer: Answer, seed: int | str) -> list[HistoryFrame]:
     """The service that the answer is about, at the moment that shows the difference best."""
     repetition = answer.repetition
     run = Replay(repetition.session.spec, seed)
@@ -48,7 +48,7 @@ def first_glimpses(answer: Answer, seed: int | str) -> list[Glimpse]:
 class Watching(BothRuns):
     """It opens with the `first_glimpses`."""
 
-    def __init__(self, controls: Controls, answer: Answer, first: list[Glimpse]) -> None:
+    def __init__(self, controls: Controls, answer: Answer, first: list[HistoryFrame]) -> None:
         super().__init__(controls, sides_of(answer, controls.run.session.seed), first)
         self._answer = answer
 

@@ -25,7 +25,7 @@ from tui.drawing.glyphs import Kind
 from tui.frame.moment import View
 from tui.frame.scene import Scene
 from tui.systems import usual
-from tui.systems.questions import Question, Situation
+from tui.systems.what_if import Question, Situation
 
 Facts = tuple[tuple[str, str], ...]
 """Pairs of name and value, in order of importance."""

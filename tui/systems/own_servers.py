@@ -164,8 +164,8 @@ def _logs(cluster: ShownCluster) -> Logs:
         def entry(index: int) -> Entry | None:
             if (found := own.at(index)) is None:
                 return None
-            witnesses = (tail for tail in tails.values() if index <= (tail.commit or 0))
-            is_final = any(tail.at(index) in (found, None) for tail in witnesses) if has_commits else None
+            committed_tails = (tail for tail in tails.values() if index <= (tail.commit or 0))
+            is_final = any(tail.at(index) in (found, None) for tail in committed_tails) if has_commits else None
             return Entry(found.term, is_final, found.words)
 
         return Log(entry, own.length, own.base, own.commit or 0, lambda index: True)

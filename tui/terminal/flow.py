@@ -13,7 +13,7 @@ QUESTION_EVERY = 2_000
 """Bytes."""
 BACKLOG = 0.4
 """The unacknowledged bytes may be as many as the terminal has taken in this many seconds."""
-PATIENCE = 10.0
+RESPONSE_TIMEOUT = 10.0
 """Seconds after which an answer counts as lost."""
 
 BLOCKED = 0.08
@@ -85,7 +85,7 @@ class Flow:
         if self._written < self._sent:
             return False
         questions = self._questions.copy()
-        if questions and now - questions[0][0] > PATIENCE:
+        if questions and now - questions[0][0] > RESPONSE_TIMEOUT:
             self.is_answering = False
         if not self.is_answering:
             return now >= self._next_frame

@@ -12,7 +12,7 @@ from textual.actions import SkipAction
 from textual.geometry import Region, Size
 from textual.widget import Widget
 
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from tui.control.controls import Controls
 from tui.control.view import About
 from tui.dashboard import layout
@@ -115,12 +115,12 @@ class DashboardView:
         name = layout.tile_id(view.tiles.index(view.service)) if view.focus in (TILES, TIME) else view.focus
         return str(getattr(self.widgets[name], "plain", ""))
 
-    def picked_event(self) -> Happening | None:
+    def picked_event(self) -> LogLine | None:
         """The event that `why` explains, if one is selected."""
         line = self.viewpoint.line
         if line is None:
             return self.events.picked if self.viewpoint.focus == EVENTS else None
-        return Happening(0, line.at, Sort.NOTE, "".join(line.nodes[:1]), line.text, service=line.service)
+        return LogLine(0, line.at, Sort.NOTE, "".join(line.nodes[:1]), line.text, service=line.service)
 
     # ------------------------------------------------------------ showing
 

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.session.events.happening import Happening
+from playground.session.events.log_line import LogLine
 from playground.status.details import Detail
-from tui.capture.happenings import Happenings
+from tui.capture.log_excerpt import LogExcerpt
 from tui.control.controls import Controls
 from tui.dashboard.events import rows_of, visible, whole
 from tui.dashboard.picture import EventPlace
@@ -33,7 +33,7 @@ class EventBrowser:
         self._place = place
         self._part = part
         self._has_tags = len(controls.run.log.services) > 1
-        self._latest = Happenings()
+        self._latest = LogExcerpt()
 
     @cached_property
     def _line(self) -> FilterLine:
@@ -55,7 +55,7 @@ class EventBrowser:
         words = selection.filter
         for service in run.log.services if words else ():
             words = ShortNames(run, service).undone(words)
-        found = run.log.happenings(words, selection.service if is_one else "", selection.routine)
+        found = run.log.log_excerpt(words, selection.service if is_one else "", selection.routine)
         new = self._latest = replace(found, filter=selection.filter)
         if (old.filter, old.service, old.routine) != (new.filter, new.service, new.routine) or new.total < old.total:
             self.follow()
@@ -63,7 +63,7 @@ class EventBrowser:
             self._place.shown = _without(new, run, hidden) if hidden else new
 
     @property
-    def picked(self) -> Happening | None:
+    def picked(self) -> LogLine | None:
         return next((line for line in self._place.shown.lines if line.number == self._place.picked), None)
 
     def text(self) -> str:
@@ -122,7 +122,7 @@ class EventBrowser:
         return max(0, last)
 
 
-def _without(found: Happenings, run: LiveRun, hidden: Collection[Detail]) -> Happenings:
+def _without(found: LogExcerpt, run: LiveRun, hidden: Collection[Detail]) -> LogExcerpt:
     """The lines that are not about a detail which a lesson hides."""
     rules = {
         rule for display in run.log.displays.values() for rule, detail in display.details.items() if detail in hidden

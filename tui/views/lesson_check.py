@@ -11,7 +11,7 @@ from playground.io.escaping import brief
 from playground.teaching.lessons import Stage
 from playground.teaching.lessons.check import Flaw
 from playground.teaching.lessons.mentions import mentions_in
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.sheet import moment_of
 from playground.teaching.lessons.slides import Slide, slides_of
 from tui.dashboard.board import Board, paint_part
@@ -19,7 +19,7 @@ from tui.dashboard.layout import most_tiles
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.spotlight import places_of
 from tui.drawing.style import Look
-from tui.live.lesson import LessonRun, Taught
+from tui.live.lesson import LessonRun, LessonScript
 from tui.live.pace import Pace
 from tui.views.lesson_layout import TUTOR, band_rows, for_slide, rows_of
 from tui.views.lesson_stage import choose_pane, hide_details, staging_of
@@ -32,9 +32,9 @@ MOST_SLIDES = 50
 """How many slides of one page are drawn. A paragraph that was pasted by mistake can make thousands."""
 
 
-def advice_on_pictures(sitting: Sitting) -> list[Flaw]:
+def advice_on_pictures(sitting: LessonSession) -> list[Flaw]:
     """Play the lesson once, and note each caption that does not fit, or that names something which is not drawn."""
-    taught = Taught(sitting)
+    taught = LessonScript(sitting)
     band = band_rows(taught.player.lesson, WIDTH, HEIGHT)
     advice: list[Flaw] = []
     while taught.player.stage is not Stage.OVER:

@@ -39,7 +39,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.transaction import ProducerState
 from algorithms.machine import Failed, Ok, Record, Unknown
 
-PATIENCE = 600_000
+CONTROLLER_TIMEOUT = 600_000
 """How long a controller may take before the next attempt (us)."""
 SUCCESS = (Error.NONE, Error.ELECTION_NOT_NEEDED)
 """Results that leave the cluster as it was requested to be. Kafka's own tool treats them as success, too."""
@@ -89,11 +89,11 @@ class Administration:
             return
         if isinstance(operation.command, ShutDown):
             target = operation.command.broker
-            patience = session.settings.default_api_timeout
+            timeout = session.settings.default_api_timeout
         else:
             target = self._hint or session.controller or session.any_broker()
-            patience = PATIENCE
-        session.ask(target, request_for(operation.command), "administration", str(request_id), patience)
+            timeout = CONTROLLER_TIMEOUT
+        session.ask(target, request_for(operation.command), "administration", str(request_id), timeout)
 
     def _follows_another(self, operation: Operation) -> bool:
         """Whether an earlier reassignment of the same partition still waits. Its retry would undo this one."""
@@ -112,7 +112,7 @@ class Administration:
         else:
             request = abortion(command, operation.hanging)
         if leader:
-            self._session.ask(leader, request, "administration", str(operation.request_id), PATIENCE)
+            self._session.ask(leader, request, "administration", str(operation.request_id), CONTROLLER_TIMEOUT)
         else:
             self._session.refresh_soon()
             self._later(operation, Error.LEADER_NOT_AVAILABLE)

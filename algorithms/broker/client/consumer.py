@@ -280,8 +280,8 @@ class Consumer:
             return True
         missing = [topic for topic in self._topics if not self._session.partitions(topic)]
         gone = [topic for topic in missing if topic in self._session.unknown_topics]
-        patience = 2 * self._session.settings.request_timeout
-        if self._waiting is not None and gone and self._session.now - self._waits_since >= patience:
+        timeout = 2 * self._session.settings.request_timeout
+        if self._waiting is not None and gone and self._session.now - self._waits_since >= timeout:
             self._stop(f"there is no topic {gone[0]}", Error.UNKNOWN_TOPIC_OR_PARTITION)
             return False
         if gone:

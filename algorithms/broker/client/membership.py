@@ -59,11 +59,11 @@ class Membership:
         """Whether partitions are kept during a rebalance."""
         return self.strategy == "cooperative_sticky"
 
-    def ask(self, request: Request, purpose: str, patience: int = 0) -> bool:
+    def ask(self, request: Request, purpose: str, timeout: int = 0) -> bool:
         """Send the request to the coordinator. False: the coordinator is still being looked up."""
         coordinator = self._session.coordinator("GROUP", self.group)
         if coordinator:
-            self._session.ask(coordinator, request, "consumer", purpose, patience)
+            self._session.ask(coordinator, request, "consumer", purpose, timeout)
         return bool(coordinator)
 
     # ------------------------------------------------------------ joining

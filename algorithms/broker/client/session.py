@@ -10,7 +10,7 @@ import msgspec
 
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.errors import Error
-from algorithms.broker.fetch_window import patience
+from algorithms.broker.fetch_window import next_fetch_timeout
 from algorithms.broker.messages import (
     FetchRequest,
     FindCoordinatorRequest,
@@ -70,7 +70,7 @@ class Session(Explaining):
         self._pending: dict[int, Pending] = {}
         self._late: dict[int, Pending] = {}
         """Requests that carry records and have timed out. A late answer still counts."""
-        self._patience: dict[str, int] = {}
+        self._fetch_timeouts: dict[str, int] = {}
         """How long each broker may take to answer a request that carries records (us)."""
         self._coordinators: dict[tuple[str, str], str] = {}
         self._seek_from = 0
@@ -80,21 +80,24 @@ class Session(Explaining):
 
     # ------------------------------------------------------------ asking
 
-    def ask(self, target: str, request: Request, owner: str, purpose: str = "", patience: int = 0) -> int:
-        """Send `request` and return its correlation id. Its timer `request N` runs out after `patience` (us; 0:
+    def ask(self, target: str, request: Request, owner: str, purpose: str = "", timeout: int = 0) -> int:
+        """Send `request` and return its correlation id. Its timer `request N` expires after `timeout` (us; 0:
         `request_timeout`, or longer for records on a slow link)."""
         self._correlation += 1
         number = self._correlation
         request = msgspec.structs.replace(request, client_id=self.client_id, correlation_id=number)
         self._pending[number] = Pending(target, request, owner, purpose, self.now)
         if isinstance(request, CARRIERS):
-            patience = patience or self._patience.get(target, 0)
-        patience = patience or self.settings.request_timeout
-        self._transmit(target, request, patience)
+            timeout = timeout or self._fetch_timeouts.get(target, 0)
+        timeout = timeout or self.settings.request_timeout
+        self._transmit(target, request, timeout)
         return number
 
-    def _transmit(self, target: str, request: Request, patience: int) -> None:
-        self.effects += [Send(target, request), SetTimer(f"request {request.correlation_id}", patience, patience)]
+    def _transmit(self, target: str, request: Request, timeout: int) -> None:
+        self.effects += [
+            Send(target, request),
+            SetTimer(f"request {request.correlation_id}", timeout, timeout),
+        ]
 
     def _end(self, number: int) -> Pending | None:
         return self._pending.pop(number, None)
@@ -122,9 +125,9 @@ class Session(Explaining):
         is lost."""
         target = answered.target
         purpose = answered.purpose
-        before = self._patience.get(target, 0)
+        before = self._fetch_timeouts.get(target, 0)
         took = self.now - answered.asked_at
-        self._patience[target] = patience(self.settings.request_timeout, before, took)
+        self._fetch_timeouts[target] = next_fetch_timeout(self.settings.request_timeout, before, took)
         if self._late:
             late = self._late.items()
             self._late = {

@@ -60,11 +60,11 @@ class ConnectedSession(MetadataSession):
 
     # ------------------------------------------------------------ requests
 
-    def _transmit(self, target: str, request: Request, patience: int) -> None:
+    def _transmit(self, target: str, request: Request, timeout: int) -> None:
         number = request.correlation_id
-        self._waits[number] = self.now + patience, RETRANSMISSION
+        self._waits[number] = self.now + timeout, RETRANSMISSION
         held = request.max_wait if type(request) is FetchRequest else 0
-        self.timer(f"request {number}", min(patience, held + RETRANSMISSION))
+        self.timer(f"request {number}", min(timeout, held + RETRANSMISSION))
         if type(request) is ApiVersionsRequest or self.is_ready(target):
             self.effects.append(Send(target, request))
         else:

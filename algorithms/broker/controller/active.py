@@ -236,11 +236,11 @@ def _silent(state: State) -> list[str]:
     """Brokers that are not fenced and have sent no heartbeat for a session timeout."""
     known = state.image.brokers
     contact = state.active.contact
-    patience = state.settings.broker_session_timeout
+    timeout = state.settings.broker_session_timeout
     silent = [
         name
         for name, broker in known.items()
-        if not broker.is_fenced and state.now - contact.get(name, state.now) > patience
+        if not broker.is_fenced and state.now - contact.get(name, state.now) > timeout
     ]
     return [] if silent and is_catching_up(state) else silent
 

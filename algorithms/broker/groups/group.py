@@ -27,7 +27,7 @@ NEVER = 1 << 62
 """A local time after all others."""
 
 
-class Asker(NamedTuple):
+class Requester(NamedTuple):
     """The sender of a request that is answered later."""
 
     source: str
@@ -70,8 +70,8 @@ class Member:
         self.assignment: tuple[TopicPartition, ...] = ()
         self.assignment_data: bytes | None = None
         """The assignment as an external leader has encoded it."""
-        self.joining: Asker | None = None
-        self.syncing: Asker | None = None
+        self.joining: Requester | None = None
+        self.syncing: Requester | None = None
         self.deadline = NEVER
         self.is_recorded = True
         """Whether the log has this member id; not at once for a static member that came back under a new one."""

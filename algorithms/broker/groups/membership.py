@@ -20,9 +20,9 @@ from algorithms.broker.groups.group import (
     NEVER,
     PREPARING,
     STABLE,
-    Asker,
     Group,
     Member,
+    Requester,
     elected,
     stored,
 )
@@ -72,7 +72,7 @@ def why_not_a_member(state: State, group: Group, member_id: str, instance_id: st
 
 def join(state: State, group: Group, source: str, request: JoinGroupRequest) -> None:
     """Admit the member and rebalance, unless its join changes nothing."""
-    asker = Asker(source, request.client_id, request.correlation_id)
+    asker = Requester(source, request.client_id, request.correlation_id)
     error = why_not_admitted(state, group, request)
     if error is not Error.NONE:
         state.send(source, JoinGroupResponse(asker.client_id, asker.correlation_id, error))
@@ -199,7 +199,7 @@ def _owes_a_rebalance(group: Group, member: Member) -> bool:
     return member.member_id != group.leader and any(partition not in assigned for partition in claimed)
 
 
-def _stay(state: State, group: Group, member: Member, asker: Asker) -> None:
+def _stay(state: State, group: Group, member: Member, asker: Requester) -> None:
     """Answer with the current generation. A new member id is written first: without it, the next coordinator would take
     the member for the one that was fenced."""
     if member.is_recorded or group.state != STABLE:
@@ -294,7 +294,7 @@ def _complete_join(state: State, group: Group) -> None:
             _answer_join(state, group, member, asker)
 
 
-def _answer_join(state: State, group: Group, member: Member, asker: Asker, skip: bool = False) -> None:
+def _answer_join(state: State, group: Group, member: Member, asker: Requester, skip: bool = False) -> None:
     """Send the generation. The leader also receives the members; with `skip` it must not assign anew (KIP-814)."""
     leads = member.member_id == group.leader
     keeps_assignment = skip and leads and group.state == STABLE
@@ -329,7 +329,7 @@ def sync(state: State, group: Group, source: str, request: SyncGroupRequest) -> 
     if group.state == STABLE:
         state.send(source, _assignment(group, member, header))
         return
-    member.syncing = Asker(source, *header)
+    member.syncing = Requester(source, *header)
     if member.member_id == group.leader and not group.is_writing:
         given = {assignment.member_id: assignment for assignment in request.assignments}
         for group_member in group.members.values():

@@ -16,7 +16,7 @@ import msgspec
 
 from algorithms.broker import rules
 from algorithms.broker.errors import Error
-from algorithms.broker.groups.group import COMPLETING, EMPTY, Asker, Group, OffsetStored, PendingOffset
+from algorithms.broker.groups.group import COMPLETING, EMPTY, Group, OffsetStored, PendingOffset, Requester
 from algorithms.broker.groups.membership import why_not_a_member
 from algorithms.broker.messages import (
     OffsetCommitRequest,
@@ -52,7 +52,7 @@ class OffsetsWritten(Record, frozen=True):
 
 def commit(state: State, replica: Replica, group: Group, source: str, request: OffsetCommitRequest) -> None:
     """Write a member's offsets, or refuse them."""
-    asker = Asker(source, request.client_id, request.correlation_id)
+    asker = Requester(source, request.client_id, request.correlation_id)
     error = _why_not(state, group, request)
     if error is Error.NONE and not state.enough_in_sync(replica):
         error = Error.COORDINATOR_NOT_AVAILABLE
@@ -107,7 +107,7 @@ def _missing(state: State, offsets: tuple[CommittedOffset, ...]) -> tuple[Partit
     return tuple(PartitionError(it.partition, Error.UNKNOWN_TOPIC_ID) for it in offsets if not _topic_exists(state, it))
 
 
-def _store(state: State, group: Group, asker: Asker, offsets: tuple[CommittedOffset, ...]) -> tuple[KeyValue, ...]:
+def _store(state: State, group: Group, asker: Requester, offsets: tuple[CommittedOffset, ...]) -> tuple[KeyValue, ...]:
     """Remember which request writes these offsets, and return their records for the log."""
     group.written_by.update({offset.partition: asker.header for offset in offsets})
     return tuple(
@@ -181,7 +181,7 @@ def commit_in_transaction(
     This is how a program that reads, processes and writes handles each record exactly once: its output and its new
     position are part of one transaction (KIP-98).
     """
-    asker = Asker(source, request.client_id, request.correlation_id)
+    asker = Requester(source, request.client_id, request.correlation_id)
     error = _why_not(state, group, request)
     if error is Error.NONE and replica.producers.epoch_of(request.producer_id) > request.producer_epoch:
         error = Error.INVALID_PRODUCER_EPOCH

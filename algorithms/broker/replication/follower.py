@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from algorithms.broker import rules
 from algorithms.broker.errors import Error
-from algorithms.broker.fetch_window import patience
+from algorithms.broker.fetch_window import next_fetch_timeout
 from algorithms.broker.messages import (
     FetchRequest,
     FetchResponse,
@@ -146,7 +146,7 @@ def fetched(state: State, source: str, response: FetchResponse) -> None:
     if fetcher.sent:
         fetcher.sent = {request_id: later for request_id, later in fetcher.sent.items() if request_id > number}
     fetcher.window.answered(state.now - sent.at, response.size)
-    fetcher.patience = patience(state.settings.replica_fetch_timeout, fetcher.patience, state.now - sent.at)
+    fetcher.timeout = next_fetch_timeout(state.settings.replica_fetch_timeout, fetcher.timeout, state.now - sent.at)
     if fetcher.outstanding == number:
         fetcher.outstanding = 0
     asked = {fetch.partition: fetch for fetch in sent.request.partitions}

@@ -23,7 +23,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.administration import PartitionAlteration
 from algorithms.broker.messages.data import FetchPartition
 from algorithms.broker.records import RecordBatch
-from algorithms.broker.replica import Completion, Delayed, GroupWritten, Leading, Replica
+from algorithms.broker.replica import Completion, Delayed, GroupWritten, LeaderState, Replica
 from algorithms.broker.state import State
 from algorithms.broker.storage import begin_at, write
 
@@ -82,7 +82,7 @@ def advance_high_watermark(state: State, replica: Replica) -> None:
         _complete_delayed(state, replica, leading)
 
 
-def _rejoining(state: State, leading: Leading) -> list[str]:
+def _rejoining(state: State, leading: LeaderState) -> list[str]:
     """The followers outside the ISR that have caught up lately, and may join it (shouldWaitForReplicaToJoinIsr).
 
     Kafka waits for them, so that the high watermark cannot run away from a follower. The price: a broker that is
@@ -102,7 +102,7 @@ def _rejoining(state: State, leading: Leading) -> list[str]:
     ]
 
 
-def _complete_delayed(state: State, replica: Replica, leading: Leading) -> None:
+def _complete_delayed(state: State, replica: Replica, leading: LeaderState) -> None:
     due = [operation for operation in leading.delayed if operation.offset <= replica.high_watermark]
     if not due:
         return
@@ -112,7 +112,7 @@ def _complete_delayed(state: State, replica: Replica, leading: Leading) -> None:
         state.complete(operation.then, error)
 
 
-def fail_delayed(state: State, leading: Leading) -> None:
+def fail_delayed(state: State, leading: LeaderState) -> None:
     """This broker stops leading. The records may still be committed: the next leader decides."""
     delayed = leading.delayed
     leading.delayed = []
@@ -133,7 +133,7 @@ def expire_delayed(state: State) -> None:
         state.timer("expire", max(1, min(waiting) - state.now))
 
 
-def _expire(state: State, leading: Leading) -> None:
+def _expire(state: State, leading: LeaderState) -> None:
     late = [operation for operation in leading.delayed if 0 <= operation.deadline <= state.now]
     if late:
         leading.delayed = [operation for operation in leading.delayed if not 0 <= operation.deadline <= state.now]
@@ -173,7 +173,7 @@ def follower_fetched(state: State, request: FetchRequest, asked: FetchPartition)
         advance_high_watermark(state, replica)
 
 
-def _may_join(state: State, replica: Replica, leading: Leading, name: str, caught_up: int) -> bool:
+def _may_join(state: State, replica: Replica, leading: LeaderState, name: str, caught_up: int) -> bool:
     """Whether a follower has every committed record, every record from before this leader epoch (KAFKA-7128), and no
     lag.
 
@@ -203,7 +203,7 @@ def shrink_in_sync_replicas(state: State) -> None:
     state.timer("isr", state.settings.replica_lag_time_max // 2)
 
 
-def _lags(state: State, replica: Replica, leading: Leading, name: str) -> bool:
+def _lags(state: State, replica: Replica, leading: LeaderState, name: str) -> bool:
     following = leading.followers.get(name)
     if following is None or following.log_end_offset == replica.log.end_offset:
         return False

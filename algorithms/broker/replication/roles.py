@@ -9,7 +9,7 @@ from __future__ import annotations
 from algorithms.broker import rules
 from algorithms.broker.groups import coordinator as groups
 from algorithms.broker.metadata import PartitionRecord
-from algorithms.broker.replica import Leading, Replica
+from algorithms.broker.replica import LeaderState, Replica
 from algorithms.broker.replication.fetch import release_parked
 from algorithms.broker.replication.follower import follow, unfollow
 from algorithms.broker.replication.leader import advance_high_watermark, fail_delayed
@@ -78,7 +78,7 @@ def _become_leader(state: State, replica: Replica, record: PartitionRecord) -> N
     unfollow(state, partition)
     replica.leader = state.name
     replica.leader_epoch = record.leader_epoch
-    replica.leading = Leading(log.end_offset)
+    replica.leading = LeaderState(log.end_offset)
     replica.leading.adopt(record, state.name, state.now)
     log.epochs.assign(record.leader_epoch, log.end_offset)
     checkpoint(state, replica)

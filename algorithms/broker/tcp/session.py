@@ -43,12 +43,12 @@ class TcpSession(MetadataSession):
     def is_ready(self, broker: str) -> bool:
         return self.connection(broker, DATA).ready(self.effects)
 
-    def _transmit(self, target: str, request: Request, patience: int) -> None:
+    def _transmit(self, target: str, request: Request, timeout: int) -> None:
         if not self._unsent and self.connection(target, channel_of(request, False).name).ready(self.effects):
             self.effects.append(Send(target, request))
         else:
             self._unsent[request.correlation_id] = None
-        self.timer(f"request {request.correlation_id}", patience)
+        self.timer(f"request {request.correlation_id}", timeout)
 
     def flush(self) -> None:
         """At the end of each turn: send the requests whose connection is ready, and connect for the others."""

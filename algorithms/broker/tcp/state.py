@@ -12,7 +12,7 @@ from algorithms.broker.errors import Error
 from algorithms.broker.machine import CONTROLLER_RETRY
 from algorithms.broker.messages import BrokerHeartbeatRequest, Response
 from algorithms.broker.replica import Fetcher
-from algorithms.broker.state import CONTROLLER_PATIENCE, State
+from algorithms.broker.state import CONTROLLER_TIMEOUT, State
 from algorithms.broker.tcp.channels import HEARTBEAT, QUORUM, REGISTRATION, REPLICATION, channel_of
 from algorithms.broker.tcp.connection import Connection
 from algorithms.broker.tcp.quorum import KRaft
@@ -73,7 +73,7 @@ class TcpState(State):
         number = response.correlation_id
         if response.client_id == self.client_id and number in self.awaited:
             _, channel = self.awaited.pop(number)
-            self.timer(f"controller {number}", CONTROLLER_PATIENCE)
+            self.timer(f"controller {number}", CONTROLLER_TIMEOUT)
             if response.error is Error.NOT_CONTROLLER:
                 self._controllers.pop(channel, None)
 

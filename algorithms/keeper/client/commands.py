@@ -11,7 +11,7 @@ from typing import cast, get_args
 from algorithms.keeper import rules
 from algorithms.keeper.client.replies import outcome_of
 from algorithms.keeper.client.session import CHANGES, close, connect, leave
-from algorithms.keeper.client.state import Asker, Client, Pending, Recipe, Sendable
+from algorithms.keeper.client.state import Client, Pending, Recipe, ReplyHandler, Sendable
 from algorithms.keeper.commands import (
     AddAuth,
     CloseSession,
@@ -49,7 +49,7 @@ RESOURCE_RETRY = 100_000
 """How long to wait for a resource before it is asked again, us."""
 
 
-class Operation(Asker):
+class Operation(ReplyHandler):
     """A command that is a single operation."""
 
     __slots__ = ("client", "request_id")

@@ -11,7 +11,7 @@ other servers whether they have a quorum.
 from __future__ import annotations
 
 from algorithms.keeper import rules
-from algorithms.keeper.client.state import Asker, Client, Pending
+from algorithms.keeper.client.state import Client, Pending, ReplyHandler
 from algorithms.keeper.commands import CloseSession, Create, Delete, Multi, SetAcl, SetData
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import (
@@ -78,7 +78,7 @@ def _accepted(client: Client, message: ConnectResponse) -> None:
     for auth in client.auths:
         # The server needs them before the watches, because it checks at once whether the client may read what it
         # missed.
-        client.requests.waiting.appendleft(Pending(auth, Asker(), for_connection=True))
+        client.requests.waiting.appendleft(Pending(auth, ReplyHandler(), for_connection=True))
         _send_next(client)
     watches = client.watches.to_set()
     client.is_setting_watches = bool(watches)

@@ -47,7 +47,7 @@ Sendable = Write | Read | AddWatch | RemoveWatches | AddAuth | CloseSession
 # ---------------------------------------------------------------- requests
 
 
-class Asker:
+class ReplyHandler:
     """Whatever waits for the replies to its operations. This one ignores them."""
 
     @property
@@ -78,7 +78,7 @@ class Pending:
 
     __slots__ = ("asker", "for_connection", "operation", "over", "xid")
 
-    def __init__(self, operation: Sendable, asker: Asker, for_connection: bool = False) -> None:
+    def __init__(self, operation: Sendable, asker: ReplyHandler, for_connection: bool = False) -> None:
         self.operation = operation
         self.asker = asker
         self.for_connection = for_connection
@@ -94,7 +94,7 @@ class Requests:
         self.waiting: deque[Pending] = deque()
         self.sent: deque[Pending] = deque()
 
-    def add(self, operation: Sendable, asker: Asker) -> Pending:
+    def add(self, operation: Sendable, asker: ReplyHandler) -> Pending:
         """Send `operation` after everything added before."""
         pending = Pending(operation, asker)
         self.waiting.append(pending)
@@ -132,7 +132,7 @@ class Requests:
 # ---------------------------------------------------------------- recipes
 
 
-class Recipe(Asker):
+class Recipe(ReplyHandler):
     """The base of all recipes. `request_id` is the command that it works on; 0 while it only holds something."""
 
     name = ""

@@ -7,7 +7,7 @@ for the outcome and deletes the znode.
 
 from __future__ import annotations
 
-from algorithms.keeper.client.state import Asker, Client, Recipe, Sendable, Tenancy
+from algorithms.keeper.client.state import Client, Recipe, ReplyHandler, Sendable, Tenancy
 from algorithms.keeper.commands import Check, Create, Delete, GetChildren, GetData, Mode, Multi, Sync
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import ChildrenAre, Created, DataIs, Reply, Stat
@@ -34,7 +34,7 @@ def is_of_former_session(client: Client, found: DataIs) -> bool:
 # ---------------------------------------------------------------- deleting
 
 
-class CleanUp(Asker):
+class CleanUp(ReplyHandler):
     """Removes what a recipe has left behind. Nobody else will while the session lives, so it must not be refused."""
 
     @property
@@ -152,7 +152,7 @@ class Sweep(CleanUp):
 # ---------------------------------------------------------------- creating
 
 
-class Directory(Asker):
+class Directory(ReplyHandler):
     """Creates a recipe's directory with its ancestors, and ends the recipe if that fails.
 
     An error for an ancestor proves nothing yet: a client that may not create a znode gets NOAUTH even if the znode is

@@ -12,14 +12,14 @@ from algorithms.keeper import rules
 from algorithms.keeper.zab.election import leave
 from algorithms.keeper.zab.history import deliver_up_to
 from algorithms.keeper.zab.messages import Ack, Commit, Durable, Inform, Ping, Propose, Transaction
-from algorithms.keeper.zab.state import Following, Leading, Learner, State
+from algorithms.keeper.zab.state import Following, LeaderState, Learner, State
 from algorithms.keeper.zxid import LAST_COUNTER, ZERO, Zxid
 from algorithms.machine import Record, Rule
 
 # ---------------------------------------------------------------- the leader
 
 
-def propose(state: State, leading: Leading, txn: Record) -> Zxid | None:
+def propose(state: State, leading: LeaderState, txn: Record) -> Zxid | None:
     """Append `txn` to our log and send it to the followers, in parallel with our own write.
 
     Returns None if the epoch has no zxid left: this server then steps down, and the next epoch begins.
@@ -38,7 +38,7 @@ def propose(state: State, leading: Leading, txn: Record) -> Zxid | None:
     return transaction.zxid
 
 
-def ack(state: State, leading: Leading, name: str, learner: Learner, message: Ack) -> None:
+def ack(state: State, leading: LeaderState, name: str, learner: Learner, message: Ack) -> None:
     """A follower has everything up to `message.zxid` on disk."""
     assert learner.acked is not None, f"{name} acknowledges {message.zxid} before NEWLEADER"
     if message.zxid > learner.acked:
@@ -47,7 +47,7 @@ def ack(state: State, leading: Leading, name: str, learner: Learner, message: Ac
         commit(state, leading)
 
 
-def commit(state: State, leading: Leading) -> None:
+def commit(state: State, leading: LeaderState) -> None:
     """Commit, in order, what a quorum has on disk.
 
     With the voters sorted by how far their disks have got, the one in the middle (the lower one, of an even number) and
@@ -64,7 +64,7 @@ def commit(state: State, leading: Leading) -> None:
         deliver_up_to(state, transaction.zxid)
 
 
-def _announce(leading: Leading, state: State, transaction: Transaction) -> None:
+def _announce(leading: LeaderState, state: State, transaction: Transaction) -> None:
     """COMMIT to the followers, which have the transaction; INFORM to the observers, which do not."""
     commit = Commit(transaction.zxid)
     for name, learner in leading.learners.items():
@@ -91,7 +91,7 @@ def inform(state: State, transaction: Transaction) -> None:
 # ---------------------------------------------------------------- who is still there
 
 
-def ping(state: State, leading: Leading) -> None:
+def ping(state: State, leading: LeaderState) -> None:
     """Each half tick: ping the learners, drop the silent ones, and step down without a quorum.
 
     A leader that is cut off could not commit anything. But it would keep its clients, who would read an old tree.
@@ -110,7 +110,7 @@ def ping(state: State, leading: Leading) -> None:
             state.channels.probe(name, learner.connection, message)
 
 
-def _drop_silent(state: State, leading: Leading) -> None:
+def _drop_silent(state: State, leading: LeaderState) -> None:
     """A learner that is silent for too long must connect again."""
     settings = state.settings
     for name, learner in tuple(leading.learners.items()):
@@ -128,32 +128,32 @@ def ticks_allowed(state: State, learner: Learner) -> int:
     return state.settings.init_limit if learner.acked is None else state.settings.sync_limit
 
 
-def drop(state: State, leading: Leading, name: str, why: Rule) -> None:
+def drop(state: State, leading: LeaderState, name: str, why: Rule) -> None:
     """Disconnect a learner that has used up its time."""
     learner = leading.learners.pop(name)
     state.explain(why, follower=name, ticks=ticks_allowed(state, learner))
     state.channels.close(name, learner.connection)
 
 
-def _synchronised(leading: Leading) -> list[str]:
+def _synchronised(leading: LeaderState) -> list[str]:
     return [name for name, learner in leading.learners.items() if learner.acked is not None]
 
 
 def hear(state: State) -> None:
     """The leader has sent something: wait for its next message, longer if that may be a whole history."""
-    state.set_timer("silence", _patience(state) * state.settings.tick_time)
+    state.set_timer("silence", _timeout_ticks(state) * state.settings.tick_time)
 
 
 def leader_is_silent(state: State, following: Following) -> None:
     """The leader has sent no message for long. Leave it, unless it is in the middle of a large one."""
-    left = state.time_left(following.leader, following.connection, _patience(state))
+    left = state.time_left(following.leader, following.connection, _timeout_ticks(state))
     if left > 0:
         state.set_timer("silence", left)
     else:
         leave(state, rules.LEADER_SILENT.words())
 
 
-def _patience(state: State) -> int:
+def _timeout_ticks(state: State) -> int:
     """How many ticks the leader may be silent."""
     if state.as_zookeeper and state.phase == "discovery":
         return state.settings.init_limit

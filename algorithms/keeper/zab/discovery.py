@@ -16,7 +16,7 @@ from algorithms.keeper.zab import synchronisation
 from algorithms.keeper.zab.broadcast import hear
 from algorithms.keeper.zab.election import leave
 from algorithms.keeper.zab.messages import AckEpoch, Durable, FollowerInfo, LeaderInfo
-from algorithms.keeper.zab.state import Following, Leading, Learner, State
+from algorithms.keeper.zab.state import Following, LeaderState, Learner, State
 from algorithms.keeper.zxid import ZERO
 
 # ---------------------------------------------------------------- the leader
@@ -29,7 +29,7 @@ def begin_leading(state: State) -> None:
     state.phase = "discovery"
     state.leader = state.name
     state.leaderships += 1
-    leading = state.leading = Leading(state.leaderships)
+    leading = state.leading = LeaderState(state.leaderships)
     state.cancel_timers("notification", "finalize")
     state.set_timer("limit", settings.init_limit * settings.tick_time)
     state.set_timer("ping", settings.tick_time // 2)
@@ -40,7 +40,7 @@ def begin_leading(state: State) -> None:
     _choose_epoch(state, leading)
 
 
-def follower_info(state: State, leading: Leading, name: str, connection: int, info: FollowerInfo) -> None:
+def follower_info(state: State, leading: LeaderState, name: str, connection: int, info: FollowerInfo) -> None:
     """CEPOCH: a server wants to follow us, in whatever phase we are."""
     if leading.epoch and info.accepted_epoch > leading.epoch and not info.observes:
         # It has promised not to follow us, so only a leader of a newer epoch can take it in.
@@ -54,7 +54,7 @@ def follower_info(state: State, leading: Leading, name: str, connection: int, in
         _choose_epoch(state, leading)
 
 
-def _choose_epoch(state: State, leading: Leading) -> None:
+def _choose_epoch(state: State, leading: LeaderState) -> None:
     """NEWEPOCH, once a quorum has reported its accepted epochs. Our own disk has it before anybody hears of it."""
     infos = {name: learner.info for name, learner in leading.learners.items()}
     if leading.epoch or not state.is_quorum((*infos, state.name)):
@@ -68,7 +68,7 @@ def _choose_epoch(state: State, leading: Leading) -> None:
     state.explain(rules.NEW_EPOCH, epoch=leading.epoch)
 
 
-def ack_epoch(state: State, leading: Leading, name: str, learner: Learner, message: AckEpoch) -> None:
+def ack_epoch(state: State, leading: LeaderState, name: str, learner: Learner, message: AckEpoch) -> None:
     """ACKEPOCH: a promise, with the end of the follower's history.
 
     If that is newer than ours, it may hold committed transactions that we lack, and we must not lead. The election
@@ -85,7 +85,7 @@ def ack_epoch(state: State, leading: Leading, name: str, learner: Learner, messa
     count_promises(state, leading)
 
 
-def count_promises(state: State, leading: Leading) -> None:
+def count_promises(state: State, leading: LeaderState) -> None:
     """Once a quorum has promised the epoch, our own disk included, it begins with our history."""
     if state.phase != "discovery" or not leading.accepted:
         return

@@ -55,7 +55,7 @@ from algorithms.keeper.zab.messages import (
     Trunc,
     UpToDate,
 )
-from algorithms.keeper.zab.state import LIFE, Following, Leading, Learner, State
+from algorithms.keeper.zab.state import LIFE, Following, LeaderState, Learner, State
 from algorithms.keeper.zab.synchronisation import (
     ack_new_leader,
     count_acknowledgements,
@@ -291,7 +291,7 @@ def rare_from_leader(state: State, following: Following, message: Record) -> Non
             raise AssertionError(f"{following.leader} sent a learner {message}")
 
 
-def from_learner(state: State, leading: Leading, name: str, learner: Learner, message: Record) -> None:
+def from_learner(state: State, leading: LeaderState, name: str, learner: Learner, message: Record) -> None:
     """Which rule takes which message of a learner; the most frequent ones come first."""
     if type(message) is Ack:
         ack(state, leading, name, learner, message)

@@ -96,7 +96,7 @@ class Learner:
         """The newest zxid that it has on disk; None before it has acknowledged NEWLEADER."""
 
 
-class Leading:
+class LeaderState:
     """A server's time as leader, from the end of the election. `learners` is in the order of arrival."""
 
     __slots__ = ("accepted", "acked", "counter", "epoch", "half_tick", "initial", "learners", "number")
@@ -176,7 +176,7 @@ class State(Explaining):
         self.last_committed = ZERO
         """The last transaction that was delivered to the application."""
         self.electing = Electing()
-        self.leading: Leading | None = None
+        self.leading: LeaderState | None = None
         self.following: Following | None = None
         self.leaderships = 0
         """Counts the times at which this server began to lead, follow or look for a leader."""
@@ -185,8 +185,8 @@ class State(Explaining):
         self.early: dict[str, tuple[int, FollowerInfo]] = {}
         """Servers that came to follow us before our own election had ended, with their connections."""
         tick = settings.tick_time
-        patience = ChannelSettings(longest_retry=tick, give_up=settings.init_limit * tick)
-        self.channels = PeerChannels(name, patience, LABEL)
+        channel_settings = ChannelSettings(longest_retry=tick, give_up=settings.init_limit * tick)
+        self.channels = PeerChannels(name, channel_settings, LABEL)
         # The turn under way.
         self.now = 0
         self.effects: list[Effect] = []

@@ -26,7 +26,7 @@ from algorithms.keeper.zab.messages import (
     Trunc,
     UpToDate,
 )
-from algorithms.keeper.zab.state import Following, Leading, Learner, State
+from algorithms.keeper.zab.state import Following, LeaderState, Learner, State
 from algorithms.keeper.zxid import Zxid
 from algorithms.machine import Record
 
@@ -36,7 +36,7 @@ PIECE = 100
 # ---------------------------------------------------------------- the leader
 
 
-def begin(state: State, leading: Leading) -> None:
+def begin(state: State, leading: LeaderState) -> None:
     """A quorum has promised the epoch. Like the followers, our own disk must have the history and then the epoch."""
     settings = state.settings
     state.phase = "synchronisation"
@@ -51,7 +51,7 @@ def begin(state: State, leading: Leading) -> None:
         synchronise(state, leading, name, learner)
 
 
-def synchronise(state: State, leading: Leading, name: str, learner: Learner) -> None:
+def synchronise(state: State, leading: LeaderState, name: str, learner: Learner) -> None:
     """Send what turns this learner's history into ours, then NEWLEADER. It receives all proposals from here on.
 
     An observer has to wait until the history is committed, because observers only ever see committed transactions.
@@ -88,7 +88,7 @@ def _plan(state: State, name: str, theirs: AckEpoch, last: Zxid) -> list[Record]
     return way + [Diff(piece) for piece in pieces or [()]]
 
 
-def ack_new_leader(state: State, leading: Leading, name: str, learner: Learner, message: AckNewLeader) -> None:
+def ack_new_leader(state: State, leading: LeaderState, name: str, learner: Learner, message: AckNewLeader) -> None:
     """The learner has our history and our epoch on disk."""
     assert message.epoch == leading.epoch, f"{name} acknowledges epoch {message.epoch}, ours is {leading.epoch}"
     learner.acked = learner.sent
@@ -100,7 +100,7 @@ def ack_new_leader(state: State, leading: Leading, name: str, learner: Learner, 
         count_acknowledgements(state, leading)
 
 
-def count_acknowledgements(state: State, leading: Leading) -> None:
+def count_acknowledgements(state: State, leading: LeaderState) -> None:
     """Once a quorum has the initial history on disk, it is committed and the epoch is established."""
     acked = leading.voters_acked(state.name, state.voters)
     if state.phase != "synchronisation" or leading.acked is None or not state.is_quorum(acked):

@@ -12,9 +12,9 @@ from msgspec import Struct, field
 
 from cluster_playground.compat.panes.performance import Performance
 from cluster_playground.compat.panes.signs import Sign
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.status.timeline import Leadership
-from tui.capture.happenings import Happenings
+from tui.capture.log_excerpt import LogExcerpt
 from tui.drawing.glyphs import Kind, Role
 from tui.frame.moment import Bar
 from tui.live.verdict import Verdict
@@ -224,7 +224,7 @@ class Frame(Struct, frozen=True):
     """The content of each service's pane, by the service's name, in the spec's order."""
     overview: OverviewFrame | None = None
     """Every service on every node, if the cluster has several services."""
-    happenings: Happenings = field(default_factory=Happenings)
+    log_excerpt: LogExcerpt = field(default_factory=LogExcerpt)
     details: Details | None = None
     course: Course = field(default_factory=Course)
     verdict: Verdict = field(default_factory=Verdict)

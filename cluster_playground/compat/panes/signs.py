@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from rich.style import Style
 
-from tui.capture.happenings import SORTS
+from tui.capture.log_excerpt import SORTS
 from tui.drawing.glyphs import Glyphs, Kind, Role
 from tui.drawing.paper import Row
 

@@ -66,7 +66,7 @@ class VerbatimOperation(Operation, frozen=True):
 Argument = Value | tuple[Value, Value]
 
 
-class Reading(Protocol):
+class OperationTranslator(Protocol):
     """Translates the requests and results of one kind of service into operations."""
 
     def call(self, command: Record) -> tuple[str, Key, Argument] | None:
@@ -80,7 +80,7 @@ class Reading(Protocol):
         return ()
 
 
-class KvReading(Reading):
+class KvTranslator(OperationTranslator):
     """Reads the requests of a store with a single copy of the data."""
 
     def call(self, command: Record) -> tuple[str, Key, Argument] | None:
@@ -127,9 +127,9 @@ class HistoryRecorder:
     its open operations stays unknown.
     """
 
-    def __init__(self, service: str, clients: Iterable[str], reading: Reading | None = None) -> None:
+    def __init__(self, service: str, clients: Iterable[str], reading: OperationTranslator | None = None) -> None:
         self.service = service
-        self._reading = reading or KvReading()
+        self._reading = reading or KvTranslator()
         self.clients = frozenset(clients)
         self._operations: list[Operation] = []
         self._open: dict[str, dict[int, _Open]] = {client: {} for client in sorted(self.clients)}

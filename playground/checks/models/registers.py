@@ -124,10 +124,15 @@ def _check_keys(operations: list[Operation], terms: Terms) -> HistoryResult:
     if ignores_nil and not terms.ignore_nil_reads:
         guess = Guess("reads of null are ignored", False, "--ignore-nil-reads states that")
     found = check_linearizable(operations, terms.expired, terms.steps, terms.explain, element(initial), terms.fail_fast)
-    witness = found.witness
+    counterexample = found.witness
     if ignores_nil:
         notes.append(NIL_IGNORED)
-    elif terms.is_from_jepsen and witness and witness.last.f == "get" and witness.last.result is None:
+    elif (
+        terms.is_from_jepsen
+        and counterexample
+        and counterexample.last.f == "get"
+        and counterexample.last.result is None
+    ):
         notes.append("Knossos accepts a read of nil at any time; --ignore-nil-reads does the same.")
     if len(found.wrong) > 1:
         notes.append(f"{counted(len(found.wrong), 'key')} are not linearizable; the earliest violation is shown.")
@@ -135,10 +140,10 @@ def _check_keys(operations: list[Operation], terms: Terms) -> HistoryResult:
         named = [short(key) for key in found.undecided[:5] if key != NO_KEY]
         notes += [f"Undecided keys: {', '.join(named)}.", UNDECIDED] if named else [UNDECIDED]
     facts: dict[str, Any] = {"not_linearizable": found.wrong, "undecided": found.undecided}
-    if witness:
-        possible = [msgspec.Raw(value.encode()) for value in witness.possible]
-        facts["witness"] = {"possible": possible, "prefix": witness.prefix, "minimal": witness.minimal}
-    result = HistoryResult(found.holds, [proof_of(witness)] if witness else [], notes, facts)
+    if counterexample:
+        possible = [msgspec.Raw(value.encode()) for value in counterexample.possible]
+        facts["witness"] = {"possible": possible, "prefix": counterexample.prefix, "minimal": counterexample.minimal}
+    result = HistoryResult(found.holds, [proof_of(counterexample)] if counterexample else [], notes, facts)
     if (
         result.holds
         and ignores_nil

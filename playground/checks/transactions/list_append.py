@@ -67,14 +67,14 @@ def _follow(analysis: Analysis, place: int, reads: dict[Atom, list[Read]]) -> No
 
 
 class _List:
-    """One key. `order` is its longest read without repetitions, and `witness` the transaction that read it."""
+    """One key. `order` is its longest read without repetitions, and `longest_reader` the transaction that read it."""
 
     def __init__(self, analysis: Analysis, key: Atom, reads: list[Read]) -> None:
         self.analysis = analysis
         self.key = key
         self.reads = reads
         self.writers = analysis.writers[key]
-        self.witness, self.longest = max(reads, key=lambda read: len(read[1]))
+        self.longest_reader, self.longest = max(reads, key=lambda read: len(read[1]))
         self.order = list(dict.fromkeys(self.longest))
         self.seen: dict[Atom, int] = {}
         """For each element that was read, a transaction that did."""
@@ -109,7 +109,7 @@ class _List:
             if value != other:
                 self.agreed = min(self.agreed, place)
                 template = "element {1} of key {0} is {2} for {a}, and {3} for {b}"
-                report("incompatible-order", (reader, self.witness), template, self.key, place + 1, value, other)
+                report("incompatible-order", (reader, self.longest_reader), template, self.key, place + 1, value, other)
                 return
 
     def check_order(self) -> None:
@@ -126,7 +126,7 @@ class _List:
             counts[writer] += 1
             if due != value:
                 template = "{b} appended {1} and then {2} to key {0}, but {a} read {2} without {1} before it"
-                analysis.report("incompatible-order", (self.witness, writer), template, key, due, value)
+                analysis.report("incompatible-order", (self.longest_reader, writer), template, key, due, value)
             if analysis.failed(writer):
                 aborted.append(value)
             elif aborted and analysis.operations[writer].outcome == "ok":

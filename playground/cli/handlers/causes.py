@@ -9,7 +9,7 @@ from functools import partial
 import msgspec
 
 from algorithms.machine import counted
-from playground.debug.causes.blame import Case, Odds, causes, fails, jump, odds
+from playground.debug.causes.blame import Case, FailureRate, causes, fails, jump, odds
 from playground.debug.causes.diagram import Diagram, as_perfetto, as_shiviz, as_svg
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.harm import Group, Trial, ended, groups_of, tried
@@ -207,7 +207,7 @@ def _indented(lines: Iterable[str]) -> Iterator[str]:
     return (f"  {line}".rstrip() for line in lines)
 
 
-def _conclusion(found: list[Odds], points: list[Point]) -> Iterator[str]:
+def _conclusion(found: list[FailureRate], points: list[Point]) -> Iterator[str]:
     rise = jump(found)
     if rise is None:
         is_likely = found[0].share >= 0.5

@@ -127,10 +127,10 @@ class EachFault(Comparison):
                     "fault": str(effect.fault),
                     "seed": effect.run.seed,
                     "service": effect.service,
-                    "stoppages": effect.stoppages,
+                    "stoppages": effect.unavailabilities,
                 }
                 for effect in survey.harmful
-                if effect.stoppages
+                if effect.unavailabilities
             ],
             "cure": self._cure and self._cure.facts(),
             "watch": report.watch,

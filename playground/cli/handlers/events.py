@@ -14,8 +14,8 @@ from playground.io.output_file import Output
 from playground.io.terminal import say, tell
 from playground.runs.checking.traffic import Traffic
 from playground.session.events.catalogue import INTRODUCTION, common_lines, system_lines
-from playground.session.events.happening import Happening
 from playground.session.events.lines import json_lines, text_lines
+from playground.session.events.log_line import LogLine
 from playground.session.events.run_log import RunLog, together, violations
 from playground.session.events.selection import Selection, around
 from playground.session.plugin.catalogue import BUILT_IN
@@ -58,7 +58,7 @@ def hand_out(
 
 
 def chosen_events(
-    options: EventOptions, lines: list[Happening], violated_at: int | None, spec: Spec, file: Output | None
+    options: EventOptions, lines: list[LogLine], violated_at: int | None, spec: Spec, file: Output | None
 ) -> None:
     """Like `hand_out`, for lines that have the violations among them."""
     if options.around is not None:

@@ -28,7 +28,7 @@ from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import offers_after
 from playground.teaching.lessons.parser import SEEDS
 from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import ProgressStore, Sitting, as_csv, rows
+from playground.teaching.lessons.progress import LessonSession, ProgressStore, as_csv, rows
 from playground.teaching.lessons.text import list_text, opening, table_text, text_of
 
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
@@ -112,7 +112,7 @@ def _mode(options: dict[str, Any]) -> str:
 
 def _play(course: Course, name: str, options: dict[str, Any]) -> int:
     ask_about_programs(course.original(name), confirm)
-    sitting = Sitting(course, name, None if options["watch"] else ProgressStore(), options["restart"])
+    sitting = LessonSession(course, name, None if options["watch"] else ProgressStore(), options["restart"])
     if options["plain"]:
         converse(sitting, replies(), say)
         return 0
@@ -165,7 +165,7 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
             proof.flaws += [Flaw(1, f"{course.language}: {difference}", []) for difference in drift(lesson, catalogue)]
         proof.ok = not proof.flaws
         if proof.ok:  # The pictures of an untrue lesson are not those that its author means.
-            proof.advice += advice_on_pictures(Sitting(course, name))
+            proof.advice += advice_on_pictures(LessonSession(course, name))
             choices += choices_in(course.in_language(lesson, name))
         if not as_json:
             say(proof.report(whole=bool(names)))

@@ -14,13 +14,13 @@ from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.in_force import is_needless
 from playground.debug.causes.roles import DOWN, PAUSED
 from playground.session.events.faults import fault_line
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 
 STALLING = tuple(dict.fromkeys(kind for kinds in LOSING.values() for kind in kinds))
 HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
 
 
-class Absence(NamedTuple):
+class MissingMessages(NamedTuple):
     """A sentence about missing messages, the moment to look at, and the fault behind it if there is one.
 
     `said` is the sentence for the short form of an answer, if it belongs there. It is about the `nodes`.
@@ -53,7 +53,7 @@ def first_of_series(point: Point) -> Point:
     return point
 
 
-def absences(graph: Graph, point: Point) -> Iterator[Absence]:
+def absences(graph: Graph, point: Point) -> Iterator[MissingMessages]:
     """For a timer that ran out: the messages that its machine was waiting for, and what became of them."""
     origin, repeats = setter(point)
     kinds = graph.resets.get((point.service, point.timer.partition(" ")[0]), {})
@@ -86,7 +86,7 @@ def _last_heard(point: Point, peer: str) -> Point:
     return last
 
 
-def _missing_quorum(graph: Graph, point: Point, peers: list[str]) -> Iterator[Absence]:
+def _missing_quorum(graph: Graph, point: Point, peers: list[str]) -> Iterator[MissingMessages]:
     """No single peer is needed, so only the fault that has tipped the balance is named. A repetition has none."""
     found = [it for peer in peers for it in _silence(graph, point, peer, _last_heard(point, peer), has_asked=True)]
     times = [absence.fault.at for absence in found if absence.fault] if first_of_series(point) is point else []
@@ -164,7 +164,7 @@ def has_older_silence(graph: Graph, point: Point) -> bool:
 
 def _silence(
     graph: Graph, point: Point, peer: str, last: Point, kind: str = "", has_asked: bool = False
-) -> Iterator[Absence]:
+) -> Iterator[MissingMessages]:
     """What became of the messages of `peer` after its turn `last`; else of those that it was to answer.
 
     If the node `has_asked`, its lost questions come first, since the peer's lost messages are then about other things.
@@ -191,7 +191,7 @@ def _silence(
             said = f"{point.node} receives nothing more from {peer}, {how}."
             if fault is None:  # It is older than the graph, so the line's time is not when the silence began.
                 said = f"{point.node} still receives nothing from {peer}, where {point.service} {be} {state}."
-            found.append(Absence(text, fault or last, fault, said=said, nodes=(point.node, peer)))
+            found.append(MissingMessages(text, fault or last, fault, said=said, nodes=(point.node, peer)))
             break
     going = [flight for flight in missing if (flight.sender.node, flight.target) == (point.node, peer)]
     found = [it for it in found if not (it.fault and is_needless(graph, it.fault, peer, point.node, point.at))]
@@ -205,7 +205,7 @@ def _silence(
     yield from found or unheard
 
 
-def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
+def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[MissingMessages]:
     """One sentence for all messages with the same fate."""
     groups: dict[str, list[Flight]] = {}
     for flight in flights:
@@ -223,7 +223,7 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
         # The line has the time of the first message, at which a count of all would be false.
         noun, verb = ("messages", "are") if group[1:] else ("message", "is")
         said = f"{first.sender.node}'s {noun} to {first.target} ({kinds}) {verb} {ending}."
-        yield Absence(text, first.sender, fault, tuple(group), said if fault else "", first.ends)
+        yield MissingMessages(text, first.sender, fault, tuple(group), said if fault else "", first.ends)
 
 
 # ---------------------------------------------------------------- the fault behind it

@@ -55,7 +55,7 @@ class Future(NamedTuple):
     other_faults: bool = False
 
 
-class Odds(NamedTuple):
+class FailureRate(NamedTuple):
     """`failed` of `futures` ended in the violation, from the instant `at` (us), which is after `turns` turns."""
 
     turns: int
@@ -127,7 +127,7 @@ def _change_luck(world: World, luck: int) -> None:
     world.reseed(f"{world.seed}/{luck}")
 
 
-def odds(case: Case, instants: Sequence[int], other_faults: bool, budget: int, play: Player) -> list[Odds]:
+def odds(case: Case, instants: Sequence[int], other_faults: bool, budget: int, play: Player) -> list[FailureRate]:
     """The odds at some moments, in order of time, from at most `budget` futures. `instants` are those of all turns.
 
     The interval with the steepest rise is halved until it is short. Its ends were chosen for having come out far apart,
@@ -135,12 +135,12 @@ def odds(case: Case, instants: Sequence[int], other_faults: bool, budget: int, p
     """
     spent = 0
 
-    def measure(turns: int) -> Odds:
+    def measure(turns: int) -> FailureRate:
         nonlocal spent
         at = instants[turns - 1] if turns else -1
         futures = [Future(case, at, spent + offset, other_faults) for offset in range(1, BATCH + 1)]
         spent += BATCH
-        return Odds(turns, max(0, at), sum(play(futures)), BATCH)
+        return FailureRate(turns, max(0, at), sum(play(futures)), BATCH)
 
     found = [measure(0), measure(len(instants))]
     while spent + 3 * BATCH <= budget:
@@ -152,12 +152,12 @@ def odds(case: Case, instants: Sequence[int], other_faults: bool, budget: int, p
     return [measure(estimate.turns) if estimate in ends else estimate for estimate in found]
 
 
-def steepest(found: Sequence[Odds]) -> tuple[Odds, Odds]:
+def steepest(found: Sequence[FailureRate]) -> tuple[FailureRate, FailureRate]:
     """The neighbours between which the share rises most."""
     return max(pairwise(found), key=lambda pair: pair[1].share - pair[0].share)
 
 
-def jump(found: Sequence[Odds]) -> tuple[Odds, Odds] | None:
+def jump(found: Sequence[FailureRate]) -> tuple[FailureRate, FailureRate] | None:
     """The closest two moments whose intervals do not overlap; None if chance could explain every rise."""
     pairs = [(one, other) for one in found for other in found if one < other and one.interval[1] < other.interval[0]]
     return min(pairs, key=lambda pair: pair[1].turns - pair[0].turns, default=None)

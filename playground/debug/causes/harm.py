@@ -51,7 +51,7 @@ class Measured(NamedTuple):
     figures: ServiceFigures
     outages: Sequence[Interval]
     client_outages: Mapping[str, Sequence[Interval]]
-    patience: int
+    slow_threshold: int
 
 
 class Trial(NamedTuple):
@@ -66,7 +66,7 @@ class Trial(NamedTuple):
     def of(cls, run: Run, impossible: Sequence[Intervention] = ()) -> Trial:
         result = run.result()
         services = {
-            name: Measured(result.figures[name], own.outages, own.client_outages, own.patience)
+            name: Measured(result.figures[name], own.outages, own.client_outages, own.slow_threshold)
             for name, own in run.experiences().items()
         }
         failed = tuple(check.name for check in result.checks if check.verdict == "fail")
@@ -159,17 +159,17 @@ def harms(actual: Trial, others: Sequence[Trial]) -> list[Harm]:
 
 
 def _outages(service: str, runs: Sequence[Measured]) -> Iterator[Harm]:
-    patience = runs[0].patience
-    times = joined(times_of(runs[0].outages), patience)
+    slow_threshold = runs[0].slow_threshold
+    times = joined(times_of(runs[0].outages), slow_threshold)
     longest = sorted(times, key=len, reverse=True)[:MOST_OUTAGES]
     rest = [_time_down(run.outages).value or 0 for run in runs]
     for time in (time for time in times if time in longest):
         # The same outage begins and ends a little earlier or later in another run.
-        window = range(time.start - patience // 2, time.stop + patience // 2)
+        window = range(time.start - slow_threshold // 2, time.stop + slow_threshold // 2)
         inside = [_time_down(run.outages, window) for run in runs]
         yield Harm(service, OUTAGE, inside[0], inside[1:], since=time.start)
         rest = [left - (down.value or 0) for left, down in zip(rest, inside, strict=True)]
-    if rest[0] or max(rest) > patience:
+    if rest[0] or max(rest) > slow_threshold:
         actual, *others = map(Amount, rest)
         yield Harm(service, OUTAGE, actual, others)
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.mentions import mentioned_nodes
 from playground.session.events.sentences import sentence
 
@@ -18,7 +18,7 @@ RESULTS = (Sort.LEADER, Sort.EPOCH, Sort.TROUBLE)
 class Change(NamedTuple):
     """A line of the event log. It follows the fault or repair of the instant `after` (us), or the start at 0."""
 
-    line: Happening
+    line: LogLine
     after: int
     follows_last_fault: bool
 
@@ -30,9 +30,9 @@ class Change(NamedTuple):
         return f"This is the latest change before it, {event}"
 
 
-def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change | None:
+def latest_change(lines: Iterable[LogLine], service: str, node: str) -> Change | None:
     """The weightiest change of the service after the last fault that was followed by any; None if the log has none."""
-    changes: dict[int, dict[str, Happening]] = {}
+    changes: dict[int, dict[str, LogLine]] = {}
     latest: dict[str, str] = {}
     fault_at = 0
     for line in lines:
@@ -59,7 +59,7 @@ def latest_change(lines: Iterable[Happening], service: str, node: str) -> Change
     return Change(replace(first, node=first.node.partition(" ")[0]), after, after == fault_at)
 
 
-def _weight(line: Happening, node: str) -> tuple[int, ...]:
+def _weight(line: LogLine, node: str) -> tuple[int, ...]:
     """Results come first, then what is said of the node or by it, and then the newest."""
     is_named = bool(mentioned_nodes(line, [node]))
     return line.sort in RESULTS, is_named, node in line.node.split(), line.at

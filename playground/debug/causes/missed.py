@@ -15,7 +15,7 @@ import msgspec
 from playground.checks.histories.history import HistoryRecorder, Operation
 from playground.checks.histories.values import plain
 from playground.checks.verdict import Finding
-from playground.debug.causes.absence import Absence, fates, stopped_by
+from playground.debug.causes.absence import MissingMessages, fates, stopped_by
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.roles import DOWN
 from playground.io.escaping import brief
@@ -32,7 +32,7 @@ DISTINCTIVE = 4
 """A text of this many characters is taken for the write's value in any field."""
 
 
-def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[Absence]:
+def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[MissingMessages]:
     """If the finding is about a read that lacks an acknowledged write: what became of that write, newest first."""
     proof = [item for item in finding.evidence if isinstance(item, Operation)]
     operations = proof or _history(graph, finding, service)
@@ -63,7 +63,7 @@ def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[Absen
     acknowledger = done.received.sender if done.received else None
     what = f"{write.client}'s write of {_written(write)}"
     how = f"{acknowledger.node} acknowledged" if acknowledger else "was acknowledged"
-    yield Absence(f"the read missed {what}, which {how} here", done, said=f"{what} is acknowledged.")
+    yield MissingMessages(f"the read missed {what}, which {how} here", done, said=f"{what} is acknowledged.")
     if acknowledger is not None and answered.received is not None:
         yield from _way(graph, write, begun, acknowledger, answered.received.sender)
 
@@ -120,7 +120,7 @@ def _is_named(write: Operation, finding: Finding) -> bool:
 # ---------------------------------------------------------------- the way of a value
 
 
-def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answer: Point) -> Iterator[Absence]:
+def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answer: Point) -> Iterator[MissingMessages]:
     """Why the server that gave the `answer` did not have the write, or that it had it.
 
     Of the client's tries only the one that succeeded counts. Another server may have got one, and refused it.
@@ -146,13 +146,15 @@ def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answ
         return
     reached = listed(sorted(holders))
     said = f"The write of {_written(write)} reaches only {reached} before {server} answers the read."
-    yield Absence(f"it had reached only {reached} when {server} answered", taken[-1], said=said)
+    yield MissingMessages(f"it had reached only {reached} when {server} answered", taken[-1], said=said)
     coming = [flight for flight in passed_on if flight.target == server]
     yield from fates(graph, coming, answer.at)
     if not coming:
         sender = next((flight.sender for flight in passed_on if flight.sender.node == acknowledged.node), taken[-1])
-        yield Absence(f"no server sent its value to {server}; {sender.node} could have done so in this turn:", sender)
-        yield Absence(str(sender), sender)
+        yield MissingMessages(
+            f"no server sent its value to {server}; {sender.node} could have done so in this turn:", sender
+        )
+        yield MissingMessages(str(sender), sender)
         later = (
             flight
             for turn in turns
@@ -162,17 +164,23 @@ def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answ
         yield from fates(graph, [flight for flight in later if flight.target == server and flight.loss], answer.at)
 
 
-def _after_receiving(graph: Graph, receipt: Point, answer: Point) -> Iterator[Absence]:
+def _after_receiving(graph: Graph, receipt: Point, answer: Point) -> Iterator[MissingMessages]:
     server = answer.node
     starts = (point for point in graph.points[receipt.number : answer.number] if point.node == server and point.is_boot)
     boot = next(starts, None)
     if boot is None:
         said = f"{server} gets the write, but will answer without it."
-        yield Absence(f"{server} had received it in {receipt.received}, and answered without it", receipt, said=said)
+        yield MissingMessages(
+            f"{server} had received it in {receipt.received}, and answered without it", receipt, said=said
+        )
     else:
-        yield Absence(f"{server} had received it in {receipt.received}", receipt, said=f"{server} gets the write.")
+        yield MissingMessages(
+            f"{server} had received it in {receipt.received}", receipt, said=f"{server} gets the write."
+        )
         fault = stopped_by(graph, server, boot.at - 1, DOWN, boot.service)
-        yield Absence(f"{server} has restarted since then", boot, fault, said=f"{server} restarts from its disk.")
+        yield MissingMessages(
+            f"{server} has restarted since then", boot, fault, said=f"{server} restarts from its disk."
+        )
 
 
 def _carries(message: object, write: Operation) -> bool:

@@ -12,7 +12,7 @@ from playground.debug.causes.sentences import outcome_words
 from playground.io.wording import listed
 from playground.runs.narration.captions.commands import caption
 from playground.runs.narration.story.actions import action_lines
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.mentions import mentioned_nodes
 from playground.session.events.sentences import log_of, note_clause, note_sentence
 from playground.session.language import parse

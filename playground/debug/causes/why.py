@@ -22,7 +22,7 @@ from algorithms.machine import Invoke, Note, Record, counted
 from nodes.faults import FireTimer
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.absence import (
-    Absence,
+    MissingMessages,
     absences,
     delayed_by,
     first_of_series,
@@ -36,7 +36,7 @@ from playground.debug.causes.absence import (
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import UNTRACED, Flight, Graph, Point
 from playground.debug.causes.groundwork import groundwork
-from playground.debug.causes.meaning import spelt_out
+from playground.debug.causes.implied_service import spelt_out
 from playground.debug.causes.missed import missed_write
 from playground.debug.causes.reliance import Field, news_in, relied_on
 from playground.debug.causes.replicas import diverged
@@ -61,7 +61,7 @@ from playground.runs.conditions.evaluation import calls_in, evaluate, look_up, t
 from playground.runs.conditions.impossible import impossible
 from playground.runs.narration.captions.commands import sentence
 from playground.session.events.faults import fault_line
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.sentences import log_of
 from playground.session.language import parse_condition
 from playground.session.language.conditions import Call, Sum
@@ -186,7 +186,7 @@ def _fault(graph: Graph, point: Point, label: str = "", weight: Weight = Weight.
     return Reason(point, f"{label}{point}", said=fault_words(point, graph.recording.spec.nodes), weight=weight)
 
 
-def _absence(absence: Absence, weight: Weight, aside: bool = True) -> Reason:
+def _absence(absence: MissingMessages, weight: Weight, aside: bool = True) -> Reason:
     return Reason(absence.point, absence.text, "", aside, absence.flights, absence.said, weight, nodes=absence.nodes)
 
 
@@ -282,7 +282,7 @@ def _timeout(graph: Graph, point: Point, reasons: list[Reason], faults: list[Poi
     return first if first is not point else resignation(graph, point) or origin
 
 
-def _takeover(origin: Point, missed: list[Absence]) -> list[Note]:
+def _takeover(origin: Point, missed: list[MissingMessages]) -> list[Note]:
     """The note that a node has set its timer as a new leader, if that was after the fault."""
     if origin.timer or not any(absence.fault and absence.fault.number < origin.number for absence in missed):
         return []
@@ -379,7 +379,7 @@ def _is_of(point: Point, nodes: tuple[str, ...]) -> bool:
     return point.node in nodes or any(getattr(fault, "node", "") in nodes for fault in point.faults)
 
 
-def of_line(graph: Graph, line: Happening) -> Explanation:
+def of_line(graph: Graph, line: LogLine) -> Explanation:
     """Explain a line of the event log or the story. Many of those tell of a loss or a fault, and not of a turn."""
     nodes = tuple(line.node.split())
     if line.sort is Sort.LOST and line.words is not None:
@@ -396,7 +396,7 @@ def of_line(graph: Graph, line: Happening) -> Explanation:
     return found._replace(heading=f"The nearest turn, which need not be the cause: {found.heading}")
 
 
-def _narrowed(graph: Graph, reasons: list[Reason], line: Happening) -> list[Reason]:
+def _narrowed(graph: Graph, reasons: list[Reason], line: LogLine) -> list[Reason]:
     """One timeout can find several peers silent. The story keeps the line's own note, and the finding behind it."""
     point = reasons[0].point
     notes = [note for note in point.notes if not is_routine(point, note)]

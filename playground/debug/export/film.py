@@ -20,8 +20,8 @@ from nodes.observation import Lost, Observation, Turn, Watch
 from playground.checks.verdict import CheckResult
 from playground.debug.replicas import Replicas
 from playground.io.escaping import brief
-from playground.session.events.happening import Happening
 from playground.session.events.log import merged
+from playground.session.events.log_line import LogLine
 from playground.session.events.run_log import RunLog, together, violations
 from playground.session.events.sentences import is_routine, repeats, sentence
 from playground.session.recording import Recording
@@ -269,6 +269,6 @@ def _columns(messages: list[_Message]) -> dict[str, Any]:
     }
 
 
-def _event(line: Happening) -> tuple[Any, ...]:
+def _event(line: LogLine) -> tuple[Any, ...]:
     text = brief(sentence(line), LONGEST) + repeats(line)
     return line.at, line.sort.value, line.loud, line.service, line.node, text, brief(line.source, LONGEST)

@@ -41,7 +41,7 @@ def _columns(table: ComparisonTable, designs: Sequence[Design]) -> list[dict[str
                 figures.setdefault(row.service, {})[row.figure] = facts
         runs = [
             {"seed": run.seed, "verdict": run.outcome, "failed_checks": run.broken, "complaints": run.complaints}
-            | {"remarks": list(map(str, run.shortfalls)), "repeat": run.repeat}
+            | {"remarks": list(map(str, run.step_warnings)), "repeat": run.repeat}
             | {"shown": {label: it.answer if it.number is None else it.number for label, it in run.shown.items()}}
             for run in column.runs
         ]

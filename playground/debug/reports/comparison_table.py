@@ -19,7 +19,7 @@ from playground.figures.words.load import lasting_overload
 from playground.figures.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
 from playground.io.wording import listed
-from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.reports.holdings_table import by_hand_words
 from playground.runs.reports.layout import assumption_lines
 from playground.runs.reports.terminal import MARKS
@@ -106,7 +106,7 @@ class ComparisonTable:
             *self._unasked(),
             *self._misread(),
             *self._weaknesses(),
-            *(str(warning) for warning in self._shortfalls() if not warning.is_assumption),
+            *(str(warning) for warning in self._step_warnings() if not warning.is_assumption),
         )
         yield from map(visible, dict.fromkeys(reasons))
 
@@ -219,15 +219,15 @@ class ComparisonTable:
             allowed = f", so {listed(list(excused_checks))} may fail" if excused_checks else ""
             yield f"expected ({service}): {explanation}{allowed}."
 
-    def assumptions(self) -> list[Shortfall]:
+    def assumptions(self) -> list[StepWarning]:
         """What the runs have assumed."""
-        return [warning for warning in self._shortfalls() if warning.is_assumption]
+        return [warning for warning in self._step_warnings() if warning.is_assumption]
 
-    def _shortfalls(self) -> Iterator[Shortfall]:
+    def _step_warnings(self) -> Iterator[StepWarning]:
         """Each remark once. One that holds only under some designs names them."""
-        found: dict[tuple[int, str, str], dict[str, Shortfall]] = {}
+        found: dict[tuple[int, str, str], dict[str, StepWarning]] = {}
         for column in self.columns:
-            for warning in (shortfall for run in column.runs for shortfall in run.shortfalls):
+            for warning in (warning for run in column.runs for warning in run.step_warnings):
                 key = warning.line, warning.kind, warning.text if warning.is_assumption else ""
                 found.setdefault(key, {}).setdefault(column.heading, warning)
         for by_heading in found.values():

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from playground.debug.reports.latency_plot import HEIGHT, LEFT, RIGHT, TITLE, WIDTH
 from playground.io.amounts import time_ticks
 from playground.io.svg import Svg, element, picture
-from playground.runs.reports.holdings_table import Development
+from playground.runs.reports.holdings_table import HoldingHistory
 from playground.status.holdings import Held
 
 TALL = HEIGHT * 3 // 2
@@ -19,7 +19,7 @@ HUE_STEP = 137
 Sample = tuple[int, Mapping[str, int]]
 
 
-def holdings_plot(found: Sequence[Development], end: int) -> Svg:
+def holdings_plot(found: Sequence[HoldingHistory], end: int) -> Svg:
     """It has the axis of the latency plot, up to the instant `end` (us). A node has one colour throughout."""
     samples = [list(_samples(development, end)) for development in found]
     names = dict.fromkeys(name for own in samples for _, counts in own for name in counts)
@@ -35,7 +35,7 @@ def holdings_plot(found: Sequence[Development], end: int) -> Svg:
     return picture("Distribution over time", (LEFT + WIDTH + RIGHT, top + 30), *parts, class_="plot")
 
 
-def _samples(history: Development, end: int) -> Iterator[Sample]:
+def _samples(history: HoldingHistory, end: int) -> Iterator[Sample]:
     """The counts at the beginning and the end of each move. Moves of one plan share their beginning."""
     if history.after.kind is not Held.COPIES:  # Keys come and go without a move, so they were not counted then.
         yield 0, history.moves[0].before.counts

@@ -35,7 +35,7 @@ from playground.runs.reports.sentences import (
     design_lines,
     guarantee_words,
     idle_lines,
-    shortfall_lines,
+    step_warning_lines,
     summary_lines,
     why_lines,
 )
@@ -149,7 +149,7 @@ def _remarks(result: RunResult) -> list[str]:
         *why_lines(result),
         *design_lines(result, accepted=False),
         *design_lines(result, accepted=True),
-        *shortfall_lines(result, verbose=True),
+        *step_warning_lines(result, verbose=True),
         *filter(None, [result.cluster_line or result.short_timeouts]),
     ]
 

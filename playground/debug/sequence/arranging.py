@@ -15,7 +15,7 @@ from playground.debug.causes.summary import trigger_words
 from playground.debug.sequence.rows import (
     Arrow,
     Choice,
-    Fate,
+    DeliveryStatus,
     Fold,
     Mark,
     Marks,
@@ -40,7 +40,7 @@ def arrows_in(stretch: Stretch) -> Iterator[Arrow]:
     for point in stretch.graph.between(stretch.since, stretch.until):
         flight = point.received
         if flight is not None and flight.sender.node != flight.target and stretch.shows(flight):
-            yield Arrow(flight, point.at, Fate.ARRIVED, point)
+            yield Arrow(flight, point.at, DeliveryStatus.ARRIVED, point)
     for flight in stretch.graph.flights.values():
         has_arrived = flight.receiver is not None and flight.receiver.at <= stretch.until
         if not has_arrived and flight.sender.node != flight.target:
@@ -51,10 +51,10 @@ def arrows_in(stretch: Stretch) -> Iterator[Arrow]:
 
 def _missing(flight: Flight, until: int) -> Arrow:
     if flight.loss and flight.lost_at <= until:
-        return Arrow(flight, flight.lost_at, Fate.LOST)
+        return Arrow(flight, flight.lost_at, DeliveryStatus.LOST)
     if flight.setbacks and flight.setbacks[0] <= until:
-        return Arrow(flight, flight.setbacks[0], Fate.HELD_UP)
-    return Arrow(flight, flight.at, Fate.UNDER_WAY)
+        return Arrow(flight, flight.setbacks[0], DeliveryStatus.HELD_UP)
+    return Arrow(flight, flight.at, DeliveryStatus.UNDER_WAY)
 
 
 def actions_in(stretch: Stretch) -> Iterator[Mark]:
@@ -102,7 +102,7 @@ def _during_pause(arrow: Arrow, stretch: Stretch) -> Arrow:
         at = max(since, flight.at)
         # A node that resumes takes a moment to read all that has waited.
         if state == PAUSED and at < until <= arrow.at <= until + TOGETHER:
-            return Arrow(flight, at, Fate.ARRIVED, unread_for=arrow.at - at)
+            return Arrow(flight, at, DeliveryStatus.ARRIVED, unread_for=arrow.at - at)
     return arrow
 
 

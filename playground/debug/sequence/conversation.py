@@ -12,7 +12,7 @@ from playground.debug.sequence.arranging import arranged, everything
 from playground.debug.sequence.events import EventLayout
 from playground.debug.sequence.layout import Column, Layout
 from playground.debug.sequence.rows import Choice, Mark, Marks, Messages, Row, SequenceDiagram, Stretch, speech_of
-from playground.debug.sequence.selection import Reading, Selection
+from playground.debug.sequence.selection import ColumnValue, Selection
 from playground.debug.sequence.spread import MOST_SPREAD, SpreadLayout
 from playground.io.escaping import brief, visible
 from playground.session.recording import Recording
@@ -40,7 +40,7 @@ class Conversation:
         self._first = 0
         """The number of the first point after the beginning."""
         self._diagram: SequenceDiagram | None = None
-        self._values: dict[Reading, object] = {}
+        self._values: dict[ColumnValue, object] = {}
         self._changes: list[Mark] = []
         """The latest value of each reading, and a mark for each that it has had."""
 

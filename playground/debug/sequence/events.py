@@ -13,7 +13,7 @@ from rich.text import Text
 
 from playground.debug.causes.graph import Flight, Point
 from playground.debug.sequence.layout import ENDS, SENDS, SOLID, Column, Ink, Line, Span
-from playground.debug.sequence.rows import Arrow, Fate, Messages, SequenceDiagram
+from playground.debug.sequence.rows import Arrow, DeliveryStatus, Messages, SequenceDiagram
 from playground.debug.sequence.spread import SpreadLayout, write
 from playground.debug.sequence.wording import words_of
 
@@ -81,8 +81,8 @@ class EventLayout(SpreadLayout):
         if not event.is_sending:
             write(cells, lane, [Span("╰" if way > 0 else "╯", Ink.NODE, speaker)])
             write(cells, here - way, [Span("►" if way > 0 else "◄", Ink.NODE, speaker)])
-        elif arrow.fate is Fate.LOST:
-            write(cells, lane, [Span(ENDS[Fate.LOST], Ink.TROUBLE)])
+        elif arrow.fate is DeliveryStatus.LOST:
+            write(cells, lane, [Span(ENDS[DeliveryStatus.LOST], Ink.TROUBLE)])
         else:
             write(cells, lane, [Span("╮" if way > 0 else "╭", Ink.NODE, speaker)])
             if 0 <= lane < len(cells):

@@ -9,7 +9,7 @@ from itertools import accumulate
 
 from algorithms.machine import counted
 from playground.debug.sequence.layout import Layout
-from playground.debug.sequence.rows import Arrow, Fate, Fold, Messages, Order, Row, SequenceDiagram
+from playground.debug.sequence.rows import Arrow, DeliveryStatus, Fold, Messages, Order, Row, SequenceDiagram
 from playground.debug.sequence.wording import remark_on, seconds, words_of
 from playground.io.escaping import visible
 from playground.io.own_files import MERMAID_HEADING, SEQUENCE_HEADING
@@ -20,7 +20,12 @@ LONGEST_MERMAID = 49_000
 """Characters. Unless a wiki allows more, Mermaid refuses a text of over 50,000."""
 WRAPPING = '%%{init:{"sequence":{"wrap":true}}}%%'
 """Without it, the longest sentence sets the distance between columns, and a wiki shrinks the text to fit its page."""
-HEADS = {Fate.ARRIVED: ">>", Fate.LOST: "x", Fate.HELD_UP: "x", Fate.UNDER_WAY: ")"}
+HEADS = {
+    DeliveryStatus.ARRIVED: ">>",
+    DeliveryStatus.LOST: "x",
+    DeliveryStatus.HELD_UP: "x",
+    DeliveryStatus.UNDER_WAY: ")",
+}
 MARKUP = re.compile(r"[^\w .,?!'()/=+-]|(?<![^\W_])_|_(?![^\W_])")
 """What Mermaid, HTML or Markdown might read as more than text. An underscore within a word is harmless."""
 

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from rich.cells import cell_len, chop_cells
 
 from playground.debug.causes.roles import DOWN, PAUSED
-from playground.debug.sequence.rows import Fate, Fold, Marks, Messages, Row, SequenceDiagram
+from playground.debug.sequence.rows import DeliveryStatus, Fold, Marks, Messages, Row, SequenceDiagram
 from playground.debug.sequence.wording import remark_on, seconds, words_of
 
 SENDS = "●"
@@ -21,7 +21,7 @@ FAULT = "!"
 SOLID = "─"
 DASHED = "╌"
 LIFELINES = {DOWN: "┆", PAUSED: "║"}
-ENDS = {Fate.LOST: "✕", Fate.HELD_UP: "✕", Fate.UNDER_WAY: "?"}
+ENDS = {DeliveryStatus.LOST: "✕", DeliveryStatus.HELD_UP: "✕", DeliveryStatus.UNDER_WAY: "?"}
 LEGEND = {
     FAULT: "action",
     SENDS: "sends",
@@ -191,13 +191,13 @@ class Layout:
         speaker = self._column_of[row.arrows[0].source].name
         for x in range(min(places), max(places)):
             cells[x] = Span(DASHED if row.is_dashed else SOLID, Ink.NODE, speaker)
-        for arrow in sorted(row.arrows, key=lambda arrow: arrow.fate is Fate.ARRIVED):
+        for arrow in sorted(row.arrows, key=lambda arrow: arrow.fate is DeliveryStatus.ARRIVED):
             source = self._place(arrow.source)
             target = self._place(arrow.target)
             head = Span("►" if source < target else "◄", Ink.NODE, speaker)
             cells[target] = Span(ENDS[arrow.fate], Ink.TROUBLE) if arrow.fate in ENDS else head
         sources = [self._place(arrow.source) for arrow in row.arrows]
-        if min(sources) < target < max(sources) and row.arrows[0].fate is Fate.ARRIVED:
+        if min(sources) < target < max(sources) and row.arrows[0].fate is DeliveryStatus.ARRIVED:
             cells[target - 1 : target + 2] = [Span("►", Ink.NODE, speaker), Span("│"), Span("◄", Ink.NODE, speaker)]
         for arrow in row.arrows:
             cells[self._place(arrow.source)] = Span(SENDS, Ink.NODE, self._column_of[arrow.source].name)

@@ -12,7 +12,7 @@ from playground.debug.causes.why import is_repair
 from playground.debug.sequence.rows import Mark, Stretch
 from playground.debug.sequence.wording import seconds
 from playground.io.escaping import brief
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.sentences import log_of, note_clause
 from playground.session.language import faults_of, parse
 

@@ -26,8 +26,8 @@ from playground.debug.sequence.rows import Excerpt, Mark, Stretch
 from playground.debug.travel.keyframes import Keyframes
 from playground.runs.commands.add_and_remove_nodes import changes_nodes
 from playground.runs.narration.following.action import ActionFollower
-from playground.runs.narration.following.ending import LONGEST, PATIENCE, SHORTEST, SHORTEST_WHILE_HINDERED
-from playground.session.events.happening import QUIET
+from playground.runs.narration.following.ending import IDLE_TIMEOUT, LONGEST, SHORTEST, SHORTEST_WHILE_HINDERED
+from playground.session.events.log_line import QUIET
 from playground.session.events.sentences import log_of
 from playground.session.language import Ask, Command, faults_of, parse, write
 from playground.session.language.values import Calm
@@ -192,7 +192,7 @@ def _follow(graph: Graph, service: str, since: int, stops_when_over: bool) -> _W
         _play_until(graph, recording, now)
         follower.look()
         quiet_for = now - max([acted_at, *(step.at for step in follower.steps[-1:])])
-        is_over = follower.is_over or quiet_for > PATIENCE + slowest or now - acted_at > LONGEST + slowest
+        is_over = follower.is_over or quiet_for > IDLE_TIMEOUT + slowest or now - acted_at > LONGEST + slowest
         if stops_when_over and is_over:
             at_least = SHORTEST_WHILE_HINDERED if _hindered_links(graph) else shortest
             if now > acted_at + at_least:

@@ -62,7 +62,7 @@ def services_in(only: str, spec: Spec) -> tuple[list[str], str]:
     return [name for name in named if f"-{name}" not in words], rest
 
 
-class Fate(Enum):
+class DeliveryStatus(Enum):
     """What became of a message."""
 
     ARRIVED = "arrived"
@@ -91,7 +91,7 @@ class Arrow:
 
     flight: Flight
     at: int
-    fate: Fate
+    fate: DeliveryStatus
     arrival: Point | None = None
     order: Order = Order.AS_DRAWN
     unread_for: int = 0

@@ -14,7 +14,7 @@ from playground.session.plugin.speech import shown
 from playground.session.session import Session
 
 
-class Reading(NamedTuple):
+class ColumnValue(NamedTuple):
     """A value that stands beside a column whenever it changes. `read` returns None while there is none."""
 
     column: str
@@ -27,7 +27,7 @@ class Selection(NamedTuple):
 
     drawn: Mapping[str, str] = {}
     """The types of message and the rules to draw, each with a template for its words; empty for its own."""
-    readings: tuple[Reading, ...] = ()
+    readings: tuple[ColumnValue, ...] = ()
     clocks: str = ""
     """One of `CLOCKS` in `events`, if sending and receiving are separate events."""
 

@@ -8,7 +8,7 @@ from rich.cells import cell_len
 
 from playground.debug.sequence.arranging import PAUSE
 from playground.debug.sequence.layout import DASHED, ENDS, SENDS, SOLID, Ink, Layout, Line, Span, wrapped
-from playground.debug.sequence.rows import Arrow, Fate, Marks, Messages, Order, Row
+from playground.debug.sequence.rows import Arrow, DeliveryStatus, Marks, Messages, Order, Row
 from playground.debug.sequence.wording import remark_on, words_of
 
 MOST_SPREAD = 4
@@ -17,7 +17,7 @@ USUAL_STEP = 24
 WIDEST_STEP = 48
 MARGINS = 46
 """The cells for marks outside the outer columns, unless that leaves less than the usual step."""
-SHORTFALL = 3
+ARROW_GAP = 3
 """An arrow that has not arrived ends so many cells before its target."""
 
 
@@ -55,7 +55,9 @@ class SpreadLayout(Layout):
         if not isinstance(row, Messages):
             return self._mark(row, places or [self._places[self.columns[0]]])
         # Two arrows share a line only if they lie on either side of their common end.
-        reaches = {self._reach(arrow): arrow for arrow in sorted(row.arrows, key=lambda it: it.fate is Fate.ARRIVED)}
+        reaches = {
+            self._reach(arrow): arrow for arrow in sorted(row.arrows, key=lambda it: it.fate is DeliveryStatus.ARRIVED)
+        }
         if all(one[1] <= other[0] for one, other in pairwise(sorted(reaches))):
             return self._arrows(row, list(reaches.values()))
         return [line for arrow in reaches.values() for line in self._arrows(row, [arrow])]
@@ -87,7 +89,7 @@ class SpreadLayout(Layout):
         source = self._place(arrow.source)
         target = self._place(arrow.target)
         way = 1 if source < target else -1
-        end = target - way * (1 if arrow.fate is Fate.ARRIVED else SHORTFALL)
+        end = target - way * (1 if arrow.fate is DeliveryStatus.ARRIVED else ARROW_GAP)
         head = Span("►" if way > 0 else "◄", Ink.NODE, speaker)
         shaft = SOLID if arrow.order is Order.AS_DRAWN else DASHED
         left, right = sorted((source, end))

@@ -9,7 +9,17 @@ from algorithms.machine import counted
 from nodes.faults import Fault, LinkFault, Partition
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.summary import fault_words
-from playground.debug.sequence.rows import Arrow, Fate, Fold, Marks, Messages, Order, Row, phrase_of, speech_of
+from playground.debug.sequence.rows import (
+    Arrow,
+    DeliveryStatus,
+    Fold,
+    Marks,
+    Messages,
+    Order,
+    Row,
+    phrase_of,
+    speech_of,
+)
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.session.events.sentences import in_all, log_of, note_clause, subject
@@ -17,7 +27,11 @@ from playground.status.words import lasting
 
 SLOW = 40_000
 """A message that has taken this long says so (us)."""
-FATES = {Fate.LOST: "lost", Fate.HELD_UP: "lost, TCP tries again", Fate.UNDER_WAY: "not arrived yet"}
+FATES = {
+    DeliveryStatus.LOST: "lost",
+    DeliveryStatus.HELD_UP: "lost, TCP tries again",
+    DeliveryStatus.UNDER_WAY: "not arrived yet",
+}
 ORDERS = {Order.OVERTAKEN: "overtaken, sent", Order.CROSSED: "crossed, sent", Order.SENT_EARLIER: "sent"}
 """The most telling first."""
 
@@ -100,7 +114,7 @@ def remark_on(arrows: list[Arrow], has_times: bool = True) -> str:
             words = "sent" if has_times and order is Order.CROSSED else words
             remarks.append(f"{whose}{words} {when}")
             break
-    times = [arrow.at - arrow.flight.at for arrow in arrows if arrow.fate is Fate.ARRIVED]
+    times = [arrow.at - arrow.flight.at for arrow in arrows if arrow.fate is DeliveryStatus.ARRIVED]
     if times and min(times) >= SLOW:
         remarks.append(f"took {lasting(min(times))}")
     return f"({', '.join(remarks)})" if remarks else ""
@@ -116,7 +130,7 @@ def details_of(row: Row) -> Iterator[str]:
     if isinstance(row, Messages):
         flight = row.arrows[0].flight
         yield speech_of(flight).details(flight.message)
-        troubled_first = sorted(row.arrows, key=lambda arrow: arrow.fate is Fate.ARRIVED)
+        troubled_first = sorted(row.arrows, key=lambda arrow: arrow.fate is DeliveryStatus.ARRIVED)
         yield " ".join(map(_way_of, troubled_first))
     elif isinstance(row, Marks) and not row.marks[0].is_remark:
         point = row.point
@@ -125,7 +139,7 @@ def details_of(row: Row) -> Iterator[str]:
         yield visible(f"{point.at / 1e6:.6f} s  {what}" + (f"  [{sources}]" if sources else ""))
     elif isinstance(row, Fold):
         kinds = Counter(arrow.flight.kind for arrow in row.arrows)
-        lost = sum(arrow.fate is Fate.LOST for arrow in row.arrows)
+        lost = sum(arrow.fate is DeliveryStatus.LOST for arrow in row.arrows)
         if kinds:
             counts = ", ".join(f"{count} {kind}" for kind, count in kinds.most_common())
             total = f"{counted(len(row.arrows), 'message')} from {seconds(row.arrows[0].at)} s on"
@@ -135,10 +149,10 @@ def details_of(row: Row) -> Iterator[str]:
 def _way_of(arrow: Arrow) -> str:
     flight = arrow.flight
     ends = {
-        Fate.ARRIVED: f"arrives at {arrow.at / 1e6:.4f}",
-        Fate.LOST: f"is lost: {flight.loss}",
-        Fate.HELD_UP: f"is held up by {counted(len(flight.setbacks), 'lost packet')}",
-        Fate.UNDER_WAY: "has not arrived by the end of the diagram",
+        DeliveryStatus.ARRIVED: f"arrives at {arrow.at / 1e6:.4f}",
+        DeliveryStatus.LOST: f"is lost: {flight.loss}",
+        DeliveryStatus.HELD_UP: f"is held up by {counted(len(flight.setbacks), 'lost packet')}",
+        DeliveryStatus.UNDER_WAY: "has not arrived by the end of the diagram",
     }
     order = f" ({ORDERS[arrow.order]} at {flight.at / 1e6:.4f})" if arrow.order in ORDERS else ""
     return f"#{flight.number} from {arrow.source} to {arrow.target}{order} {ends[arrow.fate]}."

@@ -53,7 +53,7 @@ class AsTyped:
             for name in sorted(lets.get(place, ()), key=lambda name: name.at):
                 yield from self._go_to(min(name.at, command.at))
                 with suppress(BadInput):  # The commands that use the name report it.
-                    self._given[name] = self._patiently(partial(self._denoted, name.selector), latest)
+                    self._given[name] = self._retry_until(partial(self._denoted, name.selector), latest)
             yield from self._go_to(command.at)
             self._do(place, command, latest)
         yield from self._go_to(self._recording.until)
@@ -61,7 +61,7 @@ class AsTyped:
     def _go_to(self, at: int) -> Iterator[int]:
         return self._running.follow((), max(at, self._session.world.now))
 
-    def _patiently(self, attempt: Callable[[], T], latest: int) -> T:
+    def _retry_until(self, attempt: Callable[[], T], latest: int) -> T:
         while self._session.world.now < latest:
             with suppress(BadInput):
                 return attempt()
@@ -79,7 +79,7 @@ class AsTyped:
             parsed = parse(typed, WHERE)
             # Consent is given for the resolved command, which also has the file's digest.
             do = partial(self._session.do, command.text if reads_a_file(parsed) else parsed, WHERE, names)
-            done = self._patiently(do, latest if command.typed else 0)
+            done = self._retry_until(do, latest if command.typed else 0)
         except BadInput as error:
             outcome = f"is left out: {brief(str(error), 200)}"
         else:

@@ -26,7 +26,7 @@ class Correction(NamedTuple):
     what: str
     real_clients: bool = False
     """Whether only a run with real clients can meet it."""
-    production_edition: int = editions.FIRST
+    production_edition: int = editions.PRODUCTION_1
     """The edition that brought it. Only a file that says `use production` can meet it, as a recording names its own."""
 
 

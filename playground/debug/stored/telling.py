@@ -16,8 +16,8 @@ from playground.debug.stored.comparing import Divergence
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
-from playground.session.events.happening import Happening, Sort
 from playground.session.events.lines import text_lines
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.origin import Instant, Natural, Origin, PackedLines, SavedCheck
 from playground.session.recording import ProgramUnavailable, StoredRun
 from playground.session.spec import ServiceSpec
@@ -119,12 +119,12 @@ def verdict_lines(verdict: str, checks: Sequence[SavedCheck]) -> Iterator[str]:
         yield f"{'?' if check.held is None else '✗'} {brief(check.name)}{expected}: {brief(check.detail, LONGEST_LINE)}"
 
 
-def saved_events(origin: Origin, services: Sequence[ServiceSpec] = ()) -> list[Happening]:
+def saved_events(origin: Origin, services: Sequence[ServiceSpec] = ()) -> list[LogLine]:
     """The event log that the file has kept. Raises BadInput if it is damaged."""
     sorts = {sort.value: sort for sort in Sort}
     kinds = {service.name: service.kind for service in services}
     return [
-        Happening(
+        LogLine(
             0,
             event.at,
             sorts.get(event.sort, Sort.NOTE),

@@ -20,7 +20,7 @@ from playground.debug.travel.comparison import median_interval
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, written
 from playground.io.escaping import visible
-from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.weaknesses import DesignFinding
@@ -55,7 +55,7 @@ FEWEST_SEEDS = 4
 """With so many, all runs of one design beat all runs of an equal one in fewer than 3 of 100 comparisons."""
 
 
-class Reading(NamedTuple):
+class MetricValue(NamedTuple):
     """One figure of one run."""
 
     value: float
@@ -86,7 +86,7 @@ class RunFigures(NamedTuple):
     complaints: tuple[str, ...] = ()
     """A sentence for each check that has not passed."""
     by_design: tuple[DesignFinding, ...] = ()
-    shortfalls: tuple[Shortfall, ...] = ()
+    step_warnings: tuple[StepWarning, ...] = ()
     starting: tuple[str, ...] = ()
     """The services whose longest outage is their start, and no reaction to a fault."""
     idle_checks: tuple[str, ...] = ()
@@ -151,7 +151,7 @@ class Cell(NamedTuple):
     """A figure under one design. `readings` has one for each run, which is None if it was not measured there."""
 
     text: str
-    readings: tuple[Reading | None, ...]
+    readings: tuple[MetricValue | None, ...]
     median: int | None = None
     """The place of the run with the median. Of two in the middle, it is the worse."""
     worst: int | None = None
@@ -234,25 +234,27 @@ def _place(figure: str) -> int:
     return next((place for place, name in enumerate(ORDER) if figure.startswith(name)), len(ORDER))
 
 
-def _readings(run: RunFigures, service: str, clients: Sequence[str], shows_load: bool) -> Iterator[tuple[str, Reading]]:
+def _readings(
+    run: RunFigures, service: str, clients: Sequence[str], shows_load: bool
+) -> Iterator[tuple[str, MetricValue]]:
     """The figures of a service by name, with the outages that these `clients` had while others were served.
 
     `shows_load` says whether any run of the comparison has the figures on load.
     """
     if service == NETWORK:
         for name, count in (("messages", run.messages), ("messages-lost", run.messages_lost)):
-            yield name, Reading(count, written(name, count), measure_of(name).label)
+            yield name, MetricValue(count, written(name, count), measure_of(name).label)
     if (figures := run.services.get(service)) is None:
         return
     for name, value in numbers_of(replace(figures, shows_load=shows_load)).items():
         is_open = figures.is_lower_bound(name)
         when = " at start" if name == OUTAGE and service in run.starting else ""
-        yield name, Reading(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
+        yield name, MetricValue(value, written(name, value, is_open) + when, measure_of(name).label, is_open)
     for metric in balance_of(figures):
-        yield metric.name, Reading(metric.number, metric.text, metric.label, figures.is_lower_bound(metric.name))
+        yield metric.name, MetricValue(metric.number, metric.text, metric.label, figures.is_lower_bound(metric.name))
     for name, label in REQUESTS.items():
         count = getattr(figures, name)
-        yield name, Reading(count, written(name, count), label)
+        yield name, MetricValue(count, written(name, count), label)
     # Of an outage that lasts, what matters is what stays down, and not the fail-over with which it began.
     outage = figures.outage if figures.outage and figures.outage.is_open else figures.peak or figures.outage
     is_countable = outage is None or outage.shard_count > 0  # Without a running node, nobody knows the ring's ranges.
@@ -261,31 +263,31 @@ def _readings(run: RunFigures, service: str, clients: Sequence[str], shows_load:
         text = f"{down} of {outage.shard_count}" if outage else "none"
         label = f"{figures.shard_noun}s affected"
         whole = outage.shard_count if outage else 0
-        yield SHARDS_DOWN, Reading(down, text, label, is_partial=bool(outage and outage.shards), whole=whole)
+        yield SHARDS_DOWN, MetricValue(down, text, label, is_partial=bool(outage and outage.shards), whole=whole)
         yield STILL_DOWN, _still_down(figures)
     for client in clients:
         own = figures.cut_off.get(client)
         length, is_open = (own.length, own.is_open) if own else (0, False)
         yield (
             CLIENT_OUTAGE + client,
-            Reading(length, written(OUTAGE, length, is_open), f"outage for {client} only", is_open),
+            MetricValue(length, written(OUTAGE, length, is_open), f"outage for {client} only", is_open),
         )
 
 
-def _still_down(figures: ServiceFigures) -> Reading:
+def _still_down(figures: ServiceFigures) -> MetricValue:
     """The shards that were down at the last step."""
     label = f"{figures.shard_noun}s left down"
     periods = [period for period in figures.periods if period.lasts and not period.client]
     if not periods:
-        return Reading(0, "none", label)
+        return MetricValue(0, "none", label)
     whole = max(period.shard_count for period in periods)
     down = whole
     if all(period.shards for period in periods):
         down = len({shard for period in periods for shard in period.shards})
-    return Reading(down, f"{down} of {whole}", label, is_partial=down < whole, whole=whole)
+    return MetricValue(down, f"{down} of {whole}", label, is_partial=down < whole, whole=whole)
 
 
-def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, Reading]]]) -> Row:
+def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, MetricValue]]]) -> Row:
     cells = [_cell(figure, tuple(run.get(figure) for run in column)) for column in readings]
     label = next(reading.label for cell in cells for reading in cell.readings if reading)
     is_clear = False
@@ -298,7 +300,7 @@ def _row(service: str, figure: str, readings: Sequence[Sequence[dict[str, Readin
     return Row(service, figure, label, tuple(cells), is_clear)
 
 
-def _cell(figure: str, readings: tuple[Reading | None, ...]) -> Cell:
+def _cell(figure: str, readings: tuple[MetricValue | None, ...]) -> Cell:
     """The median, and in parentheses the worst if that reads differently."""
     sign = -1 if figure == "served" or measure_of(figure).is_more_better else 1
     taken = [
@@ -326,7 +328,7 @@ def _clearly_differ(one: Cell, other: Cell) -> bool:
     return bounds is not None and (bounds[0] > 0 or bounds[1] < 0)
 
 
-def _rank(reading: Reading) -> float:
+def _rank(reading: MetricValue) -> float:
     """What has not ended may go on for any time, so two such readings cannot be told apart."""
     return UNENDED if reading.is_lower_bound else reading.size
 

@@ -10,14 +10,21 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from playground.io.wording import listed
-from playground.search.told import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED, Told, ToldStep
+from playground.search.failure_description import (
+    DUPLICATE,
+    LATE_MESSAGE,
+    POWER_LOSS,
+    RESTARTED,
+    FailureDescription,
+    ToldStep,
+)
 
 AFTER_A_RESTART = "Compare what a server knew before with what it loads again."
 AFTER_A_POWER_LOSS = "Save before you send, and put what belongs together into one save."
 GENERAL_ADVICE = "Go back from the last step to the first in which a server does not do what the handout says."
 
 
-def search_hint(told: Told, hints: Mapping[str, str], always: str = "") -> str:
+def search_hint(told: FailureDescription, hints: Mapping[str, str], always: str = "") -> str:
     """`hints` are those of the lab's part, and `always` is its hint for any failure of the search."""
     faults = [
         *_about_restarts(told.steps, hints.get(RESTARTED, "")),

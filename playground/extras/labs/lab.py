@@ -19,7 +19,7 @@ from playground.io.output_file import Output
 from playground.io.ranges import Range
 from playground.io.tables import Table, read_toml
 from playground.runs.scenarios.built_in import HANDOUT, LABS, RULES
-from playground.search.told import RESTARTED
+from playground.search.failure_description import RESTARTED
 
 SEARCHES = "search.toml"
 MARKS = "marks.toml"

@@ -16,7 +16,7 @@ from playground.checks.verdict import CheckResult
 from playground.extras.hosts.program.activity import Activity
 from playground.extras.hosts.program.pitfalls import torn_files
 from playground.extras.hosts.program.process import traced
-from playground.extras.own_code.programs.trace import Happening, Trace
+from playground.extras.own_code.programs.trace import Trace, TraceEvent
 from playground.extras.own_code.programs.transcript import Printed, Transcript
 from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.errors import BadInput
@@ -76,7 +76,7 @@ class FailedRun(NamedTuple):
     """The run with its settle phase."""
     restarted: tuple[str, ...] = ()
     """The nodes that have booted again before the violation."""
-    happenings: tuple[Happening, ...] = ()
+    events: tuple[TraceEvent, ...] = ()
 
     def has_led_to_it(self, at: int) -> bool:
         """Whether what happens at this instant can be a cause. A `lasting` violation is dated by its beginning."""
@@ -135,7 +135,7 @@ def played(
     at = next((finding.at for finding in failed[0].findings if not finding.lasting), None)
     restarted = tuple(dict.fromkeys(boot.node for boot in boots if at is None or boot.at <= at))
     found = FailedRun(run, expect, failed[0], transcript.lines, result, settings, _background(lives, run.spec))
-    return result, found._replace(whole=running.recording, restarted=restarted, happenings=tuple(trace.happenings))
+    return result, found._replace(whole=running.recording, restarted=restarted, events=tuple(trace.events))
 
 
 def _background(lives: Lives[Activity], spec: Spec) -> Background:

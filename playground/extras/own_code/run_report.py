@@ -34,7 +34,7 @@ from playground.session.recording import Intervention
 BEFORE = 3
 AFTER = 2
 
-MORE_PATIENCE = 300 * SECOND
+EXTENDED_RECOVERY_TIMEOUT = 300 * SECOND
 """Twice the wait that confirms a failure. A run against Kafka takes several real seconds for each virtual minute."""
 MOST_MENTIONS = 6
 MOST_CRASHES = 3
@@ -94,7 +94,7 @@ def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = (
         yield Row(f"Settings varied by this seed: {' '.join(smallest.settings)}")
     yield from _loss_rows(smallest)
     yield from _crash_rows(smallest)
-    if smallest.lines or smallest.happenings:
+    if smallest.lines or smallest.events:
         yield Row("")
         yield Row("What happened:", "heading")
         yield from _timeline(smallest)
@@ -134,8 +134,8 @@ def _proof_rows(failure: FailedRun) -> Iterator[Row]:
             f"The check still failed after {failure.waited // SECOND} s without faults. " if failure.waited else ""
         )
         patience = max(getattr(service.settings, "patience", 0) for service in failure.run.spec.services)
-        if patience < MORE_PATIENCE:
-            flag = f"--patience {MORE_PATIENCE // (60 * SECOND)}min"
+        if patience < EXTENDED_RECOVERY_TIMEOUT:
+            flag = f"--patience {EXTENDED_RECOVERY_TIMEOUT // (60 * SECOND)}min"
             yield Row(f"  {confirmed}If your programs need more time, add {flag}.", "faint")
 
 
@@ -232,8 +232,8 @@ def _timeline(failure: FailedRun) -> Iterator[Row]:
 def _inside(failure: FailedRun) -> list[Moment]:
     """The messages and the changes of variables that are most likely to explain the violation."""
     proofs = {(lead.at, lead.node) for finding in failure.check.findings[:1] for lead in finding.leads}
-    earlier = [happening for happening in failure.happenings if failure.has_led_to_it(happening.at)]
-    return [Moment(happening.at, happening.node, happening.text) for happening in decisive(earlier, proofs)]
+    earlier = [event for event in failure.events if failure.has_led_to_it(event.at)]
+    return [Moment(event.at, event.node, event.text) for event in decisive(earlier, proofs)]
 
 
 def _claims(moments: list[Moment], failure: FailedRun) -> set[int]:
@@ -253,7 +253,7 @@ def _moments(failure: FailedRun) -> list[Moment]:
     commands = (command for fault in failure.faults for command in fault if command is not None)
     moments += (Moment(command.at, "fault", _short(command, failure), "fault") for command in commands)
     for finding in failure.check.violations[:1]:
-        times = [0, *(moment.at for moment in moments), *(last.at for last in failure.happenings[-1:])]
+        times = [0, *(moment.at for moment in moments), *(last.at for last in failure.events[-1:])]
         at = max(times) if finding.at is None else finding.at
         moments.append(Moment(at, "✗", finding.sentence, "failure"))
     return sorted((moment for moment in moments if failure.has_led_to_it(moment.at)), key=lambda moment: moment.at)

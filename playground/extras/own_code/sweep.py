@@ -51,7 +51,7 @@ from playground.session.recording import changed
 from playground.session.spec import Spec
 
 NEVER_TRUE = "never-true"
-LONG_PATIENCE = 150 * SECOND
+LONG_RECOVERY_TIMEOUT = 150 * SECOND
 DEADLINES = ("at-least-once", "durable-output", "eventually", "progress")
 """The checks that fail because something has not happened in time."""
 
@@ -232,9 +232,9 @@ class SeedSweep:
             return
         _refuse_own_failure(failure)
         if is_only_late(failure):
-            self._scenario = replace(self._scenario, spec=_patient(self._scenario.spec))
+            self._scenario = replace(self._scenario, spec=_with_long_timeout(self._scenario.spec))
             fact = f"the programs were slow to recover with seed {result.seed}"
-            slow = Remark("slow", f"{fact}, so later runs waited up to {LONG_PATIENCE // SECOND} s")
+            slow = Remark("slow", f"{fact}, so later runs waited up to {LONG_RECOVERY_TIMEOUT // SECOND} s")
             self.outcomes.evidence = self.outcomes.evidence.plus(Evidence(remarks=(slow,)))
             return
         found = Found(cause, failure, failure._replace(stopped_by="Ctrl-C"), self.tried + 1)
@@ -276,9 +276,11 @@ class SeedSweep:
         are_peers = self._are_peers
         smallest = without_drawn_settings(shrunk(failure, least_time, seconds, are_peers), self._scenario.spec)
         if smallest.run != failure.run and is_only_late(smallest):  # Shrinking has slipped from the bug to a delay.
-            patient = failure._replace(run=replace(failure.run, spec=_patient(failure.run.spec)))
+            patient = failure._replace(run=replace(failure.run, spec=_with_long_timeout(failure.run.spec)))
             smallest = shrunk(patient, least_time, seconds, are_peers)
-        return without_harmless_switches(smallest)._replace(waited=LONG_PATIENCE if _may_be_late(smallest) else 0)
+        return without_harmless_switches(smallest)._replace(
+            waited=LONG_RECOVERY_TIMEOUT if _may_be_late(smallest) else 0
+        )
 
 
 def _refuse_own_failure(failure: FailedRun) -> None:
@@ -311,7 +313,7 @@ def _may_be_late(failure: FailedRun) -> bool:
     check = failure.check
     run = failure.run
     is_during_a_fault = check.name == "progress" and (check.violations[0].at or 0) <= run.until
-    return has_deadline(check) and not is_during_a_fault and _patient(run.spec) != run.spec
+    return has_deadline(check) and not is_during_a_fault and _with_long_timeout(run.spec) != run.spec
 
 
 def is_only_late(failure: FailedRun) -> bool:
@@ -321,14 +323,16 @@ def is_only_late(failure: FailedRun) -> bool:
     """
     if not _may_be_late(failure):
         return False
-    with Run.guarded(replace(failure.run, spec=_patient(failure.run.spec)), settle=failure.expect.settle) as running:
+    with Run.guarded(
+        replace(failure.run, spec=_with_long_timeout(failure.run.spec)), settle=failure.expect.settle
+    ) as running:
         running.play().finish()
         return not running.is_broken(failure.check.name)
 
 
-def _patient(spec: Spec) -> Spec:
-    """The cluster with `LONG_PATIENCE`, unless it has a patience of its own, is slower anyway, or has no programs."""
+def _with_long_timeout(spec: Spec) -> Spec:
+    """The cluster with `LONG_RECOVERY_TIMEOUT`, unless it sets `patience`, is slower anyway, or has no programs."""
     for settings in (service.settings for service in spec.services if service.name == PROGRAM):
-        if not getattr(settings, "patience", 0) and getattr(settings, "lasting", 0) < LONG_PATIENCE:
-            return changed(spec, [f"{PROGRAM}.patience={write_duration(LONG_PATIENCE)}"])
+        if not getattr(settings, "patience", 0) and getattr(settings, "lasting", 0) < LONG_RECOVERY_TIMEOUT:
+            return changed(spec, [f"{PROGRAM}.patience={write_duration(LONG_RECOVERY_TIMEOUT)}"])
     return spec

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Sequence
 
 from playground.session.language.wire import RequestFault
-from playground.status.patience import SILENCE
+from playground.status.slow_threshold import SILENCE
 
 MOST_CLIENTS = 200
 """The most clients of one gateway. Further ones are counted together."""

@@ -182,7 +182,7 @@ class Gateway(ABC, Generic[C]):
 
     def __init__(self, name: str) -> None:
         self.name = name
-        self.edition = editions.LATEST
+        self.edition = editions.LATEST_PROTOCOL
         """The edition of the protocol that it serves. A stored run may set an earlier one."""
         self.connections: dict[int, C] = {}
         self.ports: dict[str, int] = {}

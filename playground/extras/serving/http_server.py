@@ -25,7 +25,7 @@ MOST_UNKNOWN = 100
 """The most connections that have not shown the token yet."""
 MOST_KNOWN = 100
 """The most connections that have shown it."""
-PATIENCE = 10.0
+REQUEST_TIMEOUT = 10.0
 """Seconds in which a request must arrive, and in which its reply must be read."""
 HALF_CLOSED = 1.0
 """Seconds after a client has stopped sending until the server finds out whether it has left."""
@@ -94,7 +94,7 @@ class HttpServer:
         self, stream: trio.SocketStream, protocol: h11.Connection, own: trio.CancelScope
     ) -> tuple[int, Any]:
         try:
-            with trio.fail_after(PATIENCE):
+            with trio.fail_after(REQUEST_TIMEOUT):
                 request = await _next_event(stream, protocol)
                 if not isinstance(request, h11.Request):
                     raise Refused(HTTPStatus.BAD_REQUEST, "the request is empty")
@@ -102,7 +102,7 @@ class HttpServer:
                 self._unknown.pop(own, None)
                 self._known += 1
             try:
-                with trio.fail_after(PATIENCE):
+                with trio.fail_after(REQUEST_TIMEOUT):
                     body = await _body(stream, protocol)
                 method = request.method.decode("latin-1")
                 path = request.target.decode("latin-1")
@@ -116,7 +116,7 @@ class HttpServer:
         except ValueError:  # h11 lets `int` refuse a length with thousands of digits.
             return HTTPStatus.BAD_REQUEST, {"error": "this is not a valid request of HTTP/1.1"}
         except trio.TooSlowError:
-            return HTTPStatus.REQUEST_TIMEOUT, {"error": f"the request did not arrive within {PATIENCE:g} s"}
+            return HTTPStatus.REQUEST_TIMEOUT, {"error": f"the request did not arrive within {REQUEST_TIMEOUT:g} s"}
 
     def _admit(self, request: h11.Request) -> None:
         headers = dict(request.headers)
@@ -189,7 +189,7 @@ async def _send(stream: trio.SocketStream, protocol: h11.Connection, status: int
     headers = [("content-type", "application/json"), ("content-length", str(len(body))), ("connection", "close")]
     if status == HTTPStatus.UNAUTHORIZED:
         headers.append(("www-authenticate", "Bearer"))
-    with trio.move_on_after(PATIENCE):
+    with trio.move_on_after(REQUEST_TIMEOUT):
         head = h11.Response(status_code=int(status), headers=headers, reason=HTTPStatus(status).phrase)
         await stream.send_all(protocol.send(head))
         await stream.send_all(protocol.send(h11.Data(body)))

@@ -25,7 +25,7 @@ from playground.session.language import write_step
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.wire import target_of_fault, verb_of_fault
 from playground.session.timings import time_to_start
-from playground.status.patience import patience_on
+from playground.status.slow_threshold import slow_threshold_for
 
 LONGEST_SLEEP = 10_000
 """Microseconds. Steps of a scenario, commands and clients that read slowly wait no longer than this."""
@@ -77,9 +77,9 @@ class Server:
         """Once the run has ended: a sentence for each fault that was asked for and has not happened."""
         session = ports.session
         adapters = {port.service: session.system(port.service).load_adapter() for port in ports.ports.values()}
-        self._witnesses = {name: each.witness(name) for name, each in adapters.items() if each.witness}
-        for name, witness in self._witnesses.items():
-            self.world.add_observer(Watch(witness.observe, name, session.spec.gateways))
+        self._observers = {name: each.witness(name) for name, each in adapters.items() if each.witness}
+        for name, observer in self._observers.items():
+            self.world.add_observer(Watch(observer.observe, name, session.spec.gateways))
 
     def disturb(self, run: Run, chaos: Chaos) -> None:
         """Let random faults begin when the first client connects: a program may take seconds to start."""
@@ -162,10 +162,10 @@ class Server:
         checks = tuple(check for check in result.checks if check.name != LIVENESS)
         return with_checks(replace(result, checks=checks), *script_check(mistakes))
 
-    def _result(self, run: Run, patience: int, interrupted: Callable[[], bool]) -> RunResult:
+    def _result(self, run: Run, make_deadline: int, interrupted: Callable[[], bool]) -> RunResult:
         systems = [run.session.system(port.service) for port in self.ports.ports.values()]
         timed = [f"{system.name}.{check}" for system in systems for check in system.load_adapter().timed]
-        end = real_now() + patience
+        end = real_now() + make_deadline
         result = run.result(lambda: real_now() > end or interrupted())
         lags = self.time.lags
         checks = tuple(marked(check, timed, lags) for check in result.checks)
@@ -176,7 +176,7 @@ class Server:
         waits = (
             experience.longest_wait for _, gateway in self.ports.gateways for experience in gateway.experiences.values()
         )
-        outages = (wait for wait in waits if wait >= patience_on(run.scenario.spec.network.slowest))
+        outages = (wait for wait in waits if wait >= slow_threshold_for(run.scenario.spec.network.slowest))
         stats = replace(result.stats, longest_outage=max((result.stats.longest_outage, *outages)))
         result = replace(result, checks=checks, stats=stats, drawn=drawn, clients=clients)
         return replace(result, warnings=(*result.warnings, *warnings))
@@ -196,7 +196,7 @@ class Server:
         for service, gateway in self.ports.gateways:
             for client, experience in gateway.experiences.items():
                 lives.setdefault((service, client), []).append(experience)
-        seen = {service: witness.counts(self.world) for service, witness in self._witnesses.items()}
+        seen = {service: observer.counts(self.world) for service, observer in self._observers.items()}
         for (service, client), found in lives.items():
             yield ClientReport(
                 service,

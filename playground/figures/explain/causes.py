@@ -13,25 +13,25 @@ from msgspec.structs import replace
 
 from playground.figures.measure.diagnosis import Diagnosis
 from playground.figures.measure.intervals import Interval
+from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.summary import OutageLog, kind_of
-from playground.figures.measure.witness import Witness
 from playground.figures.record import CausePhase, Outage
 from playground.status.causes import DISCONNECTED, OVERLOADED, Cause, Missing, Reason, common_cause
-from playground.status.patience import SILENCE
 from playground.status.servers import CUT_OFF
+from playground.status.slow_threshold import SILENCE
 from playground.status.state import WHOLE
 
 LEAST_SHARE = 0.2
 """A cause that holds for less of an outage is not its main one."""
 
 
-def phases_of(interval: Interval, witness: Witness, clients: Collection[str]) -> list[CausePhase]:
+def phases_of(interval: Interval, context: ServiceContext, clients: Collection[str]) -> list[CausePhase]:
     """The causes of an outage that these clients had, in order. There are pauses where it had none."""
     phases: list[CausePhase] = []
     first: Diagnosis | None = None
     """The one in which the servers first could not serve it."""
     was_cut = False
-    for time, diagnosis in witness.diagnoses.between(interval.since, interval.until):
+    for time, diagnosis in context.diagnoses.between(interval.since, interval.until):
         if first is None and diagnosis.of_servers(*interval.part):
             first = diagnosis
         cause = _cause_in(diagnosis, interval, clients)
@@ -41,23 +41,23 @@ def phases_of(interval: Interval, witness: Witness, clients: Collection[str]) ->
         if cause is not None:
             _extend(phases, CausePhase(cause, time.start, time.stop))
         elif first is not None:
-            timeout = witness.timeout_of(clients)
+            timeout = context.timeout_of(clients)
             until = min(time.stop, interval.since + timeout.length + SILENCE)
             if time.start < interval.since + timeout.length and (old := _silent_leader(interval, first, diagnosis)):
                 _extend(phases, CausePhase(replace(old, timeout=timeout.words), time.start, until))
-    return phases or _hold_ups(interval, witness) or _full_queues(interval, witness)
+    return phases or _hold_ups(interval, context) or _full_queues(interval, context)
 
 
-def _full_queues(interval: Interval, witness: Witness) -> list[CausePhase]:
+def _full_queues(interval: Interval, context: ServiceContext) -> list[CausePhase]:
     """Servers that drop nothing can be so far behind that each answer comes too late."""
-    full = tuple(Missing(name, OVERLOADED) for name in witness.congested(range(interval.since, interval.until)))
+    full = tuple(Missing(name, OVERLOADED) for name in context.congested(range(interval.since, interval.until)))
     return [CausePhase(Cause(Reason.OVERLOAD, full), interval.since, interval.until)] if full else []
 
 
-def _hold_ups(interval: Interval, witness: Witness) -> list[CausePhase]:
+def _hold_ups(interval: Interval, context: ServiceContext) -> list[CausePhase]:
     """What the clients show. After any fail-over they need a moment, so it is told only if nothing else was lacking."""
     phases: list[CausePhase] = []
-    for time, diagnosis in witness.diagnoses.between(interval.since, interval.until):
+    for time, diagnosis in context.diagnoses.between(interval.since, interval.until):
         cause = diagnosis.held_up.get(interval.shard) or diagnosis.held_up.get(WHOLE)
         if cause is not None and not interval.is_read:
             _extend(phases, CausePhase(cause, time.start, time.stop))
@@ -121,15 +121,15 @@ def common_phases(of_intervals: Sequence[Sequence[CausePhase]]) -> tuple[CausePh
 
 def phases_of_outage(outage: Outage, log: OutageLog, client: str = "") -> tuple[CausePhase, ...]:
     """The common causes of the shards in an outage of the service, or of one client."""
-    shards = outage.shards or log.witness.diagnoses.shards_at(outage.since) or (WHOLE,)
+    shards = outage.shards or log.context.diagnoses.shards_at(outage.since) or (WHOLE,)
     intervals = (Interval(shard, outage.only == kind_of(True), outage.since, outage.until) for shard in shards)
     return common_phases(
-        [phases_of(interval, log.witness, [client] if client else log.clients) for interval in intervals]
+        [phases_of(interval, log.context, [client] if client else log.clients) for interval in intervals]
     )
 
 
 def overloads_in(log: OutageLog) -> Iterator[CausePhase]:
     """The times after the start in which requests had to pass an overloaded server."""
-    for time, diagnosis in log.witness.diagnoses.between(log.ready_at, log.until):
+    for time, diagnosis in log.context.diagnoses.between(log.ready_at, log.until):
         if diagnosis.overloaded:
             yield CausePhase(common_cause(diagnosis.overloaded.values()), time.start, time.stop)

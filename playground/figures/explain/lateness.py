@@ -13,10 +13,10 @@ from msgspec.structs import replace
 from playground.figures.explain.causes import phases_of
 from playground.figures.measure.intervals import Interval, joined, times_of
 from playground.figures.measure.requests import Request
+from playground.figures.measure.service_context import SEVERAL
 from playground.figures.measure.summary import OutageLog
-from playground.figures.measure.witness import SEVERAL
 from playground.figures.record import Period
-from playground.status.patience import SILENCE
+from playground.status.slow_threshold import SILENCE
 
 
 def series_in(
@@ -40,7 +40,7 @@ def series_in(
             for interval in intervals
             if interval.is_open and interval.since in time and interval.length <= longest
         )
-        if not any(phases_of(interval, log.witness, clients) for interval in series):
+        if not any(phases_of(interval, log.context, clients) for interval in series):
             yield series
 
 
@@ -57,7 +57,7 @@ def with_slow_shards(period: Period, requests: Sequence[Request], log: OutageLog
         for request in requests
         if request.client == period.client and period.since <= request.began < period.until
     )
-    slow = {shard for request in own if request.took >= log.witness.patience for shard in request.shards}
+    slow = {shard for request in own if request.took >= log.context.slow_threshold for shard in request.shards}
     outages = (*log.outages, *log.of_clients[period.client])
     down = {outage.shard for outage in outages if outage.meets(period.since, period.until)}
     return replace(period, slow_shards=len(slow - down))

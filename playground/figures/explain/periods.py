@@ -9,11 +9,11 @@ from msgspec.structs import replace
 from playground.figures.explain.causes import common_phases, main_cause, phases_of
 from playground.figures.explain.lateness import series_in, with_pauses
 from playground.figures.measure.intervals import NEARLY_ALL, Interval, Part, by_part
+from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.summary import OutageLog, kind_of, named
-from playground.figures.measure.witness import Witness
 from playground.figures.record import CausePhase, Period
 from playground.status.causes import OVERLOADED, Missing, Reason
-from playground.status.patience import LONG, PAUSE, SILENCE
+from playground.status.slow_threshold import LONG, PAUSE, SILENCE
 
 MOST_PERIODS = 20
 """So many stay in the figures of a whole run, which sweeps keep."""
@@ -28,7 +28,7 @@ def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
     """
     found = list(_periods(log.outages, log, since, until, log.clients))
     found += (replace(period, is_asked=False) for period in _periods(log.unasked, log, since, until, ()))
-    found.sort(key=lambda period: (period.since // log.witness.patience, period.until))
+    found.sort(key=lambda period: (period.since // log.context.slow_threshold, period.until))
     for client, own in log.of_clients.items():
         found += (replace(period, client=client) for period in _periods(own, log, since, until, [client]))
     return found
@@ -48,17 +48,17 @@ def _periods(
     late: set[Interval] = set()
     for series in series_in(intervals, log, range(since, until), clients):
         late.update(series)
-        onset = _onset(series[0], log.witness, clients)
+        onset = _onset(series[0], log.context, clients)
         if onset < until:
             yield with_pauses(replace(_period_of(series), is_earlier=onset < since), series)
     near = (interval for interval in intervals if interval.meets(since, until) and interval not in late)
-    onsets = {interval: _onset(interval, log.witness, clients) for interval in near}
+    onsets = {interval: _onset(interval, log.context, clients) for interval in near}
     inside = [interval for interval, onset in onsets.items() if onset < until]
-    phases = {interval: _within(phases_of(interval, log.witness, clients), since, log.until) for interval in inside}
+    phases = {interval: _within(phases_of(interval, log.context, clients), since, log.until) for interval in inside}
     parts = by_part(inside)
     alike: dict[tuple[str, bool, bool, Reason | None], list[Interval]] = {}
     for interval in inside:
-        twin = _twin(interval, parts, log.witness.patience)
+        twin = _twin(interval, parts, log.context.slow_threshold)
         only = kind_of(interval.is_read) if log.kinds > 1 and twin is None else ""
         model = twin if twin and interval.is_read else interval  # The reads of a shard are told with its writes.
         is_earlier = onsets[model] < since
@@ -129,26 +129,26 @@ def _lasts(interval: Interval, log: OutageLog, clients: Collection[str]) -> bool
     """Whether it goes on at the last step. Once its cause is gone, that takes a request that waits or fails anew."""
     if not interval.is_open or log.until - interval.until > SILENCE:
         return False
-    phases = phases_of(replace(interval, until=log.until), log.witness, clients)
+    phases = phases_of(replace(interval, until=log.until), log.context, clients)
     if not phases or log.until in (interval.until, phases[-1].until):
         return True
     return log.last_failed >= phases[-1].until
 
 
-def _onset(interval: Interval, witness: Witness, clients: Collection[str]) -> int:
+def _onset(interval: Interval, context: ServiceContext, clients: Collection[str]) -> int:
     """When it became an outage. Its first request may have been slow already when the cause came."""
-    beginning = replace(interval, until=min(interval.until, interval.since + PAUSE * witness.patience))
-    phases = phases_of(beginning, witness, clients)
+    beginning = replace(interval, until=min(interval.until, interval.since + PAUSE * context.slow_threshold))
+    phases = phases_of(beginning, context, clients)
     own = [phase for phase in phases if phase.cause.reason is Reason.CLIENT_CUT_OFF]
     first = own or phases
-    return first[0].since if first else interval.since + witness.patience - 1
+    return first[0].since if first else interval.since + context.slow_threshold - 1
 
 
-def _twin(interval: Interval, parts: Mapping[Part, Sequence[Interval]], patience: int) -> Interval | None:
+def _twin(interval: Interval, parts: Mapping[Part, Sequence[Interval]], slow_threshold: int) -> Interval | None:
     """The outage of the shard's other kind of requests, if both have nearly the same time."""
     for other in parts.get((interval.shard, not interval.is_read), ()):
         longer = max(interval.length, other.length)
-        slack = max((1 - NEARLY_ALL) * longer, min(LONG * patience, longer // 2))
+        slack = max((1 - NEARLY_ALL) * longer, min(LONG * slow_threshold, longer // 2))
         if longer - other.overlap(interval.since, interval.until) <= slack:
             return other
     return None

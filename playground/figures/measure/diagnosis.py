@@ -18,8 +18,8 @@ from playground.checks.calls import client_of
 from playground.status.causes import OVERLOADED, Cause, Missing, Reason, missing_among
 from playground.status.servers import CUT_OFF
 from playground.status.state import WHOLE, ServiceState
-from playground.status.stoppage import Stoppage
 from playground.status.timeline import Timeline
+from playground.status.unavailability import Unavailability
 
 MOST_DIAGNOSES = 4_000
 """Beyond that, the older half is forgotten, and the outages of that time have no cause."""
@@ -41,7 +41,7 @@ class Diagnosis(NamedTuple):
     overloaded: Mapping[str, Cause] = {}
     contacts: Mapping[str, str] = {}
     """By shard: the server to which its requests must go."""
-    stoppages: tuple[Stoppage, ...] = ()
+    unavailabilities: tuple[Unavailability, ...] = ()
     present: tuple[str, ...] = ()
     """The servers that run, and can talk to the one with the best connections."""
     missing: tuple[Missing, ...] = ()
@@ -122,7 +122,7 @@ def diagnose(state: ServiceState) -> Diagnosis:
         down_for_reads=state.causes[True],
         overloaded=_overloaded_shards(state, running),
         contacts=contacts,
-        stoppages=tuple(state.stoppages()),
+        unavailabilities=tuple(state.unavailabilities()),
         present=tuple(present),
         missing=missing_among(servers, missing),
         refusing=tuple(filter(servers.refuses, missing)),
@@ -151,7 +151,7 @@ def _overloaded_shards(state: ServiceState, running: Sequence[str]) -> dict[str,
     if cause := state.why_overloaded():
         return {WHOLE: cause}
     queues = {name: queue_time(state.world.node(name)) for name in running}
-    busy = [name for name in running if queues[name] >= state.timeline.patience]
+    busy = [name for name in running if queues[name] >= state.timeline.slow_threshold]
     if not busy:
         return {}
     if state.has_shards:
@@ -249,7 +249,7 @@ class DiagnosisCache:
         for node in world.nodes.values():
             if service not in node.machines:
                 continue
-            if node.inbox and queue_time(node) >= timeline.patience:
+            if node.inbox and queue_time(node) >= timeline.slow_threshold:
                 return None
             inputs.append(timeline.kind.inputs(node.machines[service]))
             if node.disk.full:

@@ -17,10 +17,10 @@ MOST_INTERVALS = 5_000
 
 
 class DownShards:
-    """Give `follow` each new diagnosis. A time of less than `patience` does not count."""
+    """Give `follow` each new diagnosis. A time of less than `slow_threshold` does not count."""
 
-    def __init__(self, patience: int) -> None:
-        self._patience = patience
+    def __init__(self, slow_threshold: int) -> None:
+        self._slow_threshold = slow_threshold
         self.since: dict[Part, int] = {}
         """The parts that are down now."""
         self.noticed: dict[Part, int] = {}
@@ -63,5 +63,5 @@ class DownShards:
 
     def _so_far(self, now: int, is_open: bool) -> Iterator[Interval]:
         for (shard, is_read), since in self.since.items():
-            if now - since >= self._patience:
+            if now - since >= self._slow_threshold:
                 yield Interval(shard, is_read, since, now, is_open, self._shard_count)

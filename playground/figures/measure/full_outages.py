@@ -1,16 +1,16 @@
 """Finds the full outages of a service: the times in which no request at all was served.
 
 One lasts from the first request that is not served until the next success. It counts if that takes at least
-`patience`, and if every client that uses the service is affected or the success itself had to wait that long. So a
-service has no outage while nobody asks, nor while one client is cut off and the others are served at once,
-nor if the very next request is served at once, unless a client has waited for the first until it failed.
+`slow_threshold`, and if every client that uses the service is affected or the success itself had to wait that long. So
+a service has no outage while nobody asks, nor while one client is cut off and the others are served at once, nor if the
+very next request is served at once, unless a client has waited for the first until it failed.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection
 
-from playground.status.patience import PATIENCE, SILENCE
+from playground.status.slow_threshold import SILENCE, SLOW_THRESHOLD
 
 NO_OUTAGE = range(0)
 
@@ -22,8 +22,8 @@ class FullOutages:
     the silence of a client that has carried a single command must not hide the outage.
     """
 
-    def __init__(self, patience: int = PATIENCE, regulars: Collection[str] = ()) -> None:
-        self.patience = patience
+    def __init__(self, slow_threshold: int = SLOW_THRESHOLD, regulars: Collection[str] = ()) -> None:
+        self.slow_threshold = slow_threshold
         self._regulars = regulars
         self._longest = 0
         self._open = 0
@@ -54,7 +54,7 @@ class FullOutages:
         """A request ends. Returns the outage that ends with it, which is usually empty."""
         self._open -= 1
         self._last_end = self._used[client] = at
-        has_waited = at - began >= self.patience
+        has_waited = at - began >= self.slow_threshold
         if not is_served:
             self._has_given_up |= has_waited
             return NO_OUTAGE
@@ -86,7 +86,7 @@ class FullOutages:
     def unfinished(self, now: int) -> range:
         """The outage that no success has ended, even if the clients have given up since."""
         stretch = self._stretch(now)
-        return stretch if len(stretch) >= self.patience and self._affects_all(stretch.stop) else NO_OUTAGE
+        return stretch if len(stretch) >= self.slow_threshold and self._affects_all(stretch.stop) else NO_OUTAGE
 
     def longest(self, now: int) -> int:
         """The length of the longest outage so far."""
@@ -98,7 +98,7 @@ class FullOutages:
             self.asked = 0
             self._is_certain = False
             self._has_given_up = False
-        elif at - self._since >= self.patience:
+        elif at - self._since >= self.slow_threshold:
             self._is_certain = self._affects_all(at)
         self.asked += 1
         self._unserved.setdefault(client, at)
@@ -123,14 +123,14 @@ class FullOutages:
 
     def _is_unserved_or_gone(self, client: str, now: int) -> bool:
         if client in self._unserved:  # A request that has only just begun proves nothing.
-            return now - self._unserved[client] >= self.patience // 2
+            return now - self._unserved[client] >= self.slow_threshold // 2
         return self._is_gone(client, now)
 
     def _is_gone(self, client: str, now: int) -> bool:
         return now - self._used[client] > SILENCE
 
     def _close(self, at: int, has_waited: bool) -> range:
-        is_long = bool(self._unserved) and at - self._since >= self.patience
+        is_long = bool(self._unserved) and at - self._since >= self.slow_threshold
         outage = NO_OUTAGE
         if is_long and (has_waited or self._affects_all(at)):
             outage = range(self._since, at)

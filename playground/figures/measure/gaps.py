@@ -18,8 +18,8 @@ from dataclasses import dataclass
 
 from playground.figures.measure.intervals import Interval, Part
 from playground.figures.measure.requests import OpenRequest
-from playground.figures.measure.witness import MANY, SEVERAL, Witness
-from playground.status.patience import LONG, PAUSE, SILENCE, VERY_LONG
+from playground.figures.measure.service_context import MANY, SEVERAL, ServiceContext
+from playground.status.slow_threshold import LONG, PAUSE, SILENCE, VERY_LONG
 from playground.status.state import WHOLE
 
 
@@ -50,9 +50,9 @@ class Gap:
 class Gaps:
     """The gaps that later answers can still decide. Those that are decided go to `ended`."""
 
-    def __init__(self, witness: Witness) -> None:
-        self._witness = witness
-        self._patience = witness.patience
+    def __init__(self, context: ServiceContext) -> None:
+        self._context = context
+        self._slow_threshold = context.slow_threshold
         self._recent: list[Gap] = []
         self._late_at: int | None = None
         """When the latest answer came that was late although the servers were up."""
@@ -65,18 +65,18 @@ class Gaps:
 
         The success that has ended the gap came from the parts `served`.
         """
-        witness = self._witness
+        context = self._context
         everything = [(WHOLE, False), (WHOLE, True)]
-        is_down = witness.time_down(everything, time, lambda: clients) > 0
-        is_certain = is_down or witness.were_cut_off(clients, time) or witness.were_disconnected(clients, time)
+        is_down = context.time_down(everything, time, lambda: clients) > 0
+        is_certain = is_down or context.were_cut_off(clients, time) or context.were_disconnected(clients, time)
         # While some shards are down, all requests may happen to need those. That says nothing about the others.
-        others = [part for part, since in waits.items() if not witness.was_down(part, time.stop, since)]
+        others = [part for part, since in waits.items() if not context.was_down(part, time.stop, since)]
         others = [
-            part for part in others if not any(witness.was_out_of_reach(part, client, time) for client in clients)
+            part for part in others if not any(context.was_out_of_reach(part, client, time) for client in clients)
         ]
-        waited = [part for part in others if time.stop - waits[part] >= self._patience]
+        waited = [part for part in others if time.stop - waits[part] >= self._slow_threshold]
         witnessed: tuple[str, ...] = ()
-        if is_certain or not witness.is_sharded:
+        if is_certain or not context.is_sharded:
             parts = everything
         elif len(others) < min(SEVERAL, len(waits)):
             parts = []
@@ -92,38 +92,38 @@ class Gaps:
             time=time,
             asked=asked,
             parts=parts,
-            shortest=self._patience if is_down else self._shortest(time, asked, clients),
+            shortest=self._slow_threshold if is_down else self._shortest(time, asked, clients),
             is_certain=is_certain,
-            follows_change=witness.have_changed(time),
+            follows_change=context.have_changed(time),
             drained_at=time.stop,
             witnessed=witnessed,
-            is_among_late=was_slow or witness.were_overloaded(time),
+            is_among_late=was_slow or context.were_overloaded(time),
         )
 
     def _witnessed(self, time: range, asked: Collection[Part]) -> tuple[str, ...]:
         """The shards that were asked in this time, or that the servers could not serve; none if that may be all."""
-        if self._witness.congested(time):
+        if self._context.congested(time):
             return ()
         shards = {shard for shard, _ in asked}
-        for _, diagnosis in self._witness.diagnoses.between(time.start, time.stop):
+        for _, diagnosis in self._context.diagnoses.between(time.start, time.stop):
             shards.update(diagnosis.down_for_writes, diagnosis.down_for_reads)
         return () if WHOLE in shards else tuple(sorted(shards))
 
     def _shortest(self, time: range, asked: int, clients: Collection[str]) -> int:
-        very_long = VERY_LONG * self._patience
-        if self._witness.fails_a_share(time, clients) and not self._witness.were_disconnected(clients, time):
+        very_long = VERY_LONG * self._slow_threshold
+        if self._context.fails_a_share(time, clients) and not self._context.were_disconnected(clients, time):
             # A few requests prove an outage only if their clients were stuck until they timed out.
-            return very_long if asked >= MANY else max(very_long, self._witness.timeout_of(clients).length)
-        if not self._witness.is_sharded:
-            return self._patience
-        return LONG * self._patience if asked > 1 else very_long
+            return very_long if asked >= MANY else max(very_long, self._context.timeout_of(clients).length)
+        if not self._context.is_sharded:
+            return self._slow_threshold
+        return LONG * self._slow_threshold if asked > 1 else very_long
 
     def add(self, gap: Gap) -> None:
         self._recent.append(gap)
 
     def serve(self, request: OpenRequest, at: int) -> None:
         """Take an answer, after the gap that it has ended."""
-        is_late = at - request.began >= self._patience
+        is_late = at - request.began >= self._slow_threshold
         shows_slowness = is_late and not self._has_met_outage(request, at)
         if shows_slowness:
             self._late_at = at
@@ -139,7 +139,7 @@ class Gaps:
             self.ended += self.outages_in(self._recent.pop(0), is_open=False)
 
     def _has_met_outage(self, request: OpenRequest, at: int) -> bool:
-        if any(self._witness.was_down(part, at, request.began) for part in request.parts):
+        if any(self._context.was_down(part, at, request.began) for part in request.parts):
             return True
         plain = (gap for gap in self._recent if gap.is_certain or gap.asked >= MANY)
         return any(request.began < gap.drained_at for gap in plain)
@@ -150,15 +150,15 @@ class Gaps:
             yield from self.outages_in(gap, is_open=False)
 
     def outages_in(self, gap: Gap, is_open: bool) -> Iterator[Interval]:
-        if len(gap.time) >= max(gap.shortest, self._least_by_answers(gap) * self._patience):
+        if len(gap.time) >= max(gap.shortest, self._least_by_answers(gap) * self._slow_threshold):
             for part in gap.parts:
                 yield Interval(*part, gap.time.start, gap.time.stop, is_open, witnessed=gap.witnessed)
 
     def _least_by_answers(self, gap: Gap) -> int:
-        """In units of the patience."""
+        """In units of the slow threshold."""
         if gap.is_certain:
             return 1
-        if gap.is_among_late or self._witness.clients_take_turns:
+        if gap.is_among_late or self._context.clients_take_turns:
             return VERY_LONG
         is_over_at_once = gap.lateness <= 0 and gap.prompt_answers >= SEVERAL
         return 1 if gap.follows_change or (gap.asked >= SEVERAL and is_over_at_once) else PAUSE

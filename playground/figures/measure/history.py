@@ -51,7 +51,7 @@ class RequestHistory(Struct, frozen=True):
         whole = joined((range(extent.since, extent.until) for extent in found if extent.is_whole), pause=1)
         partial = joined((range(extent.since, extent.until) for extent in found if not extent.is_whole), pause=1)
         between = {range(earlier.stop, later.start) for earlier, later in pairwise(whole)}
-        lasting = (time for time in partial if len(time) >= log.witness.patience or time in between)
+        lasting = (time for time in partial if len(time) >= log.context.slow_threshold or time in between)
         return replace(self, outages=self.outages + _spans(whole), partly_down=self.partly_down + _spans(lasting))
 
     def slices(self, count: int, since: int, until: int) -> list[Quality]:
@@ -101,16 +101,16 @@ class Spans:
 
 
 class HistoryRecorder:
-    """Notes when requests were served, and when they took the time `patience` or failed."""
+    """Notes when requests were served, and when they took the time `slow_threshold` or failed."""
 
-    def __init__(self, patience: int) -> None:
-        self._patience = patience
+    def __init__(self, slow_threshold: int) -> None:
+        self._slow_threshold = slow_threshold
         self._served = Spans(PAUSE)
-        self._troubled = Spans(patience // 10)
+        self._troubled = Spans(slow_threshold // 10)
 
     def add(self, request: Request) -> None:
         """Take a request that has just ended."""
-        spans = self._troubled if request.is_troubled(self._patience) else self._served
+        spans = self._troubled if request.is_troubled(self._slow_threshold) else self._served
         spans.add(request.began if request.kind is Kind.PLAIN else request.ended, request.ended)
 
     def history(self, log: OutageLog, overdue: Sequence[Request]) -> RequestHistory:

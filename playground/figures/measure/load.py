@@ -151,11 +151,12 @@ def _between(first: Sample, last: Sample) -> LoadWindow:
 
 
 class LoadMeter:
-    """Tell it of each request, and call `sample` from `next_sample` on. A wait of `patience` makes a request slow."""
+    """Tell it of each request, and call `sample` from `next_sample` on. A wait of `slow_threshold` makes a request
+    slow."""
 
-    def __init__(self, gauges: Gauges, patience: int) -> None:
+    def __init__(self, gauges: Gauges, slow_threshold: int) -> None:
         self._gauges = gauges
-        self._patience = patience
+        self._slow_threshold = slow_threshold
         self.next_sample = NEVER
         self._congestion: dict[str, Spans] = {}
         self._asked = 0
@@ -190,7 +191,7 @@ class LoadMeter:
             self._watches[name].add(gauge, now)
 
             has_dropped = gauge.dropped > previous.gauges.get(name, Gauge()).dropped
-            if gauge.runs and (has_dropped or 2 * gauge.wait >= self._patience):
+            if gauge.runs and (has_dropped or 2 * gauge.wait >= self._slow_threshold):
                 self._congestion.setdefault(name, Spans(SECOND)).add(previous.at, now + TICK)
 
         self._samples.append(sample)
@@ -223,7 +224,7 @@ class LoadMeter:
                 full.append(name)
             elif has_backlog:
                 draining.append(name)
-            elif is_asked_too_much and gauges[name].wait >= self._patience:
+            elif is_asked_too_much and gauges[name].wait >= self._slow_threshold:
                 filling.append(name)
         return PresentLoad(window, running, tuple(filling), tuple(full), tuple(draining))
 

@@ -17,9 +17,9 @@ from playground.figures.measure.full_outages import FullOutages
 from playground.figures.measure.gaps import Gap, Gaps
 from playground.figures.measure.intervals import Interval, Part, by_part, covered, extents, joined, times_of, within
 from playground.figures.measure.requests import End, OpenRequest
+from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.shard_outages import ShardOutages
-from playground.figures.measure.witness import Witness
-from playground.status.patience import LONG, SILENCE, VERY_LONG
+from playground.status.slow_threshold import LONG, SILENCE, VERY_LONG
 from playground.status.state import WHOLE
 
 MOST_OUTAGES = 2_000
@@ -41,14 +41,14 @@ class Outages:
     say what was down, and for how long.
     """
 
-    def __init__(self, witness: Witness, regulars: Collection[str] = (), down: DownShards | None = None) -> None:
-        self._witness = witness
-        self._patience = witness.patience
+    def __init__(self, context: ServiceContext, regulars: Collection[str] = (), down: DownShards | None = None) -> None:
+        self._context = context
+        self._slow_threshold = context.slow_threshold
         self._down = down
-        self.full = FullOutages(witness.patience, regulars)
-        self._shards = ShardOutages(witness, self.full.users, down)
-        self._gaps = Gaps(witness)
-        self._beyond = DownShards(witness.patience)
+        self.full = FullOutages(context.slow_threshold, regulars)
+        self._shards = ShardOutages(context, self.full.users, down)
+        self._gaps = Gaps(context)
+        self._beyond = DownShards(context.slow_threshold)
         """The shards whose quorum none of the clients could reach."""
         self._beyond_for: Collection[str] = ()
         self._asked: dict[Part, None] = {}
@@ -71,7 +71,7 @@ class Outages:
         self._asking[request.client] = None
         self._sent[request.is_read] = None
         self._shards.begin(request)
-        if self._witness.diagnoses.latest.out_of_reach and self.full.users(request.began) != self._beyond_for:
+        if self._context.diagnoses.latest.out_of_reach and self.full.users(request.began) != self._beyond_for:
             self._follow_reach(request.began)
         self._confirm()
 
@@ -98,21 +98,21 @@ class Outages:
         self._gaps.serve(request, at)
 
     def follow(self, before: Diagnosis, now: int) -> None:
-        """The witness has a new diagnosis."""
-        self._shards.recover(lambda part: bool(before.of_servers(*part)) and not self._witness.is_down(part), now)
-        if before.out_of_reach != self._witness.diagnoses.latest.out_of_reach:
+        """Take account of a new diagnosis of the servers."""
+        self._shards.recover(lambda part: bool(before.of_servers(*part)) and not self._context.is_down(part), now)
+        if before.out_of_reach != self._context.diagnoses.latest.out_of_reach:
             self._follow_reach(now)
         self._confirm()
 
     def _follow_reach(self, now: int) -> None:
-        latest = self._witness.diagnoses.latest
+        latest = self._context.diagnoses.latest
         self._beyond_for = self.full.users(now)
         writes = latest.beyond(self._beyond_for, is_read=False)
         reads = latest.beyond(self._beyond_for, is_read=True)
         self._beyond.follow(Diagnosis(latest.shards, down_for_writes=writes, down_for_reads=reads), now)
 
     def _confirm(self) -> None:
-        latest = self._witness.diagnoses.latest
+        latest = self._context.diagnoses.latest
         if WHOLE in latest.down_for_reads and WHOLE in latest.down_for_writes:
             self.full.confirm()
 
@@ -122,7 +122,7 @@ class Outages:
 
     def _forget_shorter(self, ended: list[Interval]) -> None:
         ended.sort(key=lambda interval: -interval.length)
-        self.forgotten = joined((*self.forgotten, *times_of(ended[MOST_OUTAGES // 2 :])), self._patience)
+        self.forgotten = joined((*self.forgotten, *times_of(ended[MOST_OUTAGES // 2 :])), self._slow_threshold)
         del ended[MOST_OUTAGES // 2 :]
 
     # ------------------------------------------------------------ reading
@@ -145,7 +145,7 @@ class Outages:
 
     def not_shared_with(self, service: Outages, client: str, now: int, since: int = 0) -> list[Interval]:
         """The outages of this one client that those of the `service` do not explain."""
-        long = [outage for outage in self._met(now, since) if outage.length >= LONG * self._patience]
+        long = [outage for outage in self._met(now, since) if outage.length >= LONG * self._slow_threshold]
         if not long:
             return []
         shared = service.all(now, min(outage.since for outage in long))
@@ -166,15 +166,15 @@ class Outages:
 
     def _is_overload(self, interval: Interval, gaps: Sequence[Interval]) -> bool:
         """Whether only full queues have failed these requests. A long time without any success is an outage."""
-        if not self._witness.was_only_congested(interval.part, range(interval.since, interval.until)):
+        if not self._context.was_only_congested(interval.part, range(interval.since, interval.until)):
             return False
         has_served_nobody = self._down is not None and interval.shard == WHOLE and interval in gaps
-        return not has_served_nobody or interval.length < VERY_LONG * self._patience
+        return not has_served_nobody or interval.length < VERY_LONG * self._slow_threshold
 
     def _for_each_shard(self, met: Iterable[Interval]) -> list[Interval]:
         spelled_out = []
         for outage in met:
-            shards = self._witness.diagnoses.shards_at(outage.since) if self._witness.is_sharded else ()
+            shards = self._context.diagnoses.shards_at(outage.since) if self._context.is_sharded else ()
             for shard in shards if outage.shard == WHOLE and shards else (outage.shard,):
                 spelled_out.append(replace(outage, shard=shard, shard_count=len(shards)))
         return sorted((outage for own in by_part(spelled_out).values() for outage in self._merged(own)), key=_order)
@@ -188,7 +188,7 @@ class Outages:
                 current = interval
                 continue
             witnessed = max(current, interval, key=_evidence).witnessed
-            if interval.since - current.since < self._patience and interval.length >= current.length:
+            if interval.since - current.since < self._slow_threshold and interval.length >= current.length:
                 current = interval  # A shard's outage begins with its own first request, unless that comes much later.
             elif interval.until > current.until:
                 current = replace(current, until=interval.until, is_open=interval.is_open)
@@ -218,16 +218,16 @@ class Outages:
             outlasts = alike[0].is_open and not any(outage.is_open for outage in overlapping)
             if until - since - (0 if outlasts else covered(since, until, overlapping)) >= SILENCE:
                 unasked += alike
-            elif host is not None and host.overlap(since, until) >= self._patience:
+            elif host is not None and host.overlap(since, until) >= self._slow_threshold:
                 cut = {"since": max(since, host.since), "until": min(until, host.until)}
                 alongside += (replace(interval, **cut, is_open=interval.is_open and host.is_open) for interval in alike)
         return alongside, unasked
 
     def _is_apart(self, own: Interval, service: Sequence[Interval], client: str) -> bool:
         """After an outage, each client needs its own time to find the way again. That is no outage of its own."""
-        very_long = VERY_LONG * self._patience
+        very_long = VERY_LONG * self._slow_threshold
         overlapping = [outage for outage in service if outage.overlap(own.since, own.until)]
-        is_cut_off = self._witness.were_cut_off([client], range(own.since, own.until), own.shard)
+        is_cut_off = self._context.were_cut_off([client], range(own.since, own.until), own.shard)
         if own.shard != WHOLE:
             shared = covered(own.since, own.until, (outage for outage in overlapping if outage.shard == own.shard))
         elif own.length >= very_long and is_cut_off:
@@ -238,7 +238,7 @@ class Outages:
         if own.shard != WHOLE and not is_cut_off:  # One client asks one shard rarely, so this may be one slow request.
             return alone >= very_long
         # A client's retries may outlast the service's outage, but hardly by more than the outage itself.
-        return alone >= very_long or (alone >= LONG * self._patience and alone > shared)
+        return alone >= very_long or (alone >= LONG * self._slow_threshold and alone > shared)
 
 
 def _confirms(gap: Interval, wait: Interval) -> bool:

@@ -76,13 +76,13 @@ class Request(NamedTuple):
     def is_served(self) -> bool:
         return self.end is End.OK or self.end is End.REFUSED
 
-    def is_troubled(self, patience: int) -> bool:
+    def is_troubled(self, slow_threshold: int) -> bool:
         """Whether it was slow, or not served at all."""
-        return not self.is_served or (self.took >= patience and self.kind is Kind.PLAIN)
+        return not self.is_served or (self.took >= slow_threshold and self.kind is Kind.PLAIN)
 
-    def has_latency(self, patience: int) -> bool:
+    def has_latency(self, slow_threshold: int) -> bool:
         """Whether its time counts as a latency. A quick refusal is no quick answer, so it does not."""
-        return self.is_served or self.took >= patience
+        return self.is_served or self.took >= slow_threshold
 
     def meets(self, deadline: int) -> bool | None:
         """Whether it was served within this time. None if it still may be, or if it was free to take any time."""

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis, DiagnosisCache
 from playground.figures.measure.down_shards import DownShards
 from playground.figures.measure.load import LoadMeter
-from playground.figures.measure.stoppages import Stoppages
-from playground.figures.measure.witness import Witness
+from playground.figures.measure.service_context import ServiceContext
+from playground.figures.measure.unavailability import UnavailabilityTracker
 from playground.status.timeline import Timeline
 
 LOOK = 50_000
@@ -18,7 +18,7 @@ LOOK = 50_000
 class ServerWatch:
     """Looks at the servers at fixed instants, and after each command that changes what they can do.
 
-    `on_change` gets the previous diagnosis and the time. `load` is that of the `Witness`.
+    `on_change` gets the previous diagnosis and the time. `load` is that of the `ServiceContext`.
     """
 
     def __init__(
@@ -34,19 +34,19 @@ class ServerWatch:
             client: ClientTimeout(state.timeout_of(client), timeline.timeout(state.client_timeout, client))
             for client in timeline.servers.clients
         }
-        self.witness = Witness(
-            patience=timeline.patience,
+        self.context = ServiceContext(
+            slow_threshold=timeline.slow_threshold,
             is_sharded=bool(state.shard_noun),
             diagnoses=Diagnoses(),
             clients_take_turns=state.clients_take_turns,
             timeouts=timeouts,
             load=load,
         )
-        self.down = DownShards(timeline.patience)
-        self.stoppages = Stoppages(timeline)
+        self.down = DownShards(timeline.slow_threshold)
+        self.unavailabilities = UnavailabilityTracker(timeline)
         self.next_look = 0
         self.has_started = False
-        """A cluster that is only starting has not gone down, so `down` and `stoppages` are empty until then."""
+        """A cluster that is only starting has not gone down, so `down` and `unavailabilities` are empty until then."""
         self._before_faults: tuple[int, Diagnosis] | None = None
 
     def end_start(self, now: int) -> None:
@@ -75,13 +75,13 @@ class ServerWatch:
             self._take(after, now)
 
     def _take(self, diagnosis: Diagnosis, now: int) -> None:
-        before = self.witness.diagnoses.latest
-        if self.witness.diagnoses.add(diagnosis, now):
+        before = self.context.diagnoses.latest
+        if self.context.diagnoses.add(diagnosis, now):
             self._on_change(before, now)
             if self.has_started:
                 self._follow(now)
 
     def _follow(self, now: int) -> None:
-        latest = self.witness.diagnoses.latest
+        latest = self.context.diagnoses.latest
         self.down.follow(latest, now)
-        self.stoppages.follow(latest.stoppages, now)
+        self.unavailabilities.follow(latest.unavailabilities, now)

@@ -11,10 +11,10 @@ from typing import NamedTuple
 
 from playground.figures.measure.intervals import NEARLY_ALL, Interval, extents, joined, times_of, within
 from playground.figures.measure.requests import End
-from playground.figures.measure.witness import Witness
+from playground.figures.measure.service_context import ServiceContext
 from playground.figures.record import Outage, ServiceFigures
 from playground.status.phases import SHORTEST
-from playground.status.stoppage import Stoppage, Work
+from playground.status.unavailability import Unavailability, Work
 
 
 class OutageLog(NamedTuple):
@@ -30,7 +30,7 @@ class OutageLog(NamedTuple):
     """The clients that use the service."""
     sent: Collection[bool]
     """Whether they have sent reads (True) and writes (False). The intervals are of these kinds."""
-    witness: Witness
+    context: ServiceContext
     shard_noun: str = ""
     ready_at: int = 0
     """When an undisturbed start has ended."""
@@ -47,7 +47,7 @@ class OutageLog(NamedTuple):
 
     def times(self, since: int, until: int) -> list[range]:
         """When anything was down. As people count them, outages that overlap or nearly touch are one."""
-        times = joined((*self.forgotten, *times_of(self.outages)), self.witness.patience)
+        times = joined((*self.forgotten, *times_of(self.outages)), self.context.slow_threshold)
         return list(filter(None, (range(max(time.start, since), min(time.stop, until)) for time in times)))
 
     def wholly_down(self, since: int, until: int) -> list[range]:
@@ -102,7 +102,7 @@ def down_throughout(worst: Interval, intervals: Sequence[Interval], log: OutageL
 
     Shards that fail together get their first requests at different times, so their beginnings differ a little.
     """
-    begun = (interval for interval in intervals if interval.since - worst.since < log.witness.patience)
+    begun = (interval for interval in intervals if interval.since - worst.since < log.context.slow_threshold)
     parts = {
         interval.part for interval in begun if interval.until >= worst.until or (interval.is_open and worst.is_open)
     }
@@ -133,7 +133,7 @@ def peak_of(intervals: Sequence[Interval], log: OutageLog) -> Outage | None:
         shards=named(sorted({interval.shard for interval in down}), shard_count),
         shard_count=shard_count,
         only=_main_kind(intervals) if log.kinds > 1 else "",
-        varies=narrower > 2 * log.witness.patience,
+        varies=narrower > 2 * log.context.slow_threshold,
     )
 
 
@@ -173,10 +173,10 @@ def kind_of(is_read: bool) -> str:
     return "reads" if is_read else "writes"
 
 
-def is_further(stoppage: Stoppage, log: OutageLog) -> bool:
+def is_further(unavailability: Unavailability, log: OutageLog) -> bool:
     """Whether no timeout ends it, and the intervals cannot show it: they have only the kinds that clients send."""
-    if not stoppage.lack or stoppage.length < SHORTEST:
+    if not unavailability.lack or unavailability.length < SHORTEST:
         return False
-    if stoppage.work in (Work.WRITES, Work.READS):
-        return stoppage.has_fenced_leader or (stoppage.work is Work.READS) not in log.sent
+    if unavailability.work in (Work.WRITES, Work.READS):
+        return unavailability.has_fenced_leader or (unavailability.work is Work.READS) not in log.sent
     return True

@@ -13,7 +13,7 @@ from playground.figures.words.labels import value_of
 from playground.figures.words.outages import instant
 from playground.io import wording
 from playground.io.escaping import visible
-from playground.status.holdings import Belongings, Held, Move, Shares, Shortage
+from playground.status.holdings import Belongings, Held, Move, Shares, UnderReplication
 from playground.status.words import lasting, listed, they
 
 FEW = 3
@@ -31,7 +31,7 @@ def move_sentences(
     verbose: bool = False,
     is_reassignment_known: bool = False,
 ) -> Iterator[str]:
-    """A step's moves, and the shortages of its time. Only `verbose` has shortages that merely pass."""
+    """Describe a step's moves and under-replication. Only `verbose` includes transient under-replication."""
     for moves in by_holding(of_step):
         if moves[0].kind is Held.REPLICAS:
             yield from map(visible, _replicas(moves, time, is_explained=not is_reassignment_known))
@@ -41,14 +41,14 @@ def move_sentences(
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
             is_known = is_reassignment_known or has_reassignment(moves)
             yield from map(visible, _left_uneven(moves[-1], figures, is_reassignment_known=is_known))
-    for shortage in figures.shortages:
-        if shortage.copies and shortage.shrunk_at in time:
-            yield _too_few_copies(shortage, *shortage.copies)
+    for period in figures.shortages:
+        if period.copies and period.shrunk_at in time:
+            yield _too_few_copies(period, *period.copies)
 
     of_nodes = (period for period in figures.shortages if period.nodes)
-    shortages = [period for period in of_nodes if (period.widened_at if period.is_open else period.since) in time]
-    told = [period for period in shortages if verbose or period.is_open or _has_ended_by_move(period, figures.moves)]
-    yield from (_shortage(period, figures) for period in told[-FEW:])
+    periods = [period for period in of_nodes if (period.widened_at if period.is_open else period.since) in time]
+    told = [period for period in periods if verbose or period.is_open or _has_ended_by_move(period, figures.moves)]
+    yield from (_format_under_replication(period, figures) for period in told[-FEW:])
 
 
 def has_reassignment(of_step: Sequence[Move]) -> bool:
@@ -57,8 +57,8 @@ def has_reassignment(of_step: Sequence[Move]) -> bool:
     return any(move.gained for move in moves) and not moves[-1].is_open
 
 
-def _has_ended_by_move(shortage: Shortage, moves: Iterable[Move]) -> bool:
-    return any(move.kind.is_data and move.gained and shortage.since <= move.until <= shortage.until for move in moves)
+def _has_ended_by_move(period: UnderReplication, moves: Iterable[Move]) -> bool:
+    return any(move.kind.is_data and move.gained and period.since <= move.until <= period.until for move in moves)
 
 
 def _one_of(names: Sequence[str]) -> str:
@@ -66,34 +66,34 @@ def _one_of(names: Sequence[str]) -> str:
     return f"{', '.join(names[:-1])} or {names[-1]}" if len(names) > 1 else "".join(names)
 
 
-def _shortage(shortage: Shortage, figures: ServiceFigures) -> str:
-    if shortage.copies and not shortage.nodes:
-        return _too_few_copies(shortage, *shortage.copies)
-    if shortage.copies:  # Its count is of all keys, and not of those that the nodes lack.
-        return f"Keys are also missing a replica on {_one_of(shortage.nodes)}."
-    item = "key" if shortage.kind is Held.COPIES else "partition"
-    subject = counted(shortage.count, item)
-    nodes = shortage.nodes
+def _format_under_replication(period: UnderReplication, figures: ServiceFigures) -> str:
+    if period.copies and not period.nodes:
+        return _too_few_copies(period, *period.copies)
+    if period.copies:  # Its count is of all keys, and not of those that the nodes lack.
+        return f"Keys are also missing a replica on {_one_of(period.nodes)}."
+    item = "key" if period.kind is Held.COPIES else "partition"
+    subject = counted(period.count, item)
+    nodes = period.nodes
     where = _one_of(nodes) if len(nodes) <= FEW else f"at least one of {len(nodes):,} nodes"
-    verb = "is" if shortage.count == 1 else "are"
-    if not shortage.is_open:
-        return f"{subject} {verb} missing a replica on {where} for {lasting(shortage.length)}."
+    verb = "is" if period.count == 1 else "are"
+    if not period.is_open:
+        return f"{subject} {verb} missing a replica on {where} for {lasting(period.length)}."
     text = f"{subject} {verb} still missing a replica on {where}"
     down = figures.spread.down if figures.spread else ()
-    if not any(name in down for name in shortage.nodes) or any(move.is_open for move in figures.moves):
+    if not any(name in down for name in period.nodes) or any(move.is_open for move in figures.moves):
         return f"{text}."
-    if shortage.replaced_after:
-        return f"{text}. A node is not replaced until {lasting(shortage.replaced_after)} after it is marked as down."
-    if shortage.kind is Held.REPLICAS:
+    if period.replaced_after:
+        return f"{text}. A node is not replaced until {lasting(period.replaced_after)} after it is marked as down."
+    if period.kind is Held.REPLICAS:
         return f"{text}. Kafka does not replace replicas automatically."
     return f"{text}. Replicas are rebuilt elsewhere only if you remove the node."
 
 
-def _too_few_copies(shortage: Shortage, held: int, wanted: int) -> str:
+def _too_few_copies(period: UnderReplication, held: int, wanted: int) -> str:
     share = f"only {held} of its {wanted} replicas"
-    if shortage.is_open:
+    if period.is_open:
         return f"Each key now has {share}."
-    return f"Each key has {share}; all have {wanted} again by {instant(shortage.until)}."
+    return f"Each key has {share}; all have {wanted} again by {instant(period.until)}."
 
 
 def moved_sentence(services: Iterable[ServiceFigures]) -> str:
@@ -131,7 +131,7 @@ def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iter
         data = by_holding(move for move in figures.moves if move.kind.is_data)
         found = (sentence for moves in data for sentence in _BY_KIND[moves[0].kind](moves, range(0)))
     elif field == "under_replicated_for" and figures.shortages:
-        found = [_shortage(max(figures.shortages, key=lambda period: period.length), figures)]
+        found = [_format_under_replication(max(figures.shortages, key=lambda period: period.length), figures)]
     elif field == "busiest_share" and figures.busiest:
         found = [f"{figures.busiest} handled {value_of(figures, field)} of the requests."]
     elif field == "imbalance" and (shares := figures.spread) and shares.total:
@@ -275,7 +275,7 @@ def _longest_stop(moves: Sequence[Move]) -> int:
 
 def _left_uneven(last: Move, figures: ServiceFigures, *, is_reassignment_known: bool) -> Iterator[str]:
     """What the last move of a holding has left undone. Missing replicas say already that leaders are amiss."""
-    lacks_replicas = any(shortage.is_open for shortage in figures.shortages)
+    lacks_replicas = any(period.is_open for period in figures.shortages)
     shares = next((holding for holding in figures.holdings if holding.name == last.after.name), last.after)
     unused = [name for name in last.joined if name in shares.idle]
     if shares.kind is Held.LEADERS and shares.unpreferred and not lacks_replicas:

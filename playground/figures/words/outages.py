@@ -12,7 +12,7 @@ from playground.figures.record import CausePhase, Outage, Period
 from playground.io.escaping import visible
 from playground.status.cause_words import in_words
 from playground.status.causes import Cause
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from playground.status.words import at_least, in_tenths, lasting, listed
 
 NO_CAUSE = "no server-side cause was found"
@@ -62,7 +62,7 @@ def of_period(
     if period.pauses:
         return _of_series(period, noun)
     what = _subject(period, noun)
-    with_start = window is None or not -PATIENCE < period.since - window.start < NOTICEABLE
+    with_start = window is None or not -SLOW_THRESHOLD < period.since - window.start < NOTICEABLE
     remark = "" if period.is_asked else " (no traffic at the time)"
     if period.has_all_asked and not period.client:
         remark = " (the others have no traffic)"
@@ -118,7 +118,7 @@ def _time(period: Period, with_start: bool) -> str:
 def main_phases(period: Period) -> list[CausePhase]:
     """The few causes that have held for long, in order. The first stays too if it names the nodes that began it."""
     total = sum(phase.length for phase in period.phases)
-    named = (phase for phase in period.phases if phase.cause.missing and phase.length >= PATIENCE)
+    named = (phase for phase in period.phases if phase.cause.missing and phase.length >= SLOW_THRESHOLD)
     trigger = [] if period.is_earlier else list(islice(named, 1))
     longest_first = sorted(period.phases, key=lambda phase: -phase.length)
     long = [phase for phase in longest_first if phase.length >= min(LEAST_SHARE * total, SECOND)]

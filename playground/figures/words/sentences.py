@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.figures.measure.witness import MANY
+from playground.figures.measure.service_context import MANY
 from playground.figures.record import Outage, ServiceFigures
 from playground.figures.words.labels import written
 from playground.figures.words.load import of_load
@@ -16,22 +16,22 @@ from playground.io.escaping import brief, visible
 from playground.status.backlog import LONG_UNREAD, NEVER_READ, READ_TWICE, Unread
 from playground.status.causes import Cause
 from playground.status.phases import Phase
-from playground.status.stoppage import Stoppage, Work
+from playground.status.unavailability import Unavailability, Work
 from playground.status.words import lasting, listed
 
 LONGEST_ERROR = 100
 MOST_CAUSES = 2
-MOST_STOPPAGES = MOST_OUTAGES = 3
+MAX_UNAVAILABILITIES = MOST_OUTAGES = 3
 
 
-def what_stopped(stoppage: Stoppage, noun: str) -> str:
+def what_stopped(unavailability: Unavailability, noun: str) -> str:
     """`writes`, `writes to 4 of 6 partitions`, or `commits of the group "billing"`. `noun` is that of a shard."""
-    if stoppage.group:
-        return f'{stoppage.work} of the group "{visible(stoppage.group)}"'
-    if not stoppage.shards:
-        return str(stoppage.work)
-    shards = f"{len(stoppage.shards):,} of {counted(stoppage.shard_count, noun)}"
-    return f"{stoppage.work} {'from' if stoppage.work is Work.READS else 'to'} {shards}"
+    if unavailability.group:
+        return f'{unavailability.work} of the group "{visible(unavailability.group)}"'
+    if not unavailability.shards:
+        return str(unavailability.work)
+    shards = f"{len(unavailability.shards):,} of {counted(unavailability.shard_count, noun)}"
+    return f"{unavailability.work} {'from' if unavailability.work is Work.READS else 'to'} {shards}"
 
 
 # ---------------------------------------------------------------- sentences
@@ -40,8 +40,8 @@ def what_stopped(stoppage: Stoppage, noun: str) -> str:
 def sentences_of(service: str, figures: ServiceFigures) -> Iterator[str]:
     """What a service that has suffered went through, and why. Clients and consumers that fared worse follow."""
     yield from of_requests(service, figures)
-    for stoppage in figures.further_stoppages[:MOST_STOPPAGES]:
-        yield of_stoppage(service, stoppage, figures)
+    for unavailability in figures.further_stoppages[:MAX_UNAVAILABILITIES]:
+        yield of_unavailability(service, unavailability, figures)
     yield from of_lag(service, figures)
     yield from of_held_back(service, figures)
     for kind in (NEVER_READ, READ_TWICE):
@@ -89,25 +89,27 @@ def request_words(figures: ServiceFigures) -> str:
     return f"{listed(parts)}." if parts else "new requests are served normally."
 
 
-def of_stoppage(service: str, stoppage: Stoppage, figures: ServiceFigures) -> str:
-    return f"{service}: {stoppage_words(stoppage, figures)}"
+def of_unavailability(service: str, unavailability: Unavailability, figures: ServiceFigures) -> str:
+    return f"{service}: {format_unavailability(unavailability, figures)}"
 
 
-def stoppage_words(stoppage: Stoppage, figures: ServiceFigures, known: Sequence[Cause] = ()) -> str:
+def format_unavailability(unavailability: Unavailability, figures: ServiceFigures, known: Sequence[Cause] = ()) -> str:
     """What the servers could not do, when, and why. The sentence before has given the causes that are `known`."""
-    what = f"no {what_stopped(stoppage, figures.shard_noun)}"
-    if stoppage.work is Work.COMMITS:
-        what = f'the group "{visible(stoppage.group)}" cannot commit or rebalance'
-    elif stoppage.shards and figures.shard_noun == "partition":  # The name of a ring's range tells a reader nothing.
-        what += f" ({visible(listed(stoppage.shards))})"
-    if stoppage.has_fenced_leader:
+    what = f"no {what_stopped(unavailability, figures.shard_noun)}"
+    if unavailability.work is Work.COMMITS:
+        what = f'the group "{visible(unavailability.group)}" cannot commit or rebalance'
+    elif (
+        unavailability.shards and figures.shard_noun == "partition"
+    ):  # The name of a ring's range tells a reader nothing.
+        what += f" ({visible(listed(unavailability.shards))})"
+    if unavailability.has_fenced_leader:
         what += " by new clients"
-    when = f"for {lasting(stoppage.length)}, starting at {instant(stoppage.since)}"
-    if stoppage in figures.stayed_down:
-        when = f"from {instant(stoppage.since)} to the end of the run"
-    is_known = stoppage.why is not None and any(map(stoppage.why.is_like, known))
-    phase = Phase(stoppage.cause, stoppage.cause_since, stoppage.cause_until or stoppage.until)
-    why = SAME_CAUSE if is_known else _timed(phase, stoppage.since, stoppage.until)
+    when = f"for {lasting(unavailability.length)}, starting at {instant(unavailability.since)}"
+    if unavailability in figures.stayed_down:
+        when = f"from {instant(unavailability.since)} to the end of the run"
+    is_known = unavailability.why is not None and any(map(unavailability.why.is_like, known))
+    phase = Phase(unavailability.cause, unavailability.cause_since, unavailability.cause_until or unavailability.until)
+    why = SAME_CAUSE if is_known else _timed(phase, unavailability.since, unavailability.until)
     return f"{what} {when}{why}."
 
 
@@ -123,7 +125,7 @@ def _timed(phase: Phase, since: int, until: int) -> str:
 
 def of_stayed_down(service: str, figures: ServiceFigures) -> Iterator[str]:
     """All that was down at the last step."""
-    return (of_stoppage(service, stoppage, figures) for stoppage in figures.stayed_down)
+    return (of_unavailability(service, unavailability, figures) for unavailability in figures.stayed_down)
 
 
 def of_held_back(service: str, figures: ServiceFigures) -> Iterator[str]:

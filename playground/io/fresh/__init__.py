@@ -40,7 +40,7 @@ from playground.io.release import PACKAGES
 
 __all__ = ["Child", "Ended", "Line", "Stuck", "TooLarge", "start"]
 
-PATIENCE = 5.0
+CPU_TIME_LIMIT = 5.0
 """Seconds of processor time that a child may take for one answer."""
 LOOK = 0.05
 """Real seconds between two looks at the memory of a child that is at work."""
@@ -260,7 +260,7 @@ def start(
     argument: object = None,
     prepare: str = "",
     preload: Sequence[str] = (),
-    patience: float = PATIENCE,
+    cpu_time_limit: float = CPU_TIME_LIMIT,
     folders: Sequence[str] = (),
 ) -> Child:
     """Start a child in the current folder and environment. Raises Ended.
@@ -272,7 +272,7 @@ def start(
     _drop_garbage()
     if not CAN_FORK:
         child = _spawn(prepare, folders)
-        child.pid = child.ask((Order(main, patience, os.getcwd(), {}), argument))
+        child.pid = child.ask((Order(main, cpu_time_limit, os.getcwd(), {}), argument))
         return child
     key = (prepare, *preload, *folders, *sys.path)
     parent = _parents[key] = _parents.pop(key) if key in _parents else _WarmParent(prepare, preload, folders)
@@ -283,7 +283,7 @@ def start(
     changes = {name: now.get(name) for name in before | now if before.get(name) != now.get(name)}
     child = parent.fork()
     try:
-        child.pid = child.ask((Order(main, patience, os.getcwd(), changes), argument))
+        child.pid = child.ask((Order(main, cpu_time_limit, os.getcwd(), changes), argument))
     except Ended as error:
         parent.errors.seek(0)
         output = parent.errors.read().decode(errors="replace") + error.output

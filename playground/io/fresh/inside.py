@@ -19,7 +19,7 @@ from cluster_playground.stable_hashes import count_anew
 from playground.io.fresh.affinity import ANYWHERE, follow
 from playground.io.fresh.line import Line
 
-WALL_PATIENCE = 120.0
+WALL_TIME_LIMIT = 120.0
 """Real seconds for one answer. This limit is for a child that is blocked, and so uses no processor time."""
 ITIMER_REAL, ITIMER_PROF = (getattr(signal, name, 0) for name in ("ITIMER_REAL", "ITIMER_PROF"))
 
@@ -43,7 +43,7 @@ class Order(NamedTuple):
     """What a child is to do. `variables` are the changes to its environment, with None for those to remove."""
 
     main: str
-    patience: float
+    cpu_time_limit: float
     folder: str
     variables: dict[str, str | None]
 
@@ -54,7 +54,7 @@ class ChildLine(Line):
     The timer's handler is in C, so it also acts in a loop of an extension, and the child cannot spin on as an orphan.
     """
 
-    patience = 0.0
+    cpu_time_limit = 0.0
     """Seconds of processor time for one answer."""
 
     def send_bytes(self, content: bytes, processor: int = ANYWHERE) -> None:
@@ -76,10 +76,10 @@ class ChildLine(Line):
             _exit(0)
         if self.peer_processor != before:
             follow(self.peer_processor)
-        seconds = self.patience
+        seconds = self.cpu_time_limit
         if seconds and _setitimer is not None:
             _setitimer(ITIMER_PROF, seconds)
-            _setitimer(ITIMER_REAL, 2 * seconds if 2 * seconds > WALL_PATIENCE else WALL_PATIENCE)
+            _setitimer(ITIMER_REAL, 2 * seconds if 2 * seconds > WALL_TIME_LIMIT else WALL_TIME_LIMIT)
         elif seconds:  # Windows has no timer of processor time.
             faulthandler.dump_traceback_later(3 * seconds, exit=True, file=2)
         return content
@@ -169,7 +169,7 @@ def _live(line: ChildLine) -> NoReturn:
                 _environ.pop(name, None)
             else:
                 _environ[name] = value
-        line.patience = order.patience
+        line.cpu_time_limit = order.cpu_time_limit
         main = _function(order.main)
         line.send(_getpid())
         gc.collect()

@@ -13,9 +13,16 @@ from functools import reduce
 
 from playground.io.errors import BadInput, valid_values
 from playground.io.problems import Problem, problem_of
+from playground.runs.advice.closest_commands import (
+    about_load,
+    from_the_table,
+    keeps_meaning,
+    setting_in,
+    topic,
+    ways_to_stop,
+)
 from playground.runs.advice.for_the_console import LONGEST, as_hinted, intent_of, parts_of, tidied
 from playground.runs.advice.intents import KEY, ON_REBALANCING, Intent
-from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, setting_in, topic, ways_to_stop
 from playground.runs.advice.situation import Situation
 from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unknown_names import declared_names

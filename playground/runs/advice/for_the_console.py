@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
 from playground.io.problems import Problem, problem_of
+from playground.runs.advice.closest_commands import about_load, from_the_table, keeps_meaning, setting_in, ways_to_stop
 from playground.runs.advice.help_command import nowhere, synonym_of, usable_forms, usage
 from playground.runs.advice.intents import INTENTS, KEY, ON_REBALANCING, Intent
-from playground.runs.advice.meaning import about_load, from_the_table, keeps_meaning, setting_in, ways_to_stop
 from playground.runs.advice.situation import Advice, Situation, capital, sentence
 from playground.runs.commands.implied_targets import read
 from playground.runs.conditions.unknown_names import declared_names

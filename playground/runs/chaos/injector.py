@@ -24,7 +24,7 @@ from playground.runs.chaos.picker import Names, Picker
 from playground.runs.chaos.profiles import Chaos, profile_of
 from playground.runs.chaos.timetable import Timetable
 from playground.runs.steps.line import Line
-from playground.runs.steps.loops_and_triggers import Watchful
+from playground.runs.steps.loops_and_triggers import ObservingFaults
 from playground.session.language.steps import At, StepAction
 from playground.session.language.values import Argument, Ask, Command, OnLinks, OnNodes, Partition
 from playground.session.plugin.faults import FaultDraws
@@ -37,7 +37,7 @@ Outcome = Generator[Line, None, bool]
 
 LOOK = 2 * MS
 """The time between two looks while it waits for a moment. It is about that of one packet's way."""
-PATIENT_LOOK = 50 * MS
+SLOW_POLL_INTERVAL = 50 * MS
 """The time between two looks where the exact moment does not matter."""
 
 # The names under which `end` knows the faults that concern no single node.
@@ -48,7 +48,7 @@ IMPLIED = {"kill": "bounce", "halves": "isolate", "reorder": "hold"}
 """Whatever survives the first kind survives the second, which is a special case of it."""
 
 
-class Lasting(NamedTuple):
+class ActiveFault(NamedTuple):
     """A fault under way: the node that it concerns, and the command that ends it."""
 
     node: str
@@ -69,7 +69,7 @@ def time_of(line: Line) -> int:
     return line.step.at
 
 
-class Injector(Watchful):
+class Injector(ObservingFaults):
     """The faults of one seed: iterating yields the lines of its `schedule`. Times are microseconds."""
 
     def __init__(
@@ -92,7 +92,7 @@ class Injector(Watchful):
         self.spares_majority = "victims" in all_fixed(chaos, spec)
         """Whether each fault may hit only one server."""
         self._permitted = {*chaos.kinds, *(IMPLIED[kind] for kind in chaos.kinds if kind in IMPLIED)}
-        self._lasting: Timetable[Lasting] = Timetable()
+        self._lasting: Timetable[ActiveFault] = Timetable()
         self._watches: list[Watch] = []
         if self.profile.is_thorough:
             self.watch(Watch(self.activity.observe, nodes=spec.clients))
@@ -150,7 +150,7 @@ class Injector(Watchful):
         """Begin a fault, and end it after `lasts` or `longest`. `end` knows it by `node`."""
         if (end := ending(command)) is not None and self.now < self.until:
             deadline = self.now + (self.longest if lasts is None else lasts)
-            self._lasting.add(deadline, Lasting(node, end))
+            self._lasting.add(deadline, ActiveFault(node, end))
         yield from self.do(command)
 
     def begin(self, verb: str, nodes: Iterable[str], *arguments: Argument) -> Lines:
@@ -297,7 +297,7 @@ class Injector(Watchful):
                 yield from self.begin(verb, (node,))
         yield from self.wait(20 * MS)  # Answers that are under way do not count.
         before = self.activity.succeeded
-        yield from self.wait_for(lambda: self.activity.succeeded, limit, PATIENT_LOOK // 5)
+        yield from self.wait_for(lambda: self.activity.succeeded, limit, SLOW_POLL_INTERVAL // 5)
         yield from self.end()
         self.longest, self.until = usual
         return self.activity.succeeded > before

@@ -23,7 +23,7 @@ from playground.runs.chaos.choices import Choices
 from playground.runs.chaos.fault_kinds import KINDS, named
 from playground.runs.chaos.injector import NETWORK, Injector, Lines
 from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.profiles import Aim
+from playground.runs.chaos.profiles import WeightedFault
 from playground.runs.chaos.program_lives import Life, Lives
 from playground.runs.chaos.programs import shut_down
 from playground.runs.chaos.subject import program_services
@@ -88,7 +88,7 @@ class PeerSchedule:
         self._may_forget = self._random.sometimes(FORGETFUL_RUNS)
         self._savers: set[str] = set()
         self._timeouts: set[int] = set()
-        self._patience = ClientTimeouts()
+        self._client_timeouts = ClientTimeouts()
 
     @property
     def _world(self) -> World:
@@ -133,7 +133,7 @@ class PeerSchedule:
         yield from injector.end()
         yield from self._wait_for_a_commit(1)  # Logs that have diverged meet only now.
 
-    def _round(self, aim: Aim, victims: Names) -> Lines:
+    def _round(self, aim: WeightedFault, victims: Names) -> Lines:
         """Begin a fault, and wait until it has lasted long enough."""
         injector = self._injector
         random = self._random
@@ -213,7 +213,7 @@ class PeerSchedule:
 
         return tuple(sorted(self._random.shuffled(self._servers), key=rank, reverse=True))
 
-    def _victims(self, aim: Aim) -> Names:
+    def _victims(self, aim: WeightedFault) -> Names:
         """Empty if the fault is not possible now."""
         ranked = self._ranked()
         world = self._world
@@ -240,7 +240,7 @@ class PeerSchedule:
 
     # ------------------------------------------------------------ what
 
-    def _begin(self, aim: Aim, victims: Names) -> Lines:
+    def _begin(self, aim: WeightedFault, victims: Names) -> Lines:
         injector = self._injector
         random = self._random
         servers = self._servers
@@ -270,7 +270,7 @@ class PeerSchedule:
 
     def _look_at_programs(self) -> None:
         found = dict(Lives[Life](self._world, self._service).look())
-        self._patience.add_own(found.values())
+        self._client_timeouts.add_own(found.values())
         self._savers |= {node for node, activity in found.items() if activity.has_saved}
         waits = (wait.duration for activity in found.values() for wait in activity.timeouts)
         self._timeouts |= {duration for duration in waits if self._pace <= duration <= 2 * LONGEST}
@@ -289,9 +289,11 @@ class PeerSchedule:
         return max(self._random.any(timeouts), self._random.any(timeouts)) // MS * MS if timeouts else 0
 
     def _time_to_recover(self) -> int:
-        """The patience of the programs' checks."""
+        """Return the recovery timeout of the programs' checks."""
         settings = self._settings
-        return getattr(settings, "patience", 0) or max(self._patience.patience, getattr(settings, "lasting", 0))
+        return getattr(settings, "patience", 0) or max(
+            self._client_timeouts.recovery_timeout, getattr(settings, "lasting", 0)
+        )
 
     def _is_spent(self) -> bool:
         return self._world.turns > 3 * CHEAP or self._terms_run_away()
@@ -325,5 +327,5 @@ class PeerSchedule:
         )
 
 
-def _is_crash(aim: Aim) -> bool:
+def _is_crash(aim: WeightedFault) -> bool:
     return KINDS[aim.kind].end == "restart"

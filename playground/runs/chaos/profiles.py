@@ -75,7 +75,7 @@ class Chaos(Record, frozen=True):
     """Which of `duration`, `gap` and `longest` follow from the timeouts of the cluster `production`."""
 
 
-class Aim(NamedTuple):
+class WeightedFault(NamedTuple):
     """A kind of fault, what it hits in a test of programs, and how often it is chosen.
 
     `peer` is the node that a program talks to, and `link` the link between them. `majority` and `servers` go down
@@ -155,12 +155,12 @@ class Profile(NamedTuple):
     """Whether clients crash even if an async test runs on one, which cannot crash with it."""
 
     # Faults for programs.
-    targets: tuple[Aim, ...] = ()
+    targets: tuple[WeightedFault, ...] = ()
     counts: tuple[int, ...] = ()
     """How many faults a run has."""
     wide_runs: float = 0.0
     """The share of seeds in which several servers may be out at once, and `wide_targets` take part."""
-    wide_targets: tuple[Aim, ...] = ()
+    wide_targets: tuple[WeightedFault, ...] = ()
     race_runs: float = 0.0
     """The share of seeds that stage one of the general races among the servers, in place of the other faults."""
     varied_runs: float = 0.0
@@ -206,16 +206,16 @@ _PROGRAMS = Profile(
     times=Chaos(start=2 * SECOND, duration=5 * SECOND, longest=300 * SECOND),
     counts=(1, 2, 2, 3, 3, 4),
     targets=(
-        Aim("kill", "program", 3),
-        Aim("power-loss", "program", 2),
-        Aim("pause", "program", 3),
-        Aim("cut", "program", 2),
-        Aim("one-way-cut", "link", 3),
-        Aim("slow-link", "link", 1),
-        Aim("kill", "peer", 5),
-        Aim("power-loss", "peer", 1),
-        Aim("pause", "peer", 1),
-        Aim("isolate", "peer", 1),
+        WeightedFault("kill", "program", 3),
+        WeightedFault("power-loss", "program", 2),
+        WeightedFault("pause", "program", 3),
+        WeightedFault("cut", "program", 2),
+        WeightedFault("one-way-cut", "link", 3),
+        WeightedFault("slow-link", "link", 1),
+        WeightedFault("kill", "peer", 5),
+        WeightedFault("power-loss", "peer", 1),
+        WeightedFault("pause", "peer", 1),
+        WeightedFault("isolate", "peer", 1),
     ),
 )
 
@@ -225,13 +225,13 @@ _BLACKOUTS = _PROGRAMS._replace(
     race_runs=0.15,
     varied_runs=0.3,
     wide_targets=(
-        Aim("kill", "majority", 3),
-        Aim("kill", "servers", 5),
-        Aim("power-loss", "servers", 4),
-        Aim("power-loss", "everything", 3),
-        Aim("kill", "everything", 2),
-        Aim("kill", "in turn", 3),
-        Aim("", "service", 4),
+        WeightedFault("kill", "majority", 3),
+        WeightedFault("kill", "servers", 5),
+        WeightedFault("power-loss", "servers", 4),
+        WeightedFault("power-loss", "everything", 3),
+        WeightedFault("kill", "everything", 2),
+        WeightedFault("kill", "in turn", 3),
+        WeightedFault("", "service", 4),
     ),
 )
 
@@ -328,23 +328,23 @@ PROFILES: dict[str, Profile] = {
         counts=(2, 3, 4, 6),
         graceful_runs=0.25,
         targets=(
-            Aim("isolate", "leader", 6),
-            Aim("isolate", "program", 3),
-            Aim("halves", "minority", 2),
-            Aim("cut", "leader", 2),
-            Aim("one-way-cut", "leader", 2),
-            Aim("kill", "leader", 5),
-            Aim("kill", "program", 3),
-            Aim("kill", "servers", 2),
-            Aim("bounce", "leader", 3),
-            Aim("power-loss", "program", 1),
-            Aim("power-loss", "servers", 1),
-            Aim("pause", "leader", 3),
-            Aim("pause", "followers", 2),
-            Aim("reorder", "servers", 4),
-            Aim("reorder", "program", 2),
-            Aim("slow-link", "servers", 2),
-            Aim("lose", "servers", 1),
+            WeightedFault("isolate", "leader", 6),
+            WeightedFault("isolate", "program", 3),
+            WeightedFault("halves", "minority", 2),
+            WeightedFault("cut", "leader", 2),
+            WeightedFault("one-way-cut", "leader", 2),
+            WeightedFault("kill", "leader", 5),
+            WeightedFault("kill", "program", 3),
+            WeightedFault("kill", "servers", 2),
+            WeightedFault("bounce", "leader", 3),
+            WeightedFault("power-loss", "program", 1),
+            WeightedFault("power-loss", "servers", 1),
+            WeightedFault("pause", "leader", 3),
+            WeightedFault("pause", "followers", 2),
+            WeightedFault("reorder", "servers", 4),
+            WeightedFault("reorder", "program", 2),
+            WeightedFault("slow-link", "servers", 2),
+            WeightedFault("lose", "servers", 1),
         ),
     ),
 }  # fmt: skip

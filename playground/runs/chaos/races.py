@@ -25,7 +25,7 @@ from algorithms.units import MS
 from playground.runs.chaos.injector import NETWORK, Lines
 from playground.runs.chaos.picker import Names, Picker
 from playground.runs.chaos.read_back import read_with_two_clients
-from playground.runs.chaos.stage import GLANCE, MOMENT, PATIENCE, ROUND_TRIP, Race, Stage
+from playground.runs.chaos.stage import GLANCE, MOMENT, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
@@ -147,7 +147,7 @@ def _recover_on_slow_disks(stage: Stage) -> Lines:
     yield from injector.begin("disk slow", middle, sync)
     # Its first promise is usually a vote, and its second is about the writes that it has missed.
     for _ in range(picker.any((2, 2, 2, 2, 1, 3)) if is_with_leader else 1):
-        yield from steps.wait_for(injector, lambda it: it.node == middle[0] and stage.promises(it), PATIENCE)
+        yield from steps.wait_for(injector, lambda it: it.node == middle[0] and stage.promises(it), STEP_TIMEOUT)
     if is_with_leader:
         yield from read_with_two_clients(injector)
         yield from injector.wait(picker.between(sync // 2, sync) - MS)
@@ -172,7 +172,7 @@ def _let_two_compete(stage: Stage) -> Lines:
     yield from injector.end(server for server in picker.present() if server != rivals[1])
     yield from injector.wait(MOMENT)
     yield from injector.end(rivals)
-    step = yield from stage.steps.wait_for(injector, lambda it: it.node in middle and stage.promises(it), PATIENCE)
+    step = yield from stage.steps.wait_for(injector, lambda it: it.node in middle and stage.promises(it), STEP_TIMEOUT)
     if step is not None and type(step.event) is Received:
         for rival in rivals:
             yield from injector.hold(rival, (rival,), middle)
@@ -197,7 +197,7 @@ def _delay_the_answers(stage: Stage) -> Lines:
             picker.any([server for server in picker.present() if server != leader]), leader
         )
     if asking is None or not stage.asks_all(asking):
-        asking = yield from steps.wait_for(injector, stage.asks_all, PATIENCE)
+        asking = yield from steps.wait_for(injector, stage.asks_all, STEP_TIMEOUT)
     late = asking.node if asking else ""
     answer = yield from steps.wait_for(injector, lambda it: stage.answers(it, late), ROUND_TRIP)
     if asking is None or answer is None:
@@ -210,15 +210,15 @@ def _delay_the_answers(stage: Stage) -> Lines:
         yield from injector.wait(GLANCE)
         yield from injector.cut(late, (late,), others)
         yield from stage.wait_for_writes(1)
-        yield from steps.wait_for(injector, lambda it: it.node == late and stage.speaks_up(it), PATIENCE // 2)
+        yield from steps.wait_for(injector, lambda it: it.node == late and stage.speaks_up(it), STEP_TIMEOUT // 2)
     else:
         yield from injector.hold("answers", others, (late,), steps.sent(answer, late)[0])
         yield from injector.wait(ROUND_TRIP)
         yield from injector.restart((late,))
         yield from injector.begin("pause", others)
-        yield from steps.wait_for(injector, lambda it: it.node == late and stage.speaks_up(it), PATIENCE)
+        yield from steps.wait_for(injector, lambda it: it.node == late and stage.speaks_up(it), STEP_TIMEOUT)
         yield from injector.restart(others)  # Their timers begin anew, so they do not compete.
-        yield from steps.wait_for(injector, lambda it: it.node == late and steps.shape(it) == shape, PATIENCE)
+        yield from steps.wait_for(injector, lambda it: it.node == late and steps.shape(it) == shape, STEP_TIMEOUT)
     yield from injector.end()
     yield from stage.let_clients_see()
 
@@ -276,7 +276,7 @@ def _interrupt_catching_up(stage: Stage) -> Lines:
             yield from injector.restart((behind,))
             continue
         yield from injector.cut(behind, others, (behind,), both=picker.sometimes(0.5))
-        yield from injector.wait(picker.any((picker.scaled(2 * MS, ROUND_TRIP), picker.between(0, 2 * PATIENCE))))
+        yield from injector.wait(picker.any((picker.scaled(2 * MS, ROUND_TRIP), picker.between(0, 2 * STEP_TIMEOUT))))
         yield from injector.end((behind,))
 
 
@@ -311,6 +311,6 @@ def _answer_an_earlier_life(stage: Stage) -> Lines:
     yield from injector.pause(8 * ROUND_TRIP, 16 * ROUND_TRIP)
     yield from injector.begin("restart", (client,))
     yield from injector.cut(client, (client,), picker.present())
-    yield from injector.wait_for(lambda: injector.activity.sent[client], PATIENCE)
+    yield from injector.wait_for(lambda: injector.activity.sent[client], STEP_TIMEOUT)
     yield from injector.end()
     yield from stage.let_clients_see()

@@ -66,7 +66,7 @@ class Rounds:
         self._echoes = odds((0, 0, 0, 0, 0, 60 * MS, 600 * MS))
         """How late the copies of packets may be (us); 0 if there are none."""
         self._lost_answers = odds((0, 0.1, 0.4))
-        self._impatience = odds((0.2, 0.5))
+        self._early_stop_odds = odds((0.2, 0.5))
         """The probability that an acknowledged write ends the round."""
         stage = Stage(injector, self.steps)
         self._races = [] if spares_majority else general_races(stage)
@@ -266,7 +266,7 @@ class Rounds:
                 yield from self._lose_an_answer()
             if injector.activity.acknowledged > acknowledged:
                 acknowledged = injector.activity.acknowledged
-                if picker.sometimes(self._impatience):
+                if picker.sometimes(self._early_stop_odds):
                     return
                 yield from read_own_write(injector)
         # A step's messages leave only after its write. A moment later they are under way, and a cut lets them through.

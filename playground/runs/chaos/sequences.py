@@ -31,7 +31,7 @@ from heapq import merge
 
 from algorithms.units import MS, SECOND
 from nodes.observation import Watch
-from playground.runs.chaos.injector import PATIENT_LOOK, Injector, Lines, Outcome, time_of
+from playground.runs.chaos.injector import SLOW_POLL_INTERVAL, Injector, Lines, Outcome, time_of
 from playground.runs.chaos.picker import Names, minority_of
 from playground.runs.chaos.read_back import read_back
 from playground.runs.chaos.swarm import SwarmSchedule
@@ -39,7 +39,7 @@ from playground.runs.chaos.timeouts import ClientTimeouts
 from playground.runs.chaos.timescales import running_timeouts, stated_timeouts
 from playground.session.load import busy_clients
 
-PATIENCE = 1_500 * MS
+CLIENT_WAIT_TIMEOUT = 1_500 * MS
 """How long a sequence waits for a client to do what it hopes for."""
 MOST_RESTARTS = 8
 """The most restarts of one leader. If nobody has replaced it by then, it may return."""
@@ -76,9 +76,9 @@ def _let_it_serve(injector: Injector) -> Lines:
     """A cluster that elects slowly would never serve anybody if the next sequence began on time."""
     activity = injector.activity
     before = activity.succeeded
-    yield from injector.wait_for_a_write(PATIENCE, PATIENT_LOOK)
+    yield from injector.wait_for_a_write(CLIENT_WAIT_TIMEOUT, SLOW_POLL_INTERVAL)
     if activity.succeeded == before and busy_clients(injector.spec):
-        yield from injector.wait_for(lambda: activity.succeeded, injector.until, PATIENT_LOOK)
+        yield from injector.wait_for(lambda: activity.succeeded, injector.until, SLOW_POLL_INTERVAL)
 
 
 def _recover(injector: Injector, bursts: SwarmSchedule) -> Lines:
@@ -112,7 +112,7 @@ def _outlast_a_timeout(injector: Injector, bursts: SwarmSchedule, announced: Cli
     victims = [servers[:1], servers[-1:]]
     if not injector.spares_majority:
         victims += [servers[-minority_of(servers) :], servers[: len(servers) // 2 + 1], servers]
-    yield from injector.wait_for_a_write(PATIENCE)
+    yield from injector.wait_for_a_write(CLIENT_WAIT_TIMEOUT)
     if picker.ordinary_clients and picker.sometimes(0.3):
         yield from _hit_a_client(injector, picker.any(picker.ordinary_clients))
     else:
@@ -133,7 +133,7 @@ def _restart_all(injector: Injector) -> Lines:
     if picker.sometimes(0.5):  # Whatever is acknowledged before it is synced now stays unsynced for longer.
         slow = servers[: picker.between(1, len(servers))]
         yield from injector.begin("disk slow", slow, picker.scaled(20 * MS, 200 * MS))
-    yield from injector.wait_for_a_write(PATIENCE)
+    yield from injector.wait_for_a_write(CLIENT_WAIT_TIMEOUT)
     yield from _crash(injector, servers)
     yield from injector.pause(MS, 200 * MS)
     yield from _return_in_order(injector, servers)
@@ -159,7 +159,7 @@ def _let_the_stalest_lead(injector: Injector) -> Lines:
     current = order[minority_of(servers) :]
     yield from _take_out(injector, stale)
     yield from injector.pause(20 * MS, SECOND)
-    yield from injector.wait_for_a_write(PATIENCE)
+    yield from injector.wait_for_a_write(CLIENT_WAIT_TIMEOUT)
     leader = picker.leading()
     yield from _crash(injector, current)
     yield from injector.end(stale)
@@ -173,7 +173,7 @@ def _depose_the_leader(injector: Injector) -> Lines:
     verb = injector.picker.any(injector.permits("isolate", "pause"))
     yield from injector.begin(verb, servers[:1])
     yield from injector.wait(20 * MS)  # Answers that are under way do not count.
-    yield from injector.wait_for_a_write(PATIENCE)
+    yield from injector.wait_for_a_write(CLIENT_WAIT_TIMEOUT)
     if verb == "pause":
         yield from injector.end(servers[:1])
         yield from injector.begin("isolate", servers[:1])
@@ -187,7 +187,7 @@ def _return_in_order(injector: Injector, servers: Names) -> Lines:
     rest = servers[len(servers) // 2 + 1 :]
     yield from injector.end(majority)
     yield from read_back(injector, majority)
-    yield from injector.wait_for_a_write(PATIENCE, PATIENT_LOOK)
+    yield from injector.wait_for_a_write(CLIENT_WAIT_TIMEOUT, SLOW_POLL_INTERVAL)
     yield from injector.end(rest)
     yield from read_back(injector, rest)
 
@@ -214,14 +214,16 @@ def _harass_a_client(injector: Injector) -> Lines:
     if not picker.ordinary_clients:
         return
     client = picker.any(picker.ordinary_clients)
-    yield from injector.wait_for(lambda: activity.sent[client], PATIENCE)
+    yield from injector.wait_for(lambda: activity.sent[client], CLIENT_WAIT_TIMEOUT)
     yield from injector.cut(client, picker.present(), (client,))
     for _ in range(picker.between(1, 3)):
-        counts, within = picker.any(((activity.retried, PATIENCE),) * 2 + ((activity.gave_up, injector.longest),))
+        counts, within = picker.any(
+            ((activity.retried, CLIENT_WAIT_TIMEOUT),) * 2 + ((activity.gave_up, injector.longest),)
+        )
         yield from injector.wait_for(partial(counts.__getitem__, client), within)
         yield from injector.end()
         if picker.sometimes(0.5):  # The first message after the trouble opens a session, or undoes something.
-            yield from injector.wait_for(lambda: activity.sent[client], PATIENCE)
+            yield from injector.wait_for(lambda: activity.sent[client], CLIENT_WAIT_TIMEOUT)
         if (peer := activity.peers.get(client)) in picker.present() and picker.sometimes(0.4):
             yield from injector.pause(MS, 16 * MS)
             yield from _crash(injector, (peer,))
@@ -264,9 +266,9 @@ def _replace_the_leader(injector: Injector) -> Outcome:
     yield from _disturb_the_last_writes(injector, leader)
     for _ in range(MOST_RESTARTS):
         yield from injector.begin("restart", (leader,))
-        yield from injector.wait(PATIENT_LOOK)  # Answers that are under way do not count.
+        yield from injector.wait(SLOW_POLL_INTERVAL)  # Answers that are under way do not count.
         before = activity.acknowledged
-        yield from injector.wait_for_a_write(_before_its_next_timer(injector, leader), PATIENT_LOOK)
+        yield from injector.wait_for_a_write(_before_its_next_timer(injector, leader), SLOW_POLL_INTERVAL)
         if activity.acknowledged > before:
             break
     return picker.leading() not in ("", leader)

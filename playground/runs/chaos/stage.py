@@ -20,7 +20,7 @@ from playground.runs.chaos.steps import Awaited, Steps
 Race = Callable[[], Lines]
 """It begins in a cluster without faults that has just served a client. The caller ends its faults."""
 
-PATIENCE = SECOND
+STEP_TIMEOUT = SECOND
 """How long a race waits for a step that it hopes for. Then it goes on without that step."""
 MOMENT = MS // 10
 """Shorter than the way of any packet. Faults can come between two steps only if these have different times."""
@@ -72,7 +72,7 @@ class Stage:
                 silent.remove(turn.node)
             return not silent
 
-        return (yield from self.steps.wait_for(injector, is_the_last, PATIENCE))
+        return (yield from self.steps.wait_for(injector, is_the_last, STEP_TIMEOUT))
 
     def favour(self, server: str, leader: str) -> Awaited:
         """Give this server a head start in an election. The leader stays silent."""
@@ -85,7 +85,7 @@ class Stage:
         yield from injector.wait(2 * GLANCE)  # Answers that are under way do not count.
         for _ in range(count):
             before = injector.activity.acknowledged
-            yield from injector.wait_for_a_write(PATIENCE, GLANCE // 2)
+            yield from injector.wait_for_a_write(STEP_TIMEOUT, GLANCE // 2)
             if injector.activity.acknowledged == before:
                 return
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.io.keywords import old_keywords
+from cluster_playground.keywords import old_keywords
 from playground.runs.chaos.fault_kinds import LISTED, OF_ALL
 from playground.session.language import names_of, parse_step
 from playground.session.language.steps import Now, StepActions

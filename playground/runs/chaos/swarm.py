@@ -36,7 +36,7 @@ class Fault(NamedTuple):
     end: Command | None = None
 
 
-class Strike(NamedTuple):
+class FaultBatch(NamedTuple):
     """Faults that began together. `out` are the servers that they put out, `message` the kind that they hold back."""
 
     kind: str
@@ -65,7 +65,7 @@ class SwarmSchedule:
         self._end = injector.until
         self._plan: Timetable[Moment | Fault] = Timetable()
         """The strikes to come, and the ends of the faults under way."""
-        self._strikes: list[Strike] = []
+        self._strikes: list[FaultBatch] = []
         """The strikes under way, oldest first."""
         self.moments = Moments(injector.spec.clients)
         self._has_leaders = has_leaders(injector.spec)
@@ -119,7 +119,7 @@ class SwarmSchedule:
                 aimed = moment._replace(node=picker.any((moment.node, moment.target or moment.node)))
                 self._schedule(now + picker.any((0, 0, picker.scaled(MS, 60 * MS))), aimed)
 
-    def _cut_short(self, now: int, strike: Strike) -> None:
+    def _cut_short(self, now: int, strike: FaultBatch) -> None:
         self._strikes.remove(strike)
         self._plan.move(now, lambda what: what in strike.faults)
 
@@ -181,7 +181,7 @@ class SwarmSchedule:
         if kind not in KINDS:
             # A system may refuse a fault of its own, so that counts only if the seed has no others.
             self._has_struck |= KINDS.keys().isdisjoint(drawn.kinds)
-            self._strikes.append(Strike(kind, now + lasts))
+            self._strikes.append(FaultBatch(kind, now + lasts))
             yield picker.own_fault(kind, now, lasts)
             return
         row = KINDS[kind]
@@ -189,7 +189,7 @@ class SwarmSchedule:
         if faults:
             self._has_struck = True
             held = moment.message if kind == "hold-kind" else ""
-            self._strikes.append(Strike(kind, now + lasts, out, tuple(faults), held))
+            self._strikes.append(FaultBatch(kind, now + lasts, out, tuple(faults), held))
         if 0 < drawn.budget <= len(self._out()) and not self._injector.profile.is_thorough:
             self._injector.used_its_budget = True
         for fault in faults:

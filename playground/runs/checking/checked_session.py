@@ -27,7 +27,7 @@ from playground.io.deadline import check_time
 from playground.runs.checking.checked_service import checked_service
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.fault_spans import FaultSpan, fault_spans, repair_spans, testing_times, with_events
-from playground.runs.commands.given_commands import Given, given_commands
+from playground.runs.commands.given_commands import GivenCommand, given_commands
 from playground.runs.commands.halts import Halts
 from playground.session.language.validity import checks_of
 from playground.session.plugin.registry import system_of
@@ -246,7 +246,7 @@ class CheckedSession:
         """The repairs before the final healing."""
         return repair_spans(self._before_settling(), self._first_nodes, self._halts)
 
-    def given_commands(self) -> list[Given]:
+    def given_commands(self) -> list[GivenCommand]:
         """The faults, repairs and requests up to the final healing, without the commands that they have implied."""
         return given_commands(self._before_settling(), self._first_nodes, self._halts)
 

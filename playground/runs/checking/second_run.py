@@ -15,7 +15,7 @@ from nodes.observation import Observation, Turn
 from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.checking.traffic import Traffic
 from playground.session.events.faults import fault_line
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.language import faults_of, parse
 from playground.session.session import Session
 

@@ -9,7 +9,7 @@
     given_commands         the commands that a person gave, read back from a recording
     fault_spans            from when to when each fault was in force
     no_effect              whether a fault changes nothing, and why
-    shortfalls             the commands that have done less than they seem to
+    step_warnings          the commands that have done less than they seem to
     circumstances          the facts of a run that tell which assumptions matter
     assumptions            what a run of production has assumed, and what was not measured on the real systems
 

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from playground.figures.record import ServiceFigures
-from playground.runs.commands.circumstances import Played
-from playground.runs.commands.shortfalls import ASSUMED, UNTESTED, Shortfall
+from playground.runs.commands.run_facts import ProductionRun
+from playground.runs.commands.step_warnings import ASSUMED, UNTESTED, StepWarning
 from playground.session.language import write_duration
 from playground.session.language.faults import LOSSY
-from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances
+from playground.session.plugin.assumptions import CUTS, Assumption, ServiceFacts
 from playground.session.plugin.production import Production
 from playground.session.production import parts_of
 from playground.session.variation import as_options
@@ -25,7 +25,7 @@ MOST_NAMED = 3
 USUAL_SERVERS = ("n1", "n2", "n3", "n4", "n5")
 
 
-def _cut_off_from_peers(run: Circumstances) -> tuple[str, ...]:
+def _cut_off_from_peers(run: ServiceFacts) -> tuple[str, ...]:
     """The servers that the first isolation or partition cuts off, unless the script cuts clients off too."""
     cuts = run.of_kind(*CUTS)
     if any(hit.clients for hit in cuts):
@@ -60,7 +60,7 @@ SHARED = (
 )
 
 
-def assumptions(played: Played, figures: Mapping[str, ServiceFigures]) -> tuple[Shortfall, ...]:
+def assumptions(played: ProductionRun, figures: Mapping[str, ServiceFigures]) -> tuple[StepWarning, ...]:
     """A remark for each assumption that can decide this run's answer, and then those on untested ground."""
     runs = [
         (part, played.circumstances(service, part, figures.get(service.name)))
@@ -79,14 +79,14 @@ def assumptions(played: Played, figures: Mapping[str, ServiceFigures]) -> tuple[
     return tuple(first_of_each_topic(remarks))
 
 
-def first_of_each_topic(remarks: Iterable[Shortfall]) -> list[Shortfall]:
-    by_topic: dict[str, Shortfall] = {}
+def first_of_each_topic(remarks: Iterable[StepWarning]) -> list[StepWarning]:
+    by_topic: dict[str, StepWarning] = {}
     for remark in remarks:
         by_topic.setdefault(remark.topic, remark)
     return list(by_topic.values())
 
 
-def _remarks(kind: str, candidates: Iterable[Assumption], run: Circumstances) -> Iterator[Shortfall]:
+def _remarks(kind: str, candidates: Iterable[Assumption], run: ServiceFacts) -> Iterator[StepWarning]:
     for assumption in candidates:
         if run.stated.keys().isdisjoint(assumption.unless_stated) and assumption.matters(run):
             values = assumption.values(run) if assumption.values else {}
@@ -95,17 +95,17 @@ def _remarks(kind: str, candidates: Iterable[Assumption], run: Circumstances) ->
             yield _remark(kind, assumption.topic, assumption.text.format_map(values), assumption.purpose, remedy)
 
 
-def _differences(part: Production, run: Circumstances) -> Iterator[Shortfall]:
+def _differences(part: Production, run: ServiceFacts) -> Iterator[StepWarning]:
     if not isinstance(part.differences, Mapping):
         return _remarks(UNTESTED, part.differences, run)
     return (_remark(UNTESTED, clause, clause) for kind, clause in part.differences.items() if run.of_kind(kind))
 
 
-def _remark(kind: str, topic: str, text: str, purpose: str = "", remedy: str = "") -> Shortfall:
-    return Shortfall(line=0, at=0, kind=kind, text=text, purpose=purpose, remedy=remedy, topic=topic)
+def _remark(kind: str, topic: str, text: str, purpose: str = "", remedy: str = "") -> StepWarning:
+    return StepWarning(line=0, at=0, kind=kind, text=text, purpose=purpose, remedy=remedy, topic=topic)
 
 
-def _instant_start(played: Played) -> Iterator[Shortfall]:
+def _instant_start(played: ProductionRun) -> Iterator[StepWarning]:
     """All processes have one `start_time`, so the slowest system gives the example."""
     restarts = [hit for hit in played.hits if hit.kind == "restart"]
     if not restarts or played.spec.start_time or "start_time" in played.asked:
@@ -120,7 +120,7 @@ def _instant_start(played: Played) -> Iterator[Shortfall]:
         yield _remark(ASSUMED, "start-time", text, "try 5 s", "--set start_time=5s")
 
 
-def untested(played: Played) -> Iterator[Shortfall]:
+def untested(played: ProductionRun) -> Iterator[StepWarning]:
     """The remarks on faults whose figures nobody should take for measured ones, whatever the system."""
     kinds = dict.fromkeys(hit.kind for hit in played.hits if hit.kind not in ("", "load", "start"))
     if not played.spec.has_tcp and any(kind in LOSING for kind in kinds):

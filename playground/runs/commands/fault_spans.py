@@ -11,7 +11,7 @@ from nodes.faults import Fault, Limit
 from nodes.touches import Target
 from playground.figures.recovery import RecoveryWork, Removal
 from playground.io.errors import BadInput
-from playground.runs.commands.given_commands import Given, given_commands
+from playground.runs.commands.given_commands import GivenCommand, given_commands
 from playground.runs.commands.given_commands import resized_service as resized_service
 from playground.runs.commands.halts import Halt
 from playground.session.language import Ask, Command, faults_of, parse, write
@@ -19,7 +19,7 @@ from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.values import Choice, OnLinks, OnNodes, OnPoint, Partition, Some, names_in
 from playground.session.recording import Intervention
-from playground.status.patience import SILENCE
+from playground.status.slow_threshold import SILENCE
 
 _USUAL_QUEUE = f" queue {Limit('', '', 0).queue}B"
 _CHANGES = ("consume stop", "group remove", "elect", "topic alter", "topic delete")
@@ -100,7 +100,7 @@ def repair_spans(
     return tuple(repairs)
 
 
-def has_span(given: Given) -> bool:
+def has_span(given: GivenCommand) -> bool:
     """Whether the command is a fault, or a request that changes the cluster and not its data."""
     recorded = given.recorded
     if not recorded.is_request or is_socket_line(recorded.text):
@@ -114,7 +114,7 @@ def has_span(given: Given) -> bool:
     return verb in _CHANGES or (given.is_fault and verb not in _SENT_TO_A_NODE)
 
 
-def span_of(fault: Given, end: int) -> FaultSpan:
+def span_of(fault: GivenCommand, end: int) -> FaultSpan:
     """The span of a fault in a run that goes up to the instant `end`."""
     recorded = fault.recorded
     command = _with_stars(recorded, fault.nodes)
@@ -123,7 +123,7 @@ def span_of(fault: Given, end: int) -> FaultSpan:
     return FaultSpan(label, recorded.at, fault.until(end), targets=targets, services=_touched_services(fault))
 
 
-def _touched_services(given: Given) -> tuple[str, ...]:
+def _touched_services(given: GivenCommand) -> tuple[str, ...]:
     """The services that are asked for a change, or in which a fault acts. Empty if it acts on what they all share."""
     command = parse(given.recorded.text)
     if isinstance(command, Ask):

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from nodes import faults
 from playground.runs.commands.halts import Halt
-from playground.runs.commands.standing_faults import DOWN, Standing, StandingFaults, is_repair
+from playground.runs.commands.standing_faults import DOWN, StandingFault, StandingFaults, is_repair
 from playground.session.language import Ask, Command, faults_of, parse
 from playground.session.language.requests import nodes_of, request_of, verb_of
 from playground.session.language.sockets import is_socket_line
@@ -21,7 +21,7 @@ from playground.session.recording import Intervention
 
 
 @dataclass(eq=False)
-class Given:
+class GivenCommand:
     """A fault, a repair or a request. A change of members counts as a fault."""
 
     recorded: Intervention
@@ -30,7 +30,7 @@ class Given:
     is_fault: bool
     nodes: tuple[str, ...] = ()
     """All nodes of the cluster at that time, unless it is a request."""
-    standing: Standing | None = None
+    standing: StandingFault | None = None
     """None for a request."""
     taken_back: tuple[int, int] | None = None
     """When its `for` has ended it (us), and at which place of the recording."""
@@ -48,7 +48,9 @@ class Given:
         return end if self.standing.ended_at is None else self.standing.ended_at
 
 
-def given_commands(commands: Sequence[Intervention], nodes: Sequence[str], halts: Sequence[Halt] = ()) -> list[Given]:
+def given_commands(
+    commands: Sequence[Intervention], nodes: Sequence[str], halts: Sequence[Halt] = ()
+) -> list[GivenCommand]:
     """The commands of a run that began with these nodes. Its `halts` tell which restarts found their node down."""
     reader = _Reader(commands, nodes, halts)
     place = 0
@@ -64,10 +66,10 @@ class _Reader:
         self._commands = commands
         self._halts = halts
         self._in_force = StandingFaults()
-        self._timed: dict[Standing, Given] = {}
+        self._timed: dict[StandingFault, GivenCommand] = {}
         self._nodes = dict.fromkeys(nodes)
         """The nodes so far."""
-        self.found: list[Given] = []
+        self.found: list[GivenCommand] = []
 
     def read(self, place: int) -> int:
         """Take the command at this place. Returns how many commands that has used up."""
@@ -78,7 +80,7 @@ class _Reader:
             self.found[-1].further.append(recorded)
         elif recorded.is_request:
             resizes = bool(resized_service(recorded))
-            self.found.append(Given(recorded, place, is_fault=resizes))
+            self.found.append(GivenCommand(recorded, place, is_fault=resizes))
             if resizes and (node := added_node(recorded)):
                 self._nodes[node] = None
         else:
@@ -89,7 +91,7 @@ class _Reader:
         command = parse(recorded.text)
         is_fault = not self._is_repair(command, recorded.at)
         standing = self._in_force.add(command, tuple(self._nodes), recorded.at, is_timed=bool(recorded.lasts))
-        self.found.append(Given(recorded, place, is_fault, tuple(self._nodes), standing))
+        self.found.append(GivenCommand(recorded, place, is_fault, tuple(self._nodes), standing))
         if recorded.lasts:
             self._timed[standing] = self.found[-1]
 
@@ -114,7 +116,7 @@ class _Reader:
                 return len(expected)
         return 0
 
-    def _replaced_at(self, earlier: Standing) -> int | None:
+    def _replaced_at(self, earlier: StandingFault) -> int | None:
         if not isinstance(earlier.command, Partition):
             return None
         later = (fault.at for fault in self._in_force if isinstance(fault.command, Partition) and fault.at > earlier.at)
@@ -130,7 +132,7 @@ class _Reader:
                 return set(names_in(nodes)) <= killed | crashed
         return all(map(is_repair, faults_of(command)))
 
-    def _is_part_of(self, command: Intervention, change: Given) -> bool:
+    def _is_part_of(self, command: Intervention, change: GivenCommand) -> bool:
         first = change.recorded
         if command.at != first.at or not (first.is_request and change.is_fault):
             return False

@@ -13,7 +13,7 @@ from nodes import faults
 from nodes.faults import Fault
 from nodes.touches import Harm, Target, Touch
 from playground.session.events.faults import fault_line
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.language import Command, faults_of, parse
 from playground.session.language.faults import undoing
 from playground.session.language.values import Named, OnLinks, OnNodes, SetLoad
@@ -111,7 +111,7 @@ def restarting_halted(session: Session, where: str) -> Iterator[None]:
 
 
 @dataclass(eq=False)
-class Standing:
+class StandingFault:
     """A resolved command that was given `at` this instant (us) in this `line`, and its `parts` that are in force."""
 
     command: Command
@@ -140,7 +140,7 @@ class StandingFaults:
     """The commands whose faults are in force, oldest first."""
 
     def __init__(self) -> None:
-        self._all: list[Standing] = []
+        self._all: list[StandingFault] = []
 
     @classmethod
     def of(cls, session: Session) -> StandingFaults:
@@ -151,10 +151,12 @@ class StandingFaults:
                 found.add(parse(intervention.text), session.world.names, intervention.at)
         return found
 
-    def __iter__(self) -> Iterator[Standing]:
+    def __iter__(self) -> Iterator[StandingFault]:
         return iter(self._all)
 
-    def add(self, command: Command, nodes: Sequence[str], at: int, line: int = 0, is_timed: bool = False) -> Standing:
+    def add(
+        self, command: Command, nodes: Sequence[str], at: int, line: int = 0, is_timed: bool = False
+    ) -> StandingFault:
         """Take a resolved command that has just been carried out on a cluster with these nodes.
 
         One that `is_timed` only covers older faults of its own kind, so that they return when it is taken back.
@@ -164,7 +166,7 @@ class StandingFaults:
         if isinstance(command, SetLoad) and (command.factor != 1 or is_timed):
             parts[_LOAD] = None
         covering = {kind for kind, _ in parts} if is_timed else set()
-        new = Standing(command, at, line, parts, len(parts))
+        new = StandingFault(command, at, line, parts, len(parts))
         for older in self._all:
             for part in ended_parts(done, [part for part in older.parts if part[0] not in covering]):
                 del older.parts[part]
@@ -175,14 +177,14 @@ class StandingFaults:
         self._all = [fault for fault in (*self._all, new) if fault.parts]
         return new
 
-    def take_back(self, standing: Standing) -> list[Command]:
+    def take_back(self, standing: StandingFault) -> list[Command]:
         """Forget this fault. Returns its `ending`, which the caller carries out."""
         commands = self.ending(standing)
         if commands:
             self._all = [fault for fault in self._all if fault is not standing]
         return commands
 
-    def ending(self, standing: Standing) -> list[Command]:
+    def ending(self, standing: StandingFault) -> list[Command]:
         """The commands that end this fault, followed by those that restore the others that they end too."""
         others = [fault for fault in self._all if fault is not standing]
         if _LOAD in standing.parts:

@@ -24,7 +24,7 @@ from playground.runs.commands.add_and_remove_nodes import (
 from playground.runs.commands.implied_targets import in_view, read
 from playground.runs.commands.no_effect import worth_telling
 from playground.runs.commands.several import at_an_operators_pace, leaving_nodes
-from playground.runs.commands.shortfalls import NOT_ADDED, Shortfall, Shortfalls, Strikes, kept_by
+from playground.runs.commands.step_warnings import NOT_ADDED, FaultEffects, StepWarning, StepWarnings, kept_by
 from playground.runs.narration.captions.commands import command_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.story.actions import action_lines
@@ -50,7 +50,7 @@ from playground.status.words import lasting, listed, they
 
 UNCHANGED = "Nothing changed"
 ANSWERED = ("no effect", "replaced partition")
-"""The kinds of shortfall that the first sentence of an answer tells."""
+"""The kinds of warning that the first sentence of an answer tells."""
 ALL = 12
 """The most names in one list."""
 OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete PATH")
@@ -99,12 +99,12 @@ def _single(situation: Situation, line: str, do: Do, leaving: Sequence[str] = ()
     if given and session.spec.services[1:] and (whole := whole_shutdown(given)):
         line = write(whole)
     aimed = in_view(session, line, situation.service)
-    shortfalls = Shortfalls.after(session)
+    step_warnings = StepWarnings.after(session)
     before = {name: situation.condition(name) for name in session.world.names}
-    with shortfalls.watching(0) as strikes:
+    with step_warnings.watching(0) as strikes:
         result = do(aimed)
         done = parse(result.text)
-        shortfalls.standing.add(done, session.world.names, session.world.now)
+        step_warnings.standing.add(done, session.world.names, session.world.now)
     typed = read(session, aimed) or done
     if isinstance(done, Ask) and is_left_to_cluster(session.spec, done) and not adds_node(done):
         (node,) = names_in(result.nodes)
@@ -116,19 +116,19 @@ def _single(situation: Situation, line: str, do: Do, leaving: Sequence[str] = ()
     if isinstance(done, Ask):
         return Answer("\n".join((_request(situation, done), *_about_request(situation, typed, done, before))))
     text = " ".join((_fault(situation, typed, done, before, strikes.void), *_side_effects(strikes)))
-    remarks = (_remark(situation, warning) for warning in shortfalls.so_far() if warning.kind not in ANSWERED)
+    remarks = (_remark(situation, warning) for warning in step_warnings.so_far() if warning.kind not in ANSWERED)
     return Answer("\n".join((text, *_about_fault(situation, typed, done), *remarks)), _is_void(done, strikes.void))
 
 
-def _side_effects(strikes: Strikes) -> Iterator[str]:
+def _side_effects(strikes: FaultEffects) -> Iterator[str]:
     if strikes.has_ended_partition:
         yield "This ends the earlier partition."
     for crash in strikes.crashes:
         yield f"{crash.node} crashed immediately: {crash.reason}."
 
 
-def _remark(situation: Situation, shortfall: Shortfall) -> str:
-    return sentence(shortfall.text) + (shortfall.remedy and offer(situation, shortfall.purpose, shortfall.remedy))
+def _remark(situation: Situation, warning: StepWarning) -> str:
+    return sentence(warning.text) + (warning.remedy and offer(situation, warning.purpose, warning.remedy))
 
 
 def before_result(session: Session, ask: Ask, outcome: Record) -> str:
@@ -253,14 +253,14 @@ def _addition(situation: Situation, ask: Ask, do: Do) -> Iterator[str]:
     yield from (_remark(situation, warning) for warning in _outside(situation, node))
 
 
-def _outside(situation: Situation, node: str) -> Iterator[Shortfall]:
+def _outside(situation: Situation, node: str) -> Iterator[StepWarning]:
     """What a new node is not to each service on the screen, such as a voter."""
     session = situation.session
     for service in situation.tiles:
         inspection = session.system(service).inspection
         text, remedy = inspection.left_outside(session.world, service, [node], removed_nodes(session))
         if text:
-            yield Shortfall(0, session.world.now, NOT_ADDED, text, "change that", remedy)
+            yield StepWarning(0, session.world.now, NOT_ADDED, text, "change that", remedy)
 
 
 def _sent(situation: Situation, commands: Sequence[Command], purpose: str) -> Iterator[str]:

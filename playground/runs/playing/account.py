@@ -12,7 +12,7 @@ from algorithms.machine import Failed, Unknown
 from algorithms.units import SECOND
 from playground.io.wording import listed
 from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
-from playground.runs.commands.given_commands import Given
+from playground.runs.commands.given_commands import GivenCommand
 from playground.runs.conditions.evaluation import calls_in
 from playground.runs.conditions.inquiry import Nodes, Value, tell
 from playground.runs.conditions.unit_mistakes import UNITS
@@ -20,7 +20,7 @@ from playground.runs.narration.captions.answers import AnswerCaption, answer_cap
 from playground.runs.narration.captions.conditions import condition_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.steps.readings import Reading, open_questions, parts_of
+from playground.runs.steps.evaluated_steps import EvaluatedStep, open_questions, parts_of
 from playground.runs.steps.script import Script
 from playground.runs.steps.show import GAP
 from playground.session.language import Ask, parse, write
@@ -92,7 +92,7 @@ class Account(NamedTuple):
     shown_checks: Sequence[str]
 
 
-def account_of(scenario: Scenario, script: Script, commands: Sequence[Given], end: int) -> Account:
+def account_of(scenario: Scenario, script: Script, commands: Sequence[GivenCommand], end: int) -> Account:
     """The account of a run whose last step was at the instant `end`."""
     session = script.session
     # The sort is stable, so a reading stays before the command that was recorded next.
@@ -112,7 +112,9 @@ def account_of(scenario: Scenario, script: Script, commands: Sequence[Given], en
 # ---------------------------------------------------------------- commands
 
 
-def _commands(script: Script, commands: Sequence[Given], end: int, is_random: bool) -> Iterator[tuple[int, Moment]]:
+def _commands(
+    script: Script, commands: Sequence[GivenCommand], end: int, is_random: bool
+) -> Iterator[tuple[int, Moment]]:
     """Each with its place in the recording. Random faults bring many repairs and requests, which are left out."""
     session = script.session
     session.answers.look(session.world)
@@ -195,7 +197,7 @@ def _readings(script: Script) -> Iterator[tuple[int, Moment]]:
                     yield reading.place, Moment(reading.at, Kind.CONFIRMED, clause)
 
 
-def _clauses(reading: Reading, naming: Naming, shown: Collection[tuple[int, int, Term]]) -> Iterator[str]:
+def _clauses(reading: EvaluatedStep, naming: Naming, shown: Collection[tuple[int, int, Term]]) -> Iterator[str]:
     """What a step has confirmed, unless the answer to a request says so, or a term that is `shown` at that time."""
 
     def is_news(call: Call) -> bool:

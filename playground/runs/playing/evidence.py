@@ -167,10 +167,10 @@ def earned(run: Run, result: RunResult) -> RunResult:
 def run_scenario(
     scenario: Scenario,
     seed: int | None = None,
-    patience: Callable[[], Callable[[], bool]] = lambda: never,
+    make_deadline: Callable[[], Callable[[], bool]] = lambda: never,
     given: str = "",
 ) -> RunResult:
-    """Run a scenario and check it. `patience()` is called when the checking begins; it returns a function that tells
-    when to stop."""
+    """Run a scenario and check it. `make_deadline()` is called when the checking begins; it returns a function that
+    tells when to stop."""
     run = Run(scenario, seed, given).play()
-    return earned(run, run.result(patience()))
+    return earned(run, run.result(make_deadline()))

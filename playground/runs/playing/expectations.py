@@ -17,8 +17,8 @@ from playground.runs.conditions.evaluation import calls_in
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS, expected
 from playground.runs.playing.weaknesses import DesignFinding
 from playground.runs.scenarios.scenario import SETTLE, Scenario
+from playground.runs.steps.evaluated_steps import parts_of
 from playground.runs.steps.line import Line
-from playground.runs.steps.readings import parts_of
 from playground.session.language.steps import Expect, ExpectFor, Show
 from playground.session.language.table import FIGURES
 from playground.session.language.validity import checks_of

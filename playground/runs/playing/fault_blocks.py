@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from nodes import faults
 from playground.io.errors import BadInput
-from playground.runs.commands.standing_faults import DOWN, Part, Standing, StandingFaults, restarting_halted
+from playground.runs.commands.standing_faults import DOWN, Part, StandingFault, StandingFaults, restarting_halted
 from playground.runs.steps.script import Script
 from playground.session.language import Command, parse, write
 from playground.session.language.faults import undoing
@@ -38,7 +38,7 @@ class FaultBlocks:
             self._open -= 1
             self._end(own)
 
-    def _begin(self, command: Command, names: Mapping[str, Group]) -> Standing:
+    def _begin(self, command: Command, names: Mapping[str, Group]) -> StandingFault:
         session = self._session
         world = self._session.world
         session.run_until(world.now)
@@ -53,7 +53,7 @@ class FaultBlocks:
             del own.parts[part]
         return own
 
-    def _end(self, own: Standing) -> None:
+    def _end(self, own: StandingFault) -> None:
         self._catch_up()
         # A script would restart such a node and kill it again, and the node would act in between.
         for part in [component for component in own.parts if self._is_kept(component, besides=own)]:
@@ -63,7 +63,7 @@ class FaultBlocks:
                 self._session.do(command, "the end of the block")
         self._known = len(self._session.interventions)
 
-    def _is_kept(self, part: Part, besides: Standing | None = None) -> bool:
+    def _is_kept(self, part: Part, besides: StandingFault | None = None) -> bool:
         """Whether another fault keeps the same process from running."""
         kind, place = part
         if kind not in (*DOWN, faults.Pause, faults.StopService):

@@ -8,8 +8,8 @@ from typing import NamedTuple
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import behind_the_wall
 from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
-from playground.runs.commands.given_commands import Given, added_node
-from playground.runs.commands.standing_faults import Standing, StandingFaults
+from playground.runs.commands.given_commands import GivenCommand, added_node
+from playground.runs.commands.standing_faults import StandingFault, StandingFaults
 from playground.runs.playing.run import Run
 from playground.session.language import parse
 from playground.session.language.values import OnNodes, name_of
@@ -23,7 +23,7 @@ class Variant(NamedTuple):
     """A run in which only these `commands` are given. Another process can play it."""
 
     recording: Recording
-    commands: tuple[Given, ...]
+    commands: tuple[GivenCommand, ...]
     settle: int
 
     @classmethod
@@ -53,7 +53,7 @@ class Variant(NamedTuple):
             run.play().finish()
         return run, impossible
 
-    def _moments(self) -> Iterator[tuple[int, int, Given, bool]]:
+    def _moments(self) -> Iterator[tuple[int, int, GivenCommand, bool]]:
         """For each command and each end of a `for`: its time, its place in the recording, and whether it is an end."""
         for given in self.commands:
             yield given.recorded.at, given.place, given, False
@@ -75,9 +75,9 @@ class _Player:
     def __init__(self, session: Session) -> None:
         self._session = session
         self._in_force = StandingFaults()
-        self._standing: dict[Given, Standing] = {}
+        self._standing: dict[GivenCommand, StandingFault] = {}
 
-    def give(self, given: Given) -> None:
+    def give(self, given: GivenCommand) -> None:
         recorded = given.recorded
         if recorded.is_request:
             self._ask(given)
@@ -96,12 +96,12 @@ class _Player:
             self._session.repeat(recorded, WHERE)
         self._standing[given] = self._in_force.add(command, world.names, world.now, is_timed=bool(recorded.lasts))
 
-    def take_back(self, given: Given) -> None:
+    def take_back(self, given: GivenCommand) -> None:
         if given in self._standing:
             for command in self._in_force.take_back(self._standing[given]):
                 self._session.do(command, WHERE)
 
-    def _ask(self, given: Given) -> None:
+    def _ask(self, given: GivenCommand) -> None:
         requests = [command for command in given.further if command.is_request]
         was_behind_wall = len(requests) < len(given.further)
         wall = list(behind_the_wall(self._session, added_node(given.recorded))) if was_behind_wall else []

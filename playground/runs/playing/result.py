@@ -16,7 +16,7 @@ from playground.checks.verdict import CheckResult
 from playground.figures.record import ServiceFigures
 from playground.io.escaping import as_argument
 from playground.runs.checking.statistics import LeaderTerm, Stats
-from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.account import Account
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.real_clients import ClientReport
@@ -91,7 +91,7 @@ class RunResult(Record, frozen=True):
     """Whether no client has sent a request before the settle phase."""
     figures: dict[str, ServiceFigures] = field(default_factory=dict)
     """What the clients of each service got. Programs and real clients have none: a history lacks their requests."""
-    shortfalls: tuple[Shortfall, ...] = ()
+    shortfalls: tuple[StepWarning, ...] = ()
     """What the steps of a chaos script have left undone, and what a run of `production` has assumed."""
     short_timeouts: str = ""
     """The warning that the run's timeouts are shorter than those of the real systems, if a reader needs it."""
@@ -109,7 +109,7 @@ class RunResult(Record, frozen=True):
         return bool(block.summary) and self.account is not None
 
     @property
-    def assumptions(self) -> list[Shortfall]:
+    def assumptions(self) -> list[StepWarning]:
         """The remarks that stand beside the verdict."""
         return [warning for warning in self.shortfalls if warning.is_assumption]
 

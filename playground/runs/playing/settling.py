@@ -10,7 +10,7 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.runs.chaos.drawing import CORE_TIMEOUTS
 from playground.runs.playing import easing
 from playground.runs.playing.result import IDLE_CORE, LIVENESS
-from playground.runs.steps.loops_and_triggers import Watchful
+from playground.runs.steps.loops_and_triggers import ObservingFaults
 from playground.session.capacity import under_load
 from playground.session.language import write_duration
 from playground.session.own_code import is_hosted
@@ -191,7 +191,9 @@ class _SettlePhase:
         return excuse
 
 
-def with_core(liveness: CheckResult, faults: Watchful, histories: Mapping[str, Sequence[Operation]]) -> CheckResult:
+def with_core(
+    liveness: CheckResult, faults: ObservingFaults, histories: Mapping[str, Sequence[Operation]]
+) -> CheckResult:
     """If the random faults left only a core of servers healthy for a while, that core must have served clients too."""
     if not faults.core or not liveness.held:
         return liveness

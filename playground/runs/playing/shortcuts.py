@@ -15,7 +15,7 @@ from playground.session.language.steps import commands_in
 from playground.session.plugin.catalogue import IMITATIONS
 from playground.session.plugin.checking import Weakness, injects
 from playground.session.session import Session
-from playground.status.patience import PAUSE
+from playground.status.slow_threshold import PAUSE
 
 STEADY = 3 * SECOND
 """An outcome is steady once it has not changed for so long, or for longer on a slow network."""
@@ -53,7 +53,7 @@ def may_end_early(scenario: Scenario) -> bool:
     return scenario.spec.has_tcp and not scenario.spec.load.capacity and not has_goals and not can_lose
 
 
-class Steadiness:
+class SteadyStateDetector:
     """Tells when a single fault has shown all that it does to the services. Make it when the fault strikes."""
 
     def __init__(
@@ -69,7 +69,7 @@ class Steadiness:
             for service in session.spec.services
         )
         self._earliest = session.world.now + max(times)
-        self._steady = max(STEADY, *(PAUSE * meter.patience for meter in meters.values()))
+        self._steady = max(STEADY, *(PAUSE * meter.slow_threshold for meter in meters.values()))
         self._next_look = 0
         self._seen: list[Hashable] = []
         self._since = session.world.now
@@ -90,13 +90,17 @@ class Steadiness:
     def _outcome(self, service: str, now: int) -> Hashable:
         """What stays down, or else how many requests have suffered. None if more is to come."""
         meter = self._meters[service]
-        if meter.stoppages:
-            return meter.stoppages if all(unavailability.lack for unavailability in meter.stoppages) else None
+        if meter.unavailabilities:
+            return (
+                meter.unavailabilities
+                if all(unavailability.lack for unavailability in meter.unavailabilities)
+                else None
+            )
         # Clients can stay with a silent server, or go back to it, until the last of their timeouts.
         if self._fault.is_silent or service in self._with_stale_reads:
             return None
         unread = meter.backlog.waits(now) if meter.backlog else ()
-        is_behind = any(wait.is_open and wait.length >= meter.patience for wait in unread)
+        is_behind = any(wait.is_open and wait.length >= meter.slow_threshold for wait in unread)
         return None if is_behind or meter.overdue(now) or meter.present_outage(now) else meter.troubled
 
     def _has_evidence(self, service: str) -> bool:
@@ -104,6 +108,6 @@ class Steadiness:
         meter = self._meters[service]
         if self._session.spec.work(service) is None:
             return True
-        if meter.stoppages:  # The figures cover only the kinds of requests that were sent.
+        if meter.unavailabilities:  # The figures cover only the kinds of requests that were sent.
             return meter.ends.total() + len(meter.open) >= FEWEST_REQUESTS // 2
         return meter.ends.total() - self._requests_before[service] >= FEWEST_REQUESTS

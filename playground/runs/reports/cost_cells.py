@@ -18,10 +18,10 @@ from playground.figures.record import Period
 from playground.runs.reports.incident import Reaction
 from playground.status.backlog import Unread
 from playground.status.holdings import Held, Move
-from playground.status.patience import LONG, PATIENCE
+from playground.status.slow_threshold import LONG, SLOW_THRESHOLD
 from playground.status.words import at_least, lasting, listed
 
-TOO_EARLY = LONG * PATIENCE
+TOO_EARLY = LONG * SLOW_THRESHOLD
 """So soon after an action, a request that it has stopped may not even be slow yet."""
 
 SETTLED = SECOND
@@ -125,9 +125,9 @@ def _harms(reaction: Reaction, shard_noun: str, now: int) -> Iterator[Fact]:
 
     begun = [period for period in figures.periods if not period.is_earlier]
     yield from _outages([period for period in begun if not period.client], shard_noun)
-    for stoppage in reaction.stoppages:
-        words = f"no {stoppage.work} for {lasting(stoppage.length)}"
-        yield Fact(Weight.OUTAGE, (words,), stoppage.length, is_open=stoppage.until >= now)
+    for unavailability in reaction.unavailabilities:
+        words = f"no {unavailability.work} for {lasting(unavailability.length)}"
+        yield Fact(Weight.OUTAGE, (words,), unavailability.length, is_open=unavailability.until >= now)
 
     if stale := figures.stale_reads:
         yield Fact(Weight.ERRORS, (counted(stale, "stale read"),), stale)

@@ -22,7 +22,7 @@ from playground.runs.reports.on_screen.ending import as_sentence
 from playground.runs.reports.sentences import tally, verdict_line
 from playground.status.backlog import LONG_UNREAD
 from playground.status.faults import together
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from playground.status.words import lasting, they
 from playground.status.words import listed as few_listed
 
@@ -319,7 +319,7 @@ def _further_harm(
     unread = max((service.unread_for or 0 for service in services), default=0)
     if unread - longest >= LONG_UNREAD:
         others.append(f"consumer lag reached {lasting(unread)}")
-    if any(shortage.is_open for service in services for shortage in service.shortages):
+    if any(under_replication.is_open for service in services for under_replication in service.shortages):
         others.append("some data is still under-replicated")
     return others
 
@@ -330,7 +330,7 @@ def _longest_outage(overview: Overview, service: str) -> tuple[int, str]:
     if figures.outage and not figures.outage.is_open and overview.is_down_at_start(service):
         started = min([figures.outage.until, *(fault.since for fault in overview.faults)])
         later = max(outage.overlap(started, overview.until) for outage in overview.experiences[service].outages)
-        return later if later >= PATIENCE else 0, ""
+        return later if later >= SLOW_THRESHOLD else 0, ""
     peak = figures.peak
     extent = extent_of(peak, figures.shard_noun) if peak and (peak.shards or peak.only) else ""
     return figures.longest_outage or 0, extent

@@ -18,7 +18,7 @@ FEW_POINTS = 5
 """By so many points the imbalance of a ring's keys must differ from that of its ranges for a note."""
 
 
-class Development(NamedTuple):
+class HoldingHistory(NamedTuple):
     """One holding of a service over a whole run."""
 
     service: str
@@ -53,10 +53,10 @@ class Development(NamedTuple):
         return self.after.kind is Held.PARTITIONS and bool(self.after.idle) and not self.after.unheld
 
 
-def developments(services: Mapping[str, ServiceFigures], only_changed: bool = True) -> list[Development]:
+def developments(services: Mapping[str, ServiceFigures], only_changed: bool = True) -> list[HoldingHistory]:
     """The holdings that a table or a plot can show."""
     found = (
-        Development(service, [move for move in figures.moves if move.after.name == shares.name], shares)
+        HoldingHistory(service, [move for move in figures.moves if move.after.name == shares.name], shares)
         for service, figures in services.items()
         for shares in figures.holdings
         if shares.is_worth_a_row
@@ -64,7 +64,7 @@ def developments(services: Mapping[str, ServiceFigures], only_changed: bool = Tr
     return [change for change in found if change.has_changed or change.has_idle_consumers or not only_changed]
 
 
-def holdings_tables(found: Sequence[Development], width: int) -> Iterator[list[tuple[str, ...]]]:
+def holdings_tables(found: Sequence[HoldingHistory], width: int) -> Iterator[list[tuple[str, ...]]]:
     """One for the servers and one for the consumers, each with its headings.
 
     The nodes are its columns if they fit, or else its rows. Too many nodes give only the extremes.
@@ -76,7 +76,7 @@ def holdings_tables(found: Sequence[Development], width: int) -> Iterator[list[t
             yield _fitting_table(own, heading, width)
 
 
-def _fitting_table(found: Sequence[Development], heading: str, width: int) -> list[tuple[str, ...]]:
+def _fitting_table(found: Sequence[HoldingHistory], heading: str, width: int) -> list[tuple[str, ...]]:
     rows = _by_node(found, heading)
     columns = list(zip(*rows, strict=True))
     needed = sum(max(map(len, column)) + GAP for column in columns) - GAP
@@ -87,7 +87,7 @@ def _fitting_table(found: Sequence[Development], heading: str, width: int) -> li
     return [column for column in columns if any(column)]
 
 
-def _by_node(found: Sequence[Development], heading: str) -> list[tuple[str, ...]]:
+def _by_node(found: Sequence[HoldingHistory], heading: str) -> list[tuple[str, ...]]:
     nodes = list(dict.fromkeys(name for change in found for name in change.nodes))
     down = {name for change in found for name in change.after.down}
     rows = [(heading, *(f"{name} down" if name in down else name for name in nodes), _ratio_heading(found))]
@@ -97,7 +97,7 @@ def _by_node(found: Sequence[Development], heading: str) -> list[tuple[str, ...]
     return rows
 
 
-def _extremes(found: Sequence[Development], heading: str) -> list[tuple[str, ...]]:
+def _extremes(found: Sequence[HoldingHistory], heading: str) -> list[tuple[str, ...]]:
     rows: list[tuple[str, ...]] = [(heading, "nodes", "fewest", "most", _ratio_heading(found))]
     for change in found:
         counts = change.after.counts
@@ -107,16 +107,16 @@ def _extremes(found: Sequence[Development], heading: str) -> list[tuple[str, ...
     return rows
 
 
-def _ratio_heading(found: Iterable[Development]) -> str:
+def _ratio_heading(found: Iterable[HoldingHistory]) -> str:
     return "max/mean" if any(change.after.kind.has_imbalance for change in found) else ""
 
 
-def _ratio(history: Development) -> str:
+def _ratio(history: HoldingHistory) -> str:
     after = history.after.imbalance or 0
     return f"{_change(history.before.imbalance or after, after)}%" if history.after.kind.has_imbalance else ""
 
 
-def change_of(history: Development, node: str) -> str:
+def change_of(history: HoldingHistory, node: str) -> str:
     """`143→118`, or one number if it has stayed."""
     return _change(history.before.counts.get(node, 0), history.after.counts.get(node, 0))
 
@@ -125,13 +125,13 @@ def _change(before: int, after: int) -> str:
     return f"{after:,}" if before == after else f"{before:,}→{after:,}"
 
 
-def idle_notes(found: Iterable[Development]) -> list[str]:
+def idle_notes(found: Iterable[HoldingHistory]) -> list[str]:
     """A sentence on each group that has had idle consumers from the start. Otherwise its last move has one."""
     unmoved = (change.after for change in found if change.has_idle_consumers and not change.moves)
     return [visible(f'In the group "{group.group}", {idle_words(group)}.') for group in unmoved]
 
 
-def token_notes(found: Iterable[Development]) -> list[str]:
+def token_notes(found: Iterable[HoldingHistory]) -> list[str]:
     """Where a ring's balance comes from, if not from its rule for tokens: from the settings, or from its few keys."""
     notes = []
     for change in found:

@@ -26,9 +26,9 @@ from playground.runs.reports.moves_by_step import moves_by_boundary
 from playground.runs.reports.step_times import Boundary, boundaries_of, times_between
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.holdings import Move
-from playground.status.patience import LONG, PATIENCE
-from playground.status.stoppage import Stoppage
+from playground.status.slow_threshold import LONG, SLOW_THRESHOLD
 from playground.status.timeline import Leadership
+from playground.status.unavailability import Unavailability
 
 
 class Reaction(NamedTuple):
@@ -41,13 +41,13 @@ class Reaction(NamedTuple):
     lost: Sequence[int]
     """The instants in this step at which writes were acknowledged that are known to be lost."""
     elected: Sequence[Leadership]
-    stoppages: Sequence[Stoppage]
+    unavailabilities: Sequence[Unavailability]
     behind: Sequence[Unread]
     held_back: Sequence[Unread]
     has_requests: bool = True
     """False if the screen has forgotten some, so that they cannot be counted."""
     is_harmed_already: bool = False
-    """Whether an outage, a stoppage or a backlog of an earlier step goes on."""
+    """Whether an outage, an unavailability or a backlog of an earlier step goes on."""
     has_older_waits: bool = False
     """Whether a request that became slow in an earlier step still waits."""
     is_touched: bool = True
@@ -95,7 +95,7 @@ class Step(NamedTuple):
         reactions = self.reactions.values()
         periods = [period for own in reactions for period in own.figures.periods if not period.is_earlier]
         lengths = [period.longest for period in periods]
-        lengths += (unavailability.length for own in reactions for unavailability in own.stoppages)
+        lengths += (unavailability.length for own in reactions for unavailability in own.unavailabilities)
         lengths += (lag.length for own in reactions for lag in (*own.behind, *own.held_back))
         lengths += (len(part.overload.within(own.time)) for own in reactions for part in own.load.overloads)
         requests = sum(own.unexplained + (own.figures.stale_reads or 0) for own in reactions)
@@ -154,19 +154,19 @@ def _windows(boundaries: Sequence[Boundary], times: Sequence[range]) -> list[ran
     """The time whose outages each step gets. Faults that are over in a moment leave theirs to one that follows."""
     windows = list(times)
     for place, boundary in enumerate(boundaries[:-1]):
-        are_brief = all(0 < fault.until - fault.since < PATIENCE for fault in boundary.faults)
-        if boundary.faults and are_brief and len(windows[place]) < PATIENCE:
+        are_brief = all(0 < fault.until - fault.since < SLOW_THRESHOLD for fault in boundary.faults)
+        if boundary.faults and are_brief and len(windows[place]) < SLOW_THRESHOLD:
             start = windows[place].start
             windows[place : place + 2] = range(start, start), range(start, windows[place + 1].stop)
     return windows
 
 
-def _counting_windows(boundaries: Sequence[Boundary], windows: Sequence[range], patience: int) -> list[range]:
+def _counting_windows(boundaries: Sequence[Boundary], windows: Sequence[range], slow_threshold: int) -> list[range]:
     """The time whose requests each step gets. One that becomes slow just after a repair was sent under the fault."""
     starts = []
     for boundary, window in zip(boundaries, windows, strict=True):
         is_repair = boundary.at > 0 and not boundary.faults
-        starts.append(min(window.start + patience, window.stop) if is_repair else window.start)
+        starts.append(min(window.start + slow_threshold, window.stop) if is_repair else window.start)
     return list(map(range, starts, [*starts[1:], windows[-1].stop]))
 
 
@@ -231,16 +231,18 @@ class _Summaries:
         self._held_back = [group.held_back for group in figures.groups.values() if group.held_back]
         self._outages = joined(times_of(chain(experience.outages, *experience.client_outages.values())))
         self._harmed = [*self._outages, *times_of(experience.log.unasked)]
-        self._harmed += (range(stoppage.since, stoppage.until) for stoppage in figures.further_stoppages)
+        self._harmed += (
+            range(unavailability.since, unavailability.until) for unavailability in figures.further_stoppages
+        )
         self._harmed += (range(unread.since, unread.until) for unread in (*self._behind, *self._held_back))
 
         since = self._windows[skipped].start if skipped < len(boundaries) else end + 1
         recent = [request for request in experience.requests if request.ended >= since]
-        self._troubled = [request for request in recent if request.is_troubled(experience.patience)]
+        self._troubled = [request for request in recent if request.is_troubled(experience.slow_threshold)]
         in_outages = []
         others = []
         for request in recent:
-            if request.is_troubled(experience.patience) and _outage_met(request, self._outages) is not None:
+            if request.is_troubled(experience.slow_threshold) and _outage_met(request, self._outages) is not None:
                 in_outages.append(request)
             else:
                 others.append(request)
@@ -248,7 +250,7 @@ class _Summaries:
 
         self._figures: dict[int, ServiceFigures] = {}
         self._periods: dict[int, Sequence[Period]] = {}
-        counted_in = _counting_windows(boundaries, self._windows, experience.patience)
+        counted_in = _counting_windows(boundaries, self._windows, experience.slow_threshold)
         for place in range(skipped, len(boundaries)):
             window = self._windows[place]
             self._figures[place] = without_outages.summary(window.start, window.stop, counted_in[place])
@@ -263,20 +265,24 @@ class _Summaries:
     def reaction(self, place: int, lost_at: Sequence[int]) -> Reaction:
         """Return the reaction to one of the steps, without its moves."""
         experience = self._experience
-        patience = experience.patience
+        slow_threshold = experience.slow_threshold
         time = self._times[place]
-        waits = (range(request.began + patience, request.ended - patience) for request in self._troubled)
+        waits = (range(request.began + slow_threshold, request.ended - slow_threshold) for request in self._troubled)
         return Reaction(
             figures=self._figures[place],
             failed_in_outages=self._failed[place],
             # A command follows the turns of its instant.
             lost=[at for at in lost_at if time.start < at <= time.stop],
             elected=[leadership for leadership in experience.elected if time.start < leadership.since <= time.stop],
-            stoppages=[stoppage for stoppage in experience.figures.further_stoppages if stoppage.since in time],
-            behind=[unread for unread in self._behind if _onset(unread, self._times, patience) in time],
+            unavailabilities=[
+                unavailability
+                for unavailability in experience.figures.further_stoppages
+                if unavailability.since in time
+            ],
+            behind=[unread for unread in self._behind if _onset(unread, self._times, slow_threshold) in time],
             held_back=[unread for unread in self._held_back if unread.since in time],
             has_requests=time.start >= experience.forgotten_until,
-            is_harmed_already=any(time.start + patience in harm for harm in self._harmed),
+            is_harmed_already=any(time.start + slow_threshold in harm for harm in self._harmed),
             has_older_waits=any(time.start in wait for wait in waits),
             time=time,
             back_at=_back_at(self._periods[place], time),
@@ -288,7 +294,7 @@ class _Summaries:
 
         None stands for one of the skipped steps.
         """
-        own_step = self._step_at(min(request.ended, request.began + self._experience.patience))
+        own_step = self._step_at(min(request.ended, request.began + self._experience.slow_threshold))
         wanted = range(self._skipped, len(self._windows))
         if own_step < self._skipped and not self._outages_around(request, wanted):
             return None
@@ -323,9 +329,9 @@ def _back_at(periods: Sequence[Period], time: range) -> int | None:
     return max(period.until for period in found)
 
 
-def _onset(behind: Unread, times: Sequence[range], patience: int) -> int:
+def _onset(behind: Unread, times: Sequence[range], slow_threshold: int) -> int:
     """When a group fell behind. Its oldest record may have waited for the next poll already when a fault struck."""
-    near = (time.start for time in times[1:] if abs(time.start - behind.since) <= LONG * patience)
+    near = (time.start for time in times[1:] if abs(time.start - behind.since) <= LONG * slow_threshold)
     # A group that is still starting is not behind yet.
     first_fault = (time.start for time in times[1:2] if 0 < time.start - behind.since < LONG_UNREAD)
     return min(near, key=lambda start: abs(start - behind.since), default=next(first_fault, behind.since))
@@ -352,19 +358,23 @@ def _fit(period: Period, request: Request) -> tuple[bool, int]:
 
 def _apart_from_start(experience: Experience, at: int) -> Experience:
     """Split the outages that began before the first fault, at the instant `at`, if it spreads or renews them."""
-    periods = (period for period in experience.figures.periods if period.since + PATIENCE <= at < period.until)
+    periods = (period for period in experience.figures.periods if period.since + SLOW_THRESHOLD <= at < period.until)
     phases = [phase for period in periods for phase in period.phases]
     known = [phase.cause for phase in phases if phase.since < at]
     has_new_cause = bool(known) and not all(any(map(phase.cause.is_like, known)) for phase in phases)
-    ends = {outage.shard: outage.until for outage in experience.outages if outage.since + PATIENCE <= at < outage.until}
-    has_spread = any(at - PATIENCE < outage.since < ends.get(outage.shard, 0) for outage in experience.outages)
+    ends = {
+        outage.shard: outage.until
+        for outage in experience.outages
+        if outage.since + SLOW_THRESHOLD <= at < outage.until
+    }
+    has_spread = any(at - SLOW_THRESHOLD < outage.since < ends.get(outage.shard, 0) for outage in experience.outages)
     if not has_new_cause and not has_spread:
         return experience
     parts = []
     for outage in experience.outages:
         if outage.since < at < outage.until:
             halves = (replace(outage, until=at, is_open=False), replace(outage, since=at))
-            parts += [half for half in halves if half.length >= PATIENCE]
+            parts += [half for half in halves if half.length >= SLOW_THRESHOLD]
         else:
             parts.append(outage)
     return experience._replace(log=experience.log._replace(outages=sorted(parts, key=lambda outage: outage.since)))

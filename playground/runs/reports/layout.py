@@ -11,13 +11,13 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from playground.io.escaping import visible
-from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.scoreboard import traffic_rows
 from playground.runs.reports.figure_table import GLUE, Row, run_rows, table_lines
 from playground.runs.reports.holdings_table import developments, holdings_tables, idle_notes, token_notes
-from playground.runs.reports.sentences import design_lines, idle_lines, shortfall_lines, why_lines
+from playground.runs.reports.sentences import design_lines, idle_lines, step_warning_lines, why_lines
 from playground.runs.reports.strips import LONGEST_NAME, Strips
 from playground.runs.reports.timeline import Timeline, timeline_of_run, unused_nodes
 from playground.status.words import fitted
@@ -96,11 +96,13 @@ def remarks_of(result: RunResult, width: int, verbose: bool) -> Iterator[Text]:
     untold = replace(
         result, shortfalls=tuple(warning for warning in result.shortfalls if warning not in unused_nodes(result))
     )
-    yield from (Text(line, "yellow") for line in _in_few_lines([*by_design, *shortfall_lines(untold, verbose)], width))
+    yield from (
+        Text(line, "yellow") for line in _in_few_lines([*by_design, *step_warning_lines(untold, verbose)], width)
+    )
     yield from (Text(line, "dim") for line in wrapped(result.cluster_line or result.short_timeouts, width))
 
 
-def assumption_lines(assumptions: Iterable[Shortfall], width: int) -> Iterator[str]:
+def assumption_lines(assumptions: Iterable[StepWarning], width: int) -> Iterator[str]:
     """The assumptions within this width. What is to be typed is never broken."""
     for assumption in assumptions:
         *lines, last = wrapped(visible(f"{assumption.text}."), width)

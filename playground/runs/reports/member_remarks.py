@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from playground.io.escaping import visible
-from playground.runs.commands.shortfalls import NOT_ADDED, NOT_REMOVED, Shortfall
+from playground.runs.commands.step_warnings import NOT_ADDED, NOT_REMOVED, StepWarning
 from playground.runs.playing.account import Moment
 from playground.session.language.validity import ADD_NODE, REMOVE_NODE
 
@@ -22,7 +22,7 @@ class MemberRemark(NamedTuple):
     sentence: str
 
 
-def place_of(remark: Shortfall, moments: Sequence[Moment]) -> int | None:
+def place_of(remark: StepWarning, moments: Sequence[Moment]) -> int | None:
     """Return the index of the last command that the remark is about, if it is about a change of members."""
     for place in reversed(range(len(moments))):
         moment = moments[place]
@@ -31,7 +31,7 @@ def place_of(remark: Shortfall, moments: Sequence[Moment]) -> int | None:
     return None
 
 
-def member_remarks(remarks: Sequence[Shortfall], moments: Sequence[Moment]) -> list[MemberRemark]:
+def member_remarks(remarks: Sequence[StepWarning], moments: Sequence[Moment]) -> list[MemberRemark]:
     """Word the remarks in order of time. A service's advice is for the end state, so its last remark gets that."""
     placed = [(place, remark) for remark in remarks if (place := place_of(remark, moments)) is not None]
     placed.sort(key=lambda pair: pair[0])

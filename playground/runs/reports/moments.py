@@ -10,7 +10,7 @@ from typing import NamedTuple
 from playground.figures.words.outages import instant
 from playground.io.escaping import brief, visible
 from playground.runs.playing.account import Kind, Moment, Reply
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from playground.status.words import lasting
 
 MOST_ALIKE = 3
@@ -85,7 +85,7 @@ def _answer(reply: Reply) -> str:
     wait = ""
     if reply.is_late:
         wait = ", after all faults were cleared"
-    elif reply.took >= PATIENCE:
+    elif reply.took >= SLOW_THRESHOLD:
         wait = f", after {lasting(reply.took)}"
     return f"{visible(reply.words)}{wait}{_error(reply)}"
 

@@ -24,7 +24,7 @@ from playground.session.events.explanation import AT_START_UP
 from playground.session.language import write_duration
 from playground.session.recording import Intervention
 from playground.status.backlog import NEVER_READ, READ_TWICE
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from playground.status.words import listed as few_listed
 
 MOST_LEADERS = 6
@@ -35,7 +35,7 @@ MOST_KINDS = 6
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
 MOST_SHARDS = 12
-MOST_SHORTFALLS = 5
+MAX_STEP_WARNINGS = 5
 LONGEST_STORY = 380
 """Characters, which make five lines."""
 MOST_BLAMED = 8
@@ -156,12 +156,12 @@ def story_in_brief(story: str) -> str:
     return text
 
 
-def shortfall_lines(result: RunResult, verbose: bool) -> list[str]:
+def step_warning_lines(result: RunResult, verbose: bool) -> list[str]:
     """A sentence for each step that has done less than it seems to."""
     found = [warning for warning in result.shortfalls if not warning.is_assumption]
-    shown = found if verbose else found[:MOST_SHORTFALLS]
+    shown = found if verbose else found[:MAX_STEP_WARNINGS]
     more = len(found) - len(shown)
-    lines = [visible(str(shortfall)) for shortfall in shown]
+    lines = [visible(str(warning)) for warning in shown]
     if more:
         lines.append(f"-v shows {counted(more, 'more warning')}.")
     return lines
@@ -228,9 +228,9 @@ def blame_command(result: RunResult) -> str:
         for experience in result.overview.experiences.values()
         for it in experience.times_behind()
     )
-    times = [time for time in times if time.start + PATIENCE > faults[0].since]
+    times = [time for time in times if time.start + SLOW_THRESHOLD > faults[0].since]
     faults_overlap = any(later.since < span.until for span, later in pairwise(faults))
-    harm_overlaps = any(time.start + PATIENCE < fault.since < time.stop for time in times for fault in faults[1:])
+    harm_overlaps = any(time.start + SLOW_THRESHOLD < fault.since < time.stop for time in times for fault in faults[1:])
     if not (faults_overlap or harm_overlaps or any(service.lost_writes for service in services)):
         return ""
     harms = ((it.periods, it.slow, it.failed, it.stale_reads, it.lost_writes) for it in services)

@@ -12,7 +12,7 @@ from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step, steps_of
 from playground.runs.reports.step_times import boundaries_of
 from playground.session.session import Session
-from playground.status.patience import SILENCE
+from playground.status.slow_threshold import SILENCE
 
 
 def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str]) -> Overview:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 
 
 class Boundary(NamedTuple):
@@ -38,7 +38,7 @@ def boundaries_of(overview: Overview, apart: Collection[FaultSpan] = ()) -> list
         boundaries.insert(0, Boundary(0, [], [], []))
 
     # No request can tell so short a fault from its end, which therefore is no step.
-    brief = [fault for fault in commands if fault.until < fault.since + PATIENCE]
+    brief = [fault for fault in commands if fault.until < fault.since + SLOW_THRESHOLD]
     ended = [fault for fault in commands if fault not in brief and fault.until < overview.until]
     repairs = [repair for repair in overview.repairs if not _ends_only(repair, brief, ended)]
 
@@ -61,7 +61,7 @@ def _simultaneous(faults: Sequence[FaultSpan], apart: Collection[FaultSpan]) -> 
     """No request can tell faults apart that follow each other faster than it becomes slow."""
     group: list[FaultSpan] = []
     for fault in faults:
-        if group and (fault.since - group[0].since >= PATIENCE or fault in apart):
+        if group and (fault.since - group[0].since >= SLOW_THRESHOLD or fault in apart):
             yield group
             group = []
         group.append(fault)
@@ -78,10 +78,10 @@ def _ends_only(repair: FaultSpan, some: Sequence[FaultSpan], others: Sequence[Fa
 
 def _boundary_near(at: int, boundaries: list[Boundary], apart: Collection[FaultSpan]) -> Boundary:
     """Return the boundary that no request can tell from the instant `at`. If there is none, insert one."""
-    place = bisect_left(boundaries, at + PATIENCE, key=lambda boundary: boundary.at)
+    place = bisect_left(boundaries, at + SLOW_THRESHOLD, key=lambda boundary: boundary.at)
     while place > 1 and boundaries[place - 1].at >= at and _stands_apart(boundaries[place - 1], apart):
         place -= 1
-    if at - boundaries[place - 1].at < PATIENCE:
+    if at - boundaries[place - 1].at < SLOW_THRESHOLD:
         return boundaries[place - 1]
     boundaries.insert(place, Boundary(at, [], [], []))
     return boundaries[place]

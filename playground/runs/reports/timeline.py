@@ -19,7 +19,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.figures.measure.witness import SEVERAL
+from playground.figures.measure.service_context import SEVERAL
 from playground.figures.record import Period
 from playground.figures.words.load import busiest_sentence, step_sentences
 from playground.figures.words.moves import REASSIGNMENT, has_reassignment, move_sentences
@@ -27,13 +27,13 @@ from playground.figures.words.outages import instant, main_phases, of_period, to
 from playground.figures.words.sentences import (
     LONGEST_ERROR,
     behind_words,
+    format_unavailability,
     held_back_words,
     request_words,
-    stoppage_words,
 )
 from playground.io.escaping import brief, visible
 from playground.runs.commands.fault_spans import FaultSpan
-from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.account import Kind, Moment
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
@@ -42,7 +42,7 @@ from playground.runs.reports.incident import Reaction, Step, steps_of
 from playground.runs.reports.member_remarks import MemberRemark, member_remarks, place_of
 from playground.runs.reports.moments import asides, refusal
 from playground.status.causes import Cause, Reason
-from playground.status.patience import PATIENCE, SILENCE
+from playground.status.slow_threshold import SILENCE, SLOW_THRESHOLD
 from playground.status.words import lasting, listed
 
 MOST_STEPS = 8
@@ -121,7 +121,7 @@ def _lost_writes(result: RunResult) -> dict[str, Sequence[int]]:
     return lost_at
 
 
-def unused_nodes(result: RunResult) -> list[Shortfall]:
+def unused_nodes(result: RunResult) -> list[StepWarning]:
     """Return the remarks that stand under an `add node` or a `remove node`; none if the timeline may omit steps."""
     if result.overview is None or result.account is None or len(result.overview.faults) > MOST_STEPS:
         return []
@@ -133,7 +133,7 @@ def timeline_of(
     verbose: bool,
     moments: Sequence[Moment] = (),
     lost_at: Mapping[str, Sequence[int]] | None = None,
-    unused: Sequence[Shortfall] = (),
+    unused: Sequence[StepWarning] = (),
     assumed: Collection[str] = (),
 ) -> Timeline:
     """Build the timeline from a run's steps, with the other `moments` as asides between them.
@@ -194,7 +194,7 @@ def _keep_worst(steps: Sequence[Step]) -> tuple[list[Step], str]:
 
 
 def _step_entries(
-    steps: Sequence[Step], writer: _StepWriter, moments: Sequence[Moment], unused: Sequence[Shortfall]
+    steps: Sequence[Step], writer: _StepWriter, moments: Sequence[Moment], unused: Sequence[StepWarning]
 ) -> tuple[list[_PlacedEntry], set[int]]:
     """Word the steps. Returns their entries, and the indices of the moments that these cover."""
     remarks = member_remarks(unused, moments)
@@ -357,7 +357,7 @@ class _StepWriter:
         return not self._overview.has_load and service in self._overview.unloaded
 
     def _outage_sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
-        """Yield a sentence for each outage and stoppage that is news, and one that sums up the minor outages."""
+        """Yield a sentence for each outage and unavailability that is news, and one that sums up the minor outages."""
         run_figures = self._overview.figures[service]
         known_causes = self._previous_causes[service]
 
@@ -382,8 +382,8 @@ class _StepWriter:
         if major_periods and not major_periods[-1].is_earlier:
             causes_of_last_period = _main_causes([major_periods[-1]])
             last_cause_above = causes_of_last_period[-1:]
-        for stoppage in reaction.stoppages:
-            yield _capitalised(stoppage_words(stoppage, run_figures, last_cause_above))
+        for unavailability in reaction.unavailabilities:
+            yield _capitalised(format_unavailability(unavailability, run_figures, last_cause_above))
 
         if minor_periods:
             yield _minor_periods_sentence(minor_periods)
@@ -398,7 +398,7 @@ class _StepWriter:
 
         follows_hidden_step = self._previous_end[service] < time.start
         if follows_hidden_step:
-            return period.lasts or period.until - time.start >= PATIENCE
+            return period.lasts or period.until - time.start >= SLOW_THRESHOLD
         return bool(told_phases(period, self._previous_causes[service]))
 
     def _without_named_timeouts(self, service: str, period: Period) -> Period:
@@ -509,7 +509,7 @@ def _still_in_force(earlier_faults: Sequence[FaultSpan]) -> str:
 def _harmless_outcome(step: Step, troubled: Collection[str]) -> str:
     """Say what can be said of a step without new harm. That is nothing if it is too short to show any."""
     duration = len(step.time)
-    if duration < PATIENCE:
+    if duration < SLOW_THRESHOLD:
         return ""
 
     touched = {service: reaction for service, reaction in step.reactions.items() if reaction.is_touched}

@@ -69,7 +69,7 @@ from playground.runs.scenarios.toml_tables import (
 )
 from playground.runs.steps.line import Line
 from playground.session.default_cluster import CLUSTERS, named_cluster
-from playground.session.editions import FAULT_EDITION, FIRST, PRODUCTION_EDITION, ZONE_EDITION
+from playground.session.editions import FAULT_EDITION, FAULTS_1, PRODUCTION_EDITION, ZONE_EDITION, ZONES_1
 from playground.session.language import Ask, write_step
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
@@ -251,9 +251,9 @@ def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
     if spec.production:
         neutral_keys.append(PRODUCTION_EDITION)
     # Saved scripts pin these editions. A script that asks for the first one keeps the draws that it has always had.
-    if spec.fault_edition != FIRST:
+    if spec.fault_edition != FAULTS_1:
         neutral_keys.append(FAULT_EDITION)
-    if spec.zone_edition != FIRST:
+    if spec.zone_edition != ZONES_1:
         neutral_keys.append(ZONE_EDITION)
     chaos = keeping(chaos, [setting for setting in scenario.stated if key_of(setting) not in neutral_keys])
 

@@ -27,7 +27,7 @@ from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import carry_out, is_shutting_down
 from playground.runs.commands.several import at_an_operators_pace, leaving_nodes
-from playground.runs.commands.standing_faults import Standing, restarting_halted
+from playground.runs.commands.standing_faults import StandingFault, restarting_halted
 from playground.runs.steps.claims import claim
 from playground.runs.steps.line import Line
 from playground.runs.steps.request_outcomes import StepRequest
@@ -116,7 +116,7 @@ def act_if_possible(
         script.left_out += 1
         if origin is not None:
             text = f"a command was skipped at {script.now / SECOND:.1f} s: {error}"
-            script.shortfalls.note(origin.number, "left out", text)
+            script.step_warnings.note(origin.number, "left out", text)
 
 
 def _act_several_times(
@@ -154,8 +154,8 @@ def _carry_out(
         return carry_out(session, action.command, script.where, names, leaving), None
 
     line_number = 0 if line is None else line.number
-    reports_shortfalls = line is not None and session.spec.script_rules
-    with script.shortfalls.watching(line_number) if reports_shortfalls else nullcontext():
+    reports_warnings = line is not None and session.spec.script_rules
+    with script.step_warnings.watching(line_number) if reports_warnings else nullcontext():
         done = carry_out(session, action.command, script.where, names, leaving)
         # The recorded text of a fault names the nodes that its selectors have chosen.
         resolved = parse(done.text) if done.client is None else action.command
@@ -167,9 +167,9 @@ def _carry_out(
     return done, _undo(script, standing)
 
 
-def _undo(script: ScriptState, standing: Standing) -> Thread:
+def _undo(script: ScriptState, standing: StandingFault) -> Thread:
     """End a fault that is in force. This never waits, but as a thread it can be put off until the fault's end."""
-    script.shortfalls.look()
+    script.step_warnings.look()
     with restarting_halted(script.session, script.where):
         for command in script.standing.take_back(standing):
             script.session.do(command, script.where)

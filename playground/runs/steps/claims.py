@@ -44,8 +44,8 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
         elif (
             not held and isinstance(step, Expect) and _has_just_acted(script) and _may_come_true(script, step.condition)
         ):
-            patient = write_step(WaitUntil(step.condition, LONGEST_WAIT))
-            detail += f"; no time has passed since the last command, so try: {patient}"
+            waiting_step = write_step(WaitUntil(step.condition, LONGEST_WAIT))
+            detail += f"; no time has passed since the last command, so try: {waiting_step}"
         if held:
             script.note_reading(line, step.condition)
     if isinstance(step, Expect) and script.session.spec.script_rules:
@@ -90,7 +90,7 @@ def _about_the_loop(script: ScriptState, line: Line, held: bool) -> str:
     if not held:
         return f'; the loop above has not started, so put "{wait}" before this line'
     text = "this was checked before the loop above it had started"
-    script.shortfalls.note(line.number, "early", text, "check it after the loop, precede it with", wait)
+    script.step_warnings.note(line.number, "early", text, "check it after the loop, precede it with", wait)
     return ""
 
 

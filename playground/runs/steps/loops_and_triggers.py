@@ -22,7 +22,7 @@ LONGEST_LOOK = 100_000
 """How long a step that waits for a change waits at most before it looks again, microseconds."""
 
 
-class Watchful:
+class ObservingFaults:
     """The base of random faults that look at the cluster. Their script sets `session`."""
 
     session: Session
@@ -77,7 +77,7 @@ def watch(script: ScriptState, line: Line, step: Changes) -> Thread:
         if not step.always:
             break
     if not has_fired:
-        script.shortfalls.note(
+        script.step_warnings.note(
             line.number, "never", f"{write_who(step.who)} did not change, so this trigger never fired"
         )
 

@@ -30,10 +30,10 @@ from playground.runs.steps.actions import act, until_answered
 from playground.runs.steps.claims import claim, with_requests
 from playground.runs.steps.expect_and_wait import expect, expect_for, sometimes, wait_until
 from playground.runs.steps.line import Claim, Line
-from playground.runs.steps.loops_and_triggers import Watchful, play_schedule, repeat, watch
+from playground.runs.steps.loops_and_triggers import ObservingFaults, play_schedule, repeat, watch
 from playground.runs.steps.request_outcomes import not_done
 from playground.runs.steps.rolling_restart import roll
-from playground.runs.steps.show import GAP, Showing
+from playground.runs.steps.show import GAP, ShowEvaluator
 from playground.runs.steps.state import ScriptState, Thread
 from playground.session.language import faults_of, parse
 from playground.session.language.resolve import bind, bind_node
@@ -76,9 +76,9 @@ class Script(ScriptState):
         if names is None:
             names = {}
         super().__init__(session, lines, where, names)
-        self._showing = Showing(session)
+        self._showing = ShowEvaluator(session)
 
-        self.schedule = schedule if isinstance(schedule, Watchful) else Watchful()
+        self.schedule = schedule if isinstance(schedule, ObservingFaults) else ObservingFaults()
         """The fault schedule if it reacts to the cluster's state, and otherwise an empty stand-in."""
         self.schedule.session = session
 
@@ -117,7 +117,7 @@ class Script(ScriptState):
 
     def add_schedule(self, schedule: Iterable[Line]) -> None:
         """Begin another fault schedule now. Its times count from the script's start."""
-        if isinstance(schedule, Watchful):
+        if isinstance(schedule, ObservingFaults):
             schedule.session = self.session
         self.begin(self.now, play_schedule(self, schedule))
 
@@ -127,7 +127,7 @@ class Script(ScriptState):
         self.session = session
         self._showing.session = session
         self.schedule.session = session
-        self.shortfalls.session = session
+        self.step_warnings.session = session
         self.inquiry = Inquiry(session)
 
     def play(self) -> None:
@@ -217,7 +217,9 @@ class Script(ScriptState):
         due_at = self.start + offset
         if self.now > due_at:
             elapsed = f"{(self.now - self.start) / SECOND:.3f} s"
-            self.shortfalls.note(line.number, "late", f"this step ran late, at {elapsed}, after earlier steps finished")
+            self.step_warnings.note(
+                line.number, "late", f"this step ran late, at {elapsed}, after earlier steps finished"
+            )
         yield max(self.now, due_at)
 
     def _restart_one_by_one(self, line: Line, nodes: Group) -> Thread:

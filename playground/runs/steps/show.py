@@ -55,7 +55,7 @@ class WalkBlock(ReportBlock, frozen=True, tag="Walk"):
     """The numbered steps of a followed command, as its `lines`."""
 
 
-class Showing:
+class ShowEvaluator:
     """Evaluates the `show` steps of one session. Each table of holdings is compared with the previous one."""
 
     def __init__(self, session: Session) -> None:

@@ -7,13 +7,13 @@ from collections.abc import Generator
 from heapq import heappush
 from typing import TYPE_CHECKING
 
-from playground.runs.commands.shortfalls import Shortfalls
 from playground.runs.commands.standing_faults import StandingFaults
+from playground.runs.commands.step_warnings import StepWarnings
 from playground.runs.conditions.evaluation import Bound, explain, holds, look_up, named
 from playground.runs.conditions.inquiry import Inquiry
+from playground.runs.steps.evaluated_steps import EvaluatedStep, open_questions
 from playground.runs.steps.follow import FollowedCommand
 from playground.runs.steps.line import Claim, Line
-from playground.runs.steps.readings import Reading, open_questions
 from playground.runs.steps.request_outcomes import StepRequest
 from playground.runs.steps.show import ReportBlock
 from playground.session.language import write_step
@@ -66,7 +66,7 @@ class ScriptState:
         # The faults.
         has_durations = any(action.lasts for line in lines for action in getattr(line.step, "actions", ()))
         self.follows_faults = has_durations or session.spec.script_rules
-        """Only durations and a chaos script's shortfalls need to know which faults are in force."""
+        """Only durations and a chaos script's warnings need to know which faults are in force."""
         self.standing = StandingFaults.of(session) if has_durations else StandingFaults()
         self.undone_at = self.start
         """When the last fault with a duration ends."""
@@ -86,11 +86,11 @@ class ScriptState:
         """Whether the condition of each `sometimes` step has held so far, by the step's text."""
         self.shown: list[ReportBlock] = []
         """The results of `show` steps."""
-        self.readings: list[Reading] = []
+        self.readings: list[EvaluatedStep] = []
         """What the steps without commands have seen."""
         self.followed: dict[int, FollowedCommand] = {}
         """The steps with `follow` that have begun, by line."""
-        self.shortfalls = Shortfalls(session, self.standing)
+        self.step_warnings = StepWarnings(session, self.standing)
         """What the steps of a chaos script have left undone."""
         self.left_out = 0
         """The number of the schedule's commands that were impossible when they were due."""
@@ -109,7 +109,9 @@ class ScriptState:
         """Keep what this step sees now: a condition that has `held`, a value that is `shown`, or a new name."""
         questions = () if held is None else open_questions(held)
         values = {call: look_up(call, self.session, self.bound) for call in questions}
-        self.readings.append(Reading(line, self.now, len(self.session.interventions), dict(self.names), values, shown))
+        self.readings.append(
+            EvaluatedStep(line, self.now, len(self.session.interventions), dict(self.names), values, shown)
+        )
 
     # ------------------------------------------------------------ threads
 

@@ -24,7 +24,7 @@ from playground.search.each_fault.table import (
 )
 from playground.search.sweeps.batch import SeedResult
 from playground.session.spec import Spec
-from playground.status.stoppage import Lack, Work
+from playground.status.unavailability import MissingResource, Work
 from playground.status.words import lasting
 
 PARTICIPLES = {SHUT_DOWN: "shut down", KILL: "killed", PAUSE: "paused", ISOLATE: "isolated"}
@@ -90,7 +90,7 @@ class Survey:
             effect
             for effect in self.harmful
             if effect.figures.shard_noun == "partition"
-            and any(one.work is work and one.lack is not Lack.MAJORITY for one in effect.stoppages)
+            and any(one.work is work and one.lack is not MissingResource.MAJORITY for one in effect.unavailabilities)
         ]
         places = {
             effect.fault.place for effect in self.harmful if work in effect.stopped and _is_like(effect, stopping)

@@ -18,7 +18,7 @@ from playground.search.sweeps.batch import SeedResult
 from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
 from playground.session.spec import ServiceSpec, Spec
-from playground.status.stoppage import Lack, Stoppage, Work
+from playground.status.unavailability import MissingResource, Unavailability, Work
 
 Results = Mapping[SingleFault, Sequence[SeedResult]]
 """The runs of each fault, one for each seed."""
@@ -41,16 +41,18 @@ class Effect(NamedTuple):
         return self.run.services[self.service]
 
     @property
-    def stoppages(self) -> list[Stoppage]:
+    def unavailabilities(self) -> list[Unavailability]:
         """What stays down for as long as the fault lasts."""
         return [
-            unavailability for unavailability in self.figures.stayed_down if unavailability.lack is not Lack.NOTHING
+            unavailability
+            for unavailability in self.figures.stayed_down
+            if unavailability.lack is not MissingResource.NOTHING
         ]
 
     @property
     def stopped(self) -> tuple[Work, ...]:
-        """A stoppage of writes leaves open whether reads go on, so the outages must tell that."""
-        works = {unavailability.work for unavailability in self.stoppages}
+        """Unavailable writes leave open whether reads continue, so the outages must tell that."""
+        works = {unavailability.work for unavailability in self.unavailabilities}
         has_reads = self.figures.stale_reads is not None
         explained = (period for period in self.figures.periods if period.lasts and period.phases and not period.client)
         if Work.WRITES in works and has_reads and any(period.only != Work.WRITES for period in explained):
@@ -63,7 +65,7 @@ class Effect(NamedTuple):
 
     @property
     def is_harmful(self) -> bool:
-        return bool(self.lost or self.stoppages)
+        return bool(self.lost or self.unavailabilities)
 
     @property
     def outage(self) -> int:
@@ -72,11 +74,11 @@ class Effect(NamedTuple):
     @property
     def strands_clients(self) -> bool:
         """Whether some clients are still unserved, although the servers could serve them."""
-        return not self.stoppages and any(period.lasts and period.is_asked for period in self.figures.periods)
+        return not self.unavailabilities and any(period.lasts and period.is_asked for period in self.figures.periods)
 
     @property
     def strands_consumers(self) -> bool:
-        return not self.stoppages and any(group.is_behind for group in self.figures.groups.values())
+        return not self.unavailabilities and any(group.is_behind for group in self.figures.groups.values())
 
     @property
     def is_undecided(self) -> bool:
@@ -94,7 +96,7 @@ class Effect(NamedTuple):
         works = [work in self.stopped for work in Work]
         extent = sum(
             len(unavailability.shards) / unavailability.shard_count if unavailability.shards else 1
-            for unavailability in self.stoppages
+            for unavailability in self.unavailabilities
         )
         if self.is_harmful:
             return (True, self.lost, works, extent)
@@ -105,7 +107,7 @@ class Effect(NamedTuple):
         """Why the design does not pass, if it does not."""
         if self.lost:
             yield f"{self.service}: {counted(self.lost, 'acknowledged write')} lost"
-        for unavailability in self.stoppages:
+        for unavailability in self.unavailabilities:
             work = what_stopped(unavailability, self.figures.shard_noun)
             yield f"{self.service}: {work} stay down: {visible(unavailability.cause)}"
         if self.is_undecided:

@@ -11,7 +11,7 @@ from playground.figures.words.sentences import of_requests, of_unread
 from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.commands.assumptions import CLIENT_LINKS, first_of_each_topic
-from playground.runs.commands.shortfalls import Shortfall
+from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.weaknesses import LOST
 from playground.runs.reports.layout import assumption_lines, wrapped
 from playground.runs.scenarios.single_fault import (
@@ -37,7 +37,7 @@ from playground.search.each_fault.table import (
 from playground.session.language import write_step
 from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
-from playground.status.stoppage import Lack, Stoppage, Work
+from playground.status.unavailability import MissingResource, Unavailability, Work
 from playground.status.words import lasting
 
 MOST_SHARDS = 2
@@ -130,10 +130,13 @@ class FaultReport:
             yield from wrapped(sentence, width)
         yield f"To watch a run: {self.watch}"
 
-    def assumptions(self) -> list[Shortfall]:
+    def assumptions(self) -> list[StepWarning]:
         """What any run has assumed. The notes explain an isolation themselves."""
         found = (
-            warning for runs in self._survey.results.values() for run in runs for warning in run.details.run.shortfalls
+            warning
+            for runs in self._survey.results.values()
+            for run in runs
+            for warning in run.details.run.step_warnings
         )
         return first_of_each_topic(
             warning for warning in found if warning.is_assumption and warning.topic != CLIENT_LINKS.topic
@@ -165,8 +168,8 @@ class FaultReport:
         if not is_brief:
             yield from self._caveats()
         yield from self._isolation()
-        shortfalls = survey.results[NO_FAULT][0].details.run.shortfalls
-        yield from (visible(str(warning)) for warning in shortfalls if not warning.is_assumption)
+        step_warnings = survey.results[NO_FAULT][0].details.run.step_warnings
+        yield from (visible(str(warning)) for warning in step_warnings if not warning.is_assumption)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
             yield f"Without a workload for {listed(idle)}, only existing data is checked and outages are not measured."
@@ -206,14 +209,14 @@ class FaultReport:
             findings = (finding for effect in own for finding in effect.run.by_design if finding.service == service)
             if loss := next((finding for finding in findings if LOST in finding.harm), None):
                 yield f"Lost writes{place}: {loss.explanation}."
-            stoppages = (
+            unavailabilities = (
                 unavailability
                 for work in Work
                 for effect in own
-                for unavailability in effect.stoppages
+                for unavailability in effect.unavailabilities
                 if unavailability.work is work
             )
-            for alike in grouped(stoppages, _root):
+            for alike in grouped(unavailabilities, _root):
                 yield f"{_subject(alike)}{place}: {alike[0].cause}."
         if not harmful and not survey.failed:
             worst = survey.worst
@@ -235,16 +238,18 @@ class FaultReport:
         return f"playground play {run.scenario} --seed {run.seed}"
 
 
-def _root(stoppage: Stoppage) -> Hashable:
-    """What stoppages with one cause have in common. Commits and transactions have replicas of their own."""
-    is_apart = stoppage.work in (Work.COMMITS, Work.TRANSACTIONS) and stoppage.lack is not Lack.MAJORITY
-    return stoppage.lack, stoppage.replicas, stoppage.needed, is_apart and stoppage.work
+def _root(unavailability: Unavailability) -> Hashable:
+    """Return what unavailabilities with one cause share. Commits and transactions have replicas of their own."""
+    is_apart = (
+        unavailability.work in (Work.COMMITS, Work.TRANSACTIONS) and unavailability.lack is not MissingResource.MAJORITY
+    )
+    return unavailability.lack, unavailability.replicas, unavailability.needed, is_apart and unavailability.work
 
 
-def _subject(stoppages: Sequence[Stoppage]) -> str:
+def _subject(unavailabilities: Sequence[Unavailability]) -> str:
     """The work that one cause stops. If its example has few shards, they tell which topic is meant."""
     works = listed(
-        [work for work in Work if any(unavailability.work is work for unavailability in stoppages)]
+        [work for work in Work if any(unavailability.work is work for unavailability in unavailabilities)]
     ).capitalize()
-    shards = () if stoppages[0].lack is Lack.MAJORITY else stoppages[0].shards
+    shards = () if unavailabilities[0].lack is MissingResource.MAJORITY else unavailabilities[0].shards
     return f"{works} ({listed(shards)})" if 0 < len(shards) <= MOST_SHARDS else works

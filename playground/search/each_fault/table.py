@@ -14,7 +14,7 @@ from playground.io.wording import listed
 from playground.runs.reports.layout import wrapped
 from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
 from playground.search.each_fault.effects import Effect
-from playground.status.stoppage import Work
+from playground.status.unavailability import Work
 from playground.status.words import lasting
 
 T = TypeVar("T")
@@ -128,11 +128,12 @@ def _told(effects: Sequence[Effect]) -> str:
 
 def _stopped(work: Work, effects: Sequence[Effect]) -> str:
     """The work, with the number of its shards unless all are down."""
-    stoppages = [
-        [unavailability for unavailability in effect.stoppages if unavailability.work is work] for effect in effects
+    unavailabilities = [
+        [unavailability for unavailability in effect.unavailabilities if unavailability.work is work]
+        for effect in effects
     ]
-    whole = max(unavailability.shard_count for own in stoppages for unavailability in own)
-    counts = [sum(len(unavailability.shards) or whole for unavailability in own) for own in stoppages]
+    whole = max(unavailability.shard_count for own in unavailabilities for unavailability in own)
+    counts = [sum(len(unavailability.shards) or whole for unavailability in own) for own in unavailabilities]
     if min(counts) >= whole:
         return str(work)
     shards = f"{_range(counts)} of {counted(whole, effects[0].figures.shard_noun)}"

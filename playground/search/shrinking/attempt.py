@@ -27,7 +27,7 @@ from playground.session.recording import Intervention, Recording
 from playground.session.session import Session, play_again
 from playground.session.workload import NEXT, Workload
 
-PATIENCE = 3.0
+CHECK_TIME_LIMIT = 3.0
 """Seconds of processor time for checking one attempt. What is undecided by then does not fail."""
 
 Leaders = Mapping[tuple[int, str], str | None]
@@ -71,7 +71,7 @@ def play(trial: Trial) -> Attempt:
 
     def expired() -> bool:
         nonlocal deadline
-        deadline = deadline or time.process_time() + PATIENCE
+        deadline = deadline or time.process_time() + CHECK_TIME_LIMIT
         return time.process_time() > deadline
 
     with with_bug(trial.bug):

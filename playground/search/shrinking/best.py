@@ -33,7 +33,7 @@ Player = Callable[[Trial], Attempt]
 """`attempt.play`, in this process or in another."""
 
 
-class Best:
+class SmallestFailure:
     """`attempt` is the latest accepted run. The arguments are those of `Shrinker`. Raises BadInput."""
 
     def __init__(self, run: Recording, expect: Expectations, check: str, bug: str | None, play: Player) -> None:

@@ -36,7 +36,7 @@ from playground.debug.travel.sharing import settings_tables
 from playground.runs.scenarios.scenario import Expectations
 from playground.search.shrinking import attempt, edits
 from playground.search.shrinking.attempt import Attempt
-from playground.search.shrinking.best import Best, Player
+from playground.search.shrinking.best import Player, SmallestFailure
 from playground.search.shrinking.edits import (
     COMMANDS,
     DRAWS,
@@ -103,7 +103,7 @@ class Shrinker:
         self.settle = settle
         self.expect = replace(expect or Expectations(), settle=settle)
         stated = replace(run, spec=spec_of(settings_tables(run.spec), "the run"))
-        self._best = Best(stated, self.expect, check, bug, play)
+        self._best = SmallestFailure(stated, self.expect, check, bug, play)
         self.needs_bug = self._best.needs_bug
         self._follows_leader = False
         self._seeded: Attempt | None = None

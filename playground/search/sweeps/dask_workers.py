@@ -29,7 +29,7 @@ from playground.session.own_code import hosting
 T = TypeVar("T")
 
 LOCAL = "local"
-PATIENCE = 60.0
+WORKER_TIMEOUT = 60.0
 """Seconds for which a cluster may be without workers."""
 CONNECTING = 10.0
 """Seconds in which a scheduler must answer."""
@@ -87,10 +87,10 @@ class DaskWorkers(Workers):
             stack.enter_context(_silence())
             with self._asking("cannot be reached"):
                 cluster = self._cluster(stack, jobs)
-                timeout = PATIENCE if address == LOCAL else CONNECTING
+                timeout = WORKER_TIMEOUT if address == LOCAL else CONNECTING
                 self._client = stack.enter_context(Client(cluster, timeout=timeout, set_as_default=False))
             with self._asking("has no workers"):
-                self._client.wait_for_workers(1, PATIENCE)
+                self._client.wait_for_workers(1, WORKER_TIMEOUT)
             with self._asking("needs this playground installed on its scheduler and on all workers"):
                 self._client.run_on_scheduler(versions)
                 self._threads = self._client.nthreads()
@@ -147,8 +147,8 @@ class DaskWorkers(Workers):
         if self._threads:
             self.capacity = 2 * len(self._threads)
             self._staffed_at = now
-        elif now > self._staffed_at + PATIENCE:
-            raise BadInput(f'the Dask cluster "{brief(self._address)}" has had no workers for {PATIENCE:g} s')
+        elif now > self._staffed_at + WORKER_TIMEOUT:
+            raise BadInput(f'the Dask cluster "{brief(self._address)}" has had no workers for {WORKER_TIMEOUT:g} s')
         return [f"the worker {worker} has died or left" for worker in before if worker not in self._threads]
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:

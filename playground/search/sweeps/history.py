@@ -47,7 +47,7 @@ def _advice_on_edition(summary: Summary) -> str:
     Such a sweep has not stored its cluster either. On any other than `production`, the setting would change the run.
     """
     release = summary.version.partition("+")[0]
-    for edition in (editions.FIRST, editions.SECOND):
+    for edition in (editions.PRODUCTION_1, editions.PRODUCTION_2):
         if editions.PRODUCTION[edition].release == release:
             option = f"--set {editions.PRODUCTION_EDITION}={edition}"
             return f"to repeat a run of a file that uses production and names no edition, add {option}"

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterable, Sequence
 from msgspec.structs import replace
 
 from playground.checks.verdict import Finding
-from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import merged
+from playground.session.events.log_line import LogLine, Sort
 
 LAST = 20
 """How many events a report shows for the first violation."""
@@ -28,9 +28,7 @@ NAME = re.compile(r"[A-Za-z_][\w.-]*\d")
 """A name with a number, such as a node, a key or a partition, in the sentence of a finding."""
 
 
-def explanation(
-    lines: Iterable[Happening], finding: Finding, service: str = "", limit: int = LAST
-) -> Sequence[Happening]:
+def explanation(lines: Iterable[LogLine], finding: Finding, service: str = "", limit: int = LAST) -> Sequence[LogLine]:
     """The last `limit` events before the finding, without routine and without other services than `service`.
 
     Up to half of them are faults, however long ago, because most failures begin with one. A quarter is for events about
@@ -54,47 +52,47 @@ def explanation(
     return _with_start_up([*_chosen(before, names, limit // 2), *_chosen(after, names, limit - limit // 2)])
 
 
-def _with_start_up(lines: Iterable[Happening]) -> list[Happening]:
+def _with_start_up(lines: Iterable[LogLine]) -> list[LogLine]:
     """A cluster with a head start boots before time 0. No step and no strip of a report has such a time."""
     return [replace(line, when=AT_START_UP) if line.at < 0 else line for line in lines]
 
 
-def _of_story(lines: Iterable[Happening], at: int) -> Sequence[Happening]:
+def _of_story(lines: Iterable[LogLine], at: int) -> Sequence[LogLine]:
     """The lines before the last `calm`, with which a run ends all faults to be checked; all, if that is before `at`."""
     lines = tuple(lines)
     calm = next((line for line in reversed(lines) if line.source == "calm"), None)
     return lines if calm is None or calm.at < at else lines[: lines.index(calm)]
 
 
-def _chosen(lines: Sequence[Happening], names: Sequence[re.Pattern[str]], limit: int) -> list[Happening]:
+def _chosen(lines: Sequence[LogLine], names: Sequence[re.Pattern[str]], limit: int) -> list[LogLine]:
     """`limit` of the lines, of which the first count most, in the order of time."""
 
-    def is_named(line: Happening) -> bool:
+    def is_named(line: LogLine) -> bool:
         return not _is_fault(line) and any(name.search(line.text) for name in names)
 
-    shares: tuple[tuple[int, Callable[[Happening], bool]], ...] = (
+    shares: tuple[tuple[int, Callable[[LogLine], bool]], ...] = (
         (limit // 2, _is_fault),
         (limit // 4, is_named),
         (limit, lambda line: not _is_fault(line)),
     )
-    chosen: dict[int, Happening] = {}
+    chosen: dict[int, LogLine] = {}
     for share, wanted in shares:
         fitting = [line for line in lines if line.number not in chosen and wanted(line)]
         chosen |= {line.number: line for line in fitting[: min(share, limit - len(chosen))]}
     return sorted(chosen.values(), key=_number)
 
 
-def _is_fault(line: Happening) -> bool:
+def _is_fault(line: LogLine) -> bool:
     return line.sort in FAULTS and not line.service
 
 
-def _number(line: Happening) -> int:
+def _number(line: LogLine) -> int:
     return line.number
 
 
 def evidence(
-    lines: Iterable[Happening], finding: Finding, service: str, clients: Sequence[str] = ()
-) -> Sequence[Happening]:
+    lines: Iterable[LogLine], finding: Finding, service: str, clients: Sequence[str] = ()
+) -> Sequence[LogLine]:
     """The few events on the finding's servers that explain it; for a finding without servers, on any node."""
     servers = [node for node in finding.nodes if node not in clients]
     own = [line for line in lines if not servers or not line.node or line.node in servers]

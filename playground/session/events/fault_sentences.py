@@ -9,7 +9,7 @@ from algorithms.wording import value_names
 from nodes import faults
 from nodes.faults import Fault, LinkFault
 from playground.io.wording import listed
-from playground.session.events.faults import Way, fault_line, link_words, values_of, ways_of
+from playground.session.events.faults import LinkSet, fault_line, link_words, values_of, ways_of
 from playground.session.language.faults import wording_of
 
 TRIGGERED: dict[type[Fault], str] = {
@@ -103,10 +103,10 @@ def links_words(alike: Sequence[LinkFault], everyone: Collection[str] = ()) -> W
     return Words(words.rule, values)
 
 
-def _ways(ways: list[Way], everyone: Collection[str]) -> Iterator[str]:
+def _ways(ways: list[LinkSet], everyone: Collection[str]) -> Iterator[str]:
     """All links within a group come as one, which names each node once."""
     group = (*ways[0].sources, *ways[0].targets)
-    pairs = [Way((name,), group[place:], True) for place, name in enumerate(group[:-1], 1)]
+    pairs = [LinkSet((name,), group[place:], True) for place, name in enumerate(group[:-1], 1)]
     if len(group) > 2 and ways[: len(pairs)] == pairs:
         yield "between any two nodes" if {*group} == {*everyone} else f"between any two of {listed(group)}"
         ways = ways[len(pairs) :]

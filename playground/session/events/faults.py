@@ -20,7 +20,7 @@ from nodes.faults import (
     When,
 )
 from playground.io.amounts import duration, write_share
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.language.faults import wording_of
 
 Line = tuple[Sort, str, str]
@@ -66,7 +66,7 @@ def link_words(fault: LinkFault) -> str:
     return f"{_short(fault.fault)}: {fault.kind}" if isinstance(fault, OfKind) else _short(fault)
 
 
-class Way(NamedTuple):
+class LinkSet(NamedTuple):
     """The links from each of `sources` to each of `targets`, and also back if it is `both_ways`."""
 
     sources: tuple[str, ...]
@@ -74,7 +74,7 @@ class Way(NamedTuple):
     both_ways: bool
 
 
-def ways_of(faults: Sequence[LinkFault]) -> list[Way]:
+def ways_of(faults: Sequence[LinkFault]) -> list[LinkSet]:
     """The links concerned, each direction once, in few groups. Those that go both ways come first."""
     links = dict.fromkeys((fault.source, fault.target) for fault in faults)
     both = [link for link in links if link[::-1] in links]
@@ -82,14 +82,14 @@ def ways_of(faults: Sequence[LinkFault]) -> list[Way]:
     while both:
         ends = [source for source, _ in both]
         hub = max(ends, key=ends.count)
-        found.append(Way((hub,), tuple(target for source, target in both if source == hub), True))
+        found.append(LinkSet((hub,), tuple(target for source, target in both if source == hub), True))
         both = [link for link in both if hub not in link]
     targets: dict[str, tuple[str, ...]] = {}
     for source, target in links:
         if (target, source) not in links:
             targets[source] = (*targets.get(source, ()), target)
     for same in dict.fromkeys(targets.values()):
-        found.append(Way(tuple(source for source, names in targets.items() if names == same), same, False))
+        found.append(LinkSet(tuple(source for source, names in targets.items() if names == same), same, False))
     return found
 
 

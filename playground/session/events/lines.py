@@ -8,8 +8,8 @@ import msgspec
 
 from algorithms.machine import Record
 from playground.io.escaping import visible, visible_sentence
-from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import merged
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.sentences import in_all, repeats, sentence
 
 TIME_WIDTH = 11
@@ -33,7 +33,7 @@ class Event(Record, frozen=True, omit_defaults=True):
     sentence: str = ""
 
 
-def event(line: Happening) -> Event:
+def event(line: LogLine) -> Event:
     """The line as a value for programs."""
     nodes = tuple(line.node.split())
     sort = line.sort.value
@@ -41,13 +41,13 @@ def event(line: Happening) -> Event:
     return Event(line.at, nodes, line.service, sort, line.text, line.source, line.rule, line.messages, said)
 
 
-def json_lines(lines: Iterable[Happening]) -> bytes:
+def json_lines(lines: Iterable[LogLine]) -> bytes:
     """One JSON object for each line."""
     objects = (msgspec.json.encode(msgspec.structs.asdict(event(line))) for line in lines)
     return b"".join(payload + b"\n" for payload in objects)
 
 
-def text_lines(lines: Iterable[Happening], services: int = 1, rules: bool = True) -> Iterator[str]:
+def text_lines(lines: Iterable[LogLine], services: int = 1, rules: bool = True) -> Iterator[str]:
     """A sentence for each event; nodes that say the same share one.
 
     Of several services each line names its own. Without `rules` it has the section, but neither the id of the rule
@@ -64,7 +64,7 @@ def _with_author(texts: Iterator[str]) -> Iterator[str]:
             yield from texts
 
 
-def _text(line: Happening, named: bool, rules: bool) -> str:
+def _text(line: LogLine, named: bool, rules: bool) -> str:
     service = f"{line.service}: " if named and line.service else ""
     reasons = ", ".join(filter(None, (line.brief_source or line.source, line.rule if rules else "")))
     why = f"  [{visible(reasons)}]" if reasons else ""

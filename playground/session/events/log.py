@@ -17,7 +17,7 @@ from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
 from playground.session.events import common_sentences
 from playground.session.events.fault_sentences import fault_words, links_words
 from playground.session.events.faults import directions, fault_line, link_words
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.plugin.registry import system_of
 
 if TYPE_CHECKING:
@@ -48,7 +48,7 @@ class EventLog:
         """The system of each service, by the service's name."""
         self.services = {name: system.messaging.log() for name, system in self.systems.items()}
         """What is remembered of each service, by its name."""
-        self.lines: deque[Happening] = deque(maxlen=limit)
+        self.lines: deque[LogLine] = deque(maxlen=limit)
         self.total = 0
         self.cause = ""
         """The command that causes the faults of this instant, if it is known."""
@@ -56,7 +56,7 @@ class EventLog:
         self._last_fault: Fault | None = None
         self._links: list[LinkFault] = []
         """The faults of links that share the line `_links_line`."""
-        self._links_line: Happening | None = None
+        self._links_line: LogLine | None = None
 
     def __call__(self, seen: Observation) -> None:
         if type(seen) is Turn:
@@ -178,17 +178,17 @@ class EventLog:
         rule: str = "",
         words: Words | None = None,
     ) -> None:
-        """Add a line. `Happening` explains the fields."""
+        """Add a line. `LogLine` explains the fields."""
         system = self._kinds.get(service, "")
-        self.add(Happening(self.total + 1, at, sort, node, text, source, 0, service, rule, (), system, words))
+        self.add(LogLine(self.total + 1, at, sort, node, text, source, 0, service, rule, (), system, words))
 
-    def add(self, line: Happening) -> None:
+    def add(self, line: LogLine) -> None:
         """Keep the line, which has the next number."""
         self.total += 1
         self.lines.append(line)
 
 
-def join(lines: MutableSequence[Happening], line: Happening) -> bool:
+def join(lines: MutableSequence[LogLine], line: LogLine) -> bool:
     """Merge the line into one of the last `lines`, if one of them can hold it."""
     for back in range(1, min(TOGETHER, len(lines)) + 1):
         joined = _joined(lines[-back], line)
@@ -202,7 +202,7 @@ def join(lines: MutableSequence[Happening], line: Happening) -> bool:
     return False
 
 
-def _joined(earlier: Happening, line: Happening) -> Happening | None:
+def _joined(earlier: LogLine, line: LogLine) -> LogLine | None:
     """`earlier` with `line` merged into it; None if they do not belong together."""
     if not line.node or earlier.service != line.service or (not line.service and earlier.at != line.at):
         return None
@@ -215,13 +215,13 @@ def _joined(earlier: Happening, line: Happening) -> Happening | None:
     return None
 
 
-def _says_the_same(one: Happening, other: Happening) -> bool:
+def _says_the_same(one: LogLine, other: LogLine) -> bool:
     return one.words == other.words if one.words or other.words else one.text == other.text
 
 
-def merged(lines: Iterable[Happening]) -> list[Happening]:
+def merged(lines: Iterable[LogLine]) -> list[LogLine]:
     """The lines, where nodes that say the same share one."""
-    found: list[Happening] = []
+    found: list[LogLine] = []
     for line in lines:
         if not join(found, line):
             found.append(line)

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec.structs import asdict
 
 from algorithms.machine import Note, Record, Words
-from playground.session.events.happening import Happening
+from playground.session.events.log_line import LogLine
 from playground.session.language.names import words_in
 
 NOT_NODES = frozenset((
@@ -32,7 +32,7 @@ FUNCTION_WORDS = frozenset((
 """Words that any English sentence may have. In a plain text they are not taken for a node's name."""
 
 
-def mentioned_nodes(note: Note | Happening, nodes: Sequence[str]) -> list[str]:
+def mentioned_nodes(note: Note | LogLine, nodes: Sequence[str]) -> list[str]:
     """The `nodes` that a note or a line of the event log is about, in their order.
 
     Its writer is among them only if a value names it too.

@@ -12,8 +12,8 @@ from algorithms.machine import Answer, Asked, Failed, Note, Received, Unknown
 from nodes.observation import Injected, Observation, Turn
 from playground.checks.verdict import CheckResult
 from playground.session.events.common_sentences import CLEARER, REFUSED, UNKNOWN, command_words
-from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.language.sockets import is_socket_line
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ class RunLog(EventLog):
             if self._asked:
                 self._ends(seen)
 
-    def add(self, line: Happening) -> None:
+    def add(self, line: LogLine) -> None:
         if line.source and line.source == self.cause and (everyone := " ".join(self._everyone())):
             line = replace(line, brief_source=f"{line.source} ".replace(f" {everyone} ", " * ").rstrip())
         super().add(replace(line, messages=(self._message,)) if self._message else line)
@@ -86,7 +86,7 @@ class RunLog(EventLog):
                     self.say(turn.at, Sort.CLIENT, turn.node, text, service=turn.service, words=words)
 
 
-def violations(checks: Iterable[CheckResult], end: int) -> list[Happening]:
+def violations(checks: Iterable[CheckResult], end: int) -> list[LogLine]:
     """A line for each finding, in the order of their times. Those that have no time are put at the `end`."""
     found = []
     for check in checks:
@@ -96,15 +96,15 @@ def violations(checks: Iterable[CheckResult], end: int) -> list[Happening]:
             at = end if finding.at is None else finding.at
             nodes = " ".join(finding.nodes)
             promise = f"must hold: {check.promise}" if check.promise else ""
-            line = Happening(0, at, Sort.WRONG, nodes, text, promise, service=check.service, rule=check.rule)
+            line = LogLine(0, at, Sort.WRONG, nodes, text, promise, service=check.service, rule=check.rule)
             found.append(line)
     return sorted(found, key=_instant)
 
 
-def together(lines: Iterable[Happening], violated: Iterable[Happening]) -> list[Happening]:
+def together(lines: Iterable[LogLine], violated: Iterable[LogLine]) -> list[LogLine]:
     """Both in the order of time. A violation follows what happened at its instant."""
     return list(merge(lines, violated, key=_instant))
 
 
-def _instant(line: Happening) -> int:
+def _instant(line: LogLine) -> int:
     return line.at

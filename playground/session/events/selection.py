@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Sequence
 
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.sentences import is_routine, sentence
 
 
@@ -25,20 +25,20 @@ class Selection:
         self.nodes = [re.compile(rf"\b{re.escape(word)}\b") for word in given if word in nodes]
         self.others = [word.lower() for word in given if word not in services and word not in nodes]
 
-    def __call__(self, line: Happening) -> bool:
+    def __call__(self, line: LogLine) -> bool:
         return line.sort is Sort.WRONG or (self._is_of(line) and self._says(line))
 
-    def hides(self, line: Happening) -> bool:
+    def hides(self, line: LogLine) -> bool:
         """Whether a selected line is routine that nobody has asked for. A search for words finds routine too."""
         return not self.others and is_routine(line)
 
-    def _is_of(self, line: Happening) -> bool:
+    def _is_of(self, line: LogLine) -> bool:
         """Whether it concerns the services and nodes. What happens to a node concerns all its services."""
         if self.services and line.service and line.service not in self.services:
             return False
         return not self.nodes or any(node.search(f"{line.node} {line.text}") for node in self.nodes)
 
-    def _says(self, line: Happening) -> bool:
+    def _says(self, line: LogLine) -> bool:
         if not self.others and not self.unwanted:
             return True
         text = f"{line.sort.value} {line.text} {sentence(line)} {line.source} {line.rule}".lower()
@@ -47,6 +47,6 @@ class Selection:
         return not self.others or any(word in text for word in self.others)
 
 
-def around(lines: Sequence[Happening], at: int, time: int) -> list[Happening]:
+def around(lines: Sequence[LogLine], at: int, time: int) -> list[LogLine]:
     """The lines up to `time` before and after the instant `at` (microseconds)."""
     return [line for line in lines if abs(line.at - at) <= time]

@@ -10,7 +10,7 @@ from nodes.faults import Fault
 from playground.io.wording import listed
 from playground.session.events.fault_sentences import fault_words
 from playground.session.events.faults import fault_line
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.mentions import mentioned_nodes
 from playground.session.events.service_log import ServiceNotes
 from playground.session.plugin.registry import system_of
@@ -18,7 +18,7 @@ from playground.session.plugin.registry import system_of
 MAX_NAMES = 5
 
 
-def sentence(line: Happening) -> str:
+def sentence(line: LogLine) -> str:
     """The event in words. A plain text, such as a line that a user's node prints, is `n1: its text`."""
     if line.words is not None:
         return _worded(line.system, line.node, line.words)
@@ -81,12 +81,12 @@ def in_all(text: str) -> str:
     return re.sub(r"(no answer from [\w, -]+?) in (\d+ tries)", r"\1 (\2 in all)", text)
 
 
-def repeats(line: Happening) -> str:
+def repeats(line: LogLine) -> str:
     """What follows the sentence of a line that stands for others too."""
     return f" (+{line.more} similar)" if line.more else ""
 
 
-def is_routine(line: Happening) -> bool:
+def is_routine(line: LogLine) -> bool:
     """Whether the event happens all the time in a healthy cluster, and is shown only on request."""
     return line.sort is Sort.COMMIT or (bool(line.system) and line.rule in _routine_rules(line.system))
 

@@ -8,7 +8,7 @@ from typing import Any, ClassVar, NamedTuple
 from algorithms.machine import Append, Invoke, Note, Received, Record, Rule, Save, Send, SetTimer, Words
 from nodes.observation import Turn
 from playground.session.events.chapter import Chapter
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 
 WAITS = "election"
 """A leader has no timer whose name ends so."""

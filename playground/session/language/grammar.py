@@ -22,7 +22,7 @@ from playground.io.escaping import brief
 from playground.io.problems import Problem, problem_of
 from playground.session.language.build import Builder
 from playground.session.language.conditions import Condition
-from playground.session.language.keywords import NAME, RESERVED, Reading, read
+from playground.session.language.keywords import NAME, RESERVED, TokenizedLine, read
 from playground.session.language.names import IT, Names, kinds_in, typo_of
 from playground.session.language.namesakes import verbs_of_plugins
 from playground.session.language.parser_tables import load_parser
@@ -302,7 +302,7 @@ def _unreadable(rest: str) -> Problem:
     return Problem(f"unexpected character {rest[0]!r}", kind="unreadable")
 
 
-def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Names | None) -> tuple[int, Problem]:
+def _unexpected(error: UnexpectedToken, reading: TokenizedLine, text: str, names: Names | None) -> tuple[int, Problem]:
     """Report the misplaced word: the unexpected token, or a misspelt keyword before it that was read as a name."""
     token = error.token
     ended = error.token.type == "$END"
@@ -387,14 +387,14 @@ def _flags(terminals: set[str]) -> dict[str, tuple[str, ...]]:
     return found
 
 
-def _client_too_early(reading: Reading, names: Names | None) -> Token | None:
+def _client_too_early(reading: TokenizedLine, names: Names | None) -> Token | None:
     """An `on` that was read as a key or value, although the name of a node follows it."""
     pairs = pairwise(reading.tokens[: reading.fitting + 1])
     nodes = names.nodes if names else ()
     return next((on for on, client in pairs if on == "on" and on.type == "NAME" and client in nodes), None)
 
 
-def _quoting_hint(reading: Reading, text: str, start: str, names: Names | None) -> str:
+def _quoting_hint(reading: TokenizedLine, text: str, start: str, names: Names | None) -> str:
     """Advise quotes if the line is right with the last reserved word before the mistake in quotes; empty if not."""
     last = next((word for word in reversed(reading.tokens[: reading.fitting]) if word in RESERVED), None)
     if last is None or last.type == "NAME":

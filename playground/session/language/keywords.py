@@ -54,7 +54,7 @@ END = "$END"
 _Stack = tuple[int, ...]
 
 
-class Reading(NamedTuple):
+class TokenizedLine(NamedTuple):
     """The tokens of a line, with the type NAME for those that are names."""
 
     tokens: list[Token]
@@ -64,7 +64,7 @@ class Reading(NamedTuple):
 
 def read(
     parser: Lark, tokens: Sequence[Token], start: str, *, whole: bool = True, kinds: Kinds | None = None
-) -> Reading:
+) -> TokenizedLine:
     """The first reading that is a sentence, or else the one that gets furthest. Keywords are tried before names.
 
     Without `whole`, the beginning of a sentence is enough.
@@ -98,7 +98,7 @@ def read(
     while best is not None:
         token, best = best
         fitting.append(token)
-    return Reading([*reversed(fitting), *tokens[furthest:]], furthest)
+    return TokenizedLine([*reversed(fitting), *tokens[furthest:]], furthest)
 
 
 def _ways(automaton: _Automaton, stack: _Stack, tokens: Sequence[Token], index: int) -> Iterator[tuple[Token, _Stack]]:

@@ -13,7 +13,7 @@ from nodes.world import World
 from playground.session.plugin.vocabulary import Vocabulary
 
 
-class Witness(Protocol):
+class ProtocolObserver(Protocol):
     """Counts what only one protocol has, from the turns of its gateways."""
 
     def observe(self, seen: Observation) -> None:
@@ -66,7 +66,7 @@ class Adapter(NamedTuple):
     """What faults at the wire can name."""
     variables: Mapping[str, str] = {}
     """Environment variables that tell a program where to connect. Their values are written like `example`."""
-    witness: Callable[[str], Witness] | None = None
+    witness: Callable[[str], ProtocolObserver] | None = None
     """(service): what adds to the report on each client."""
     durable: Mapping[str, Any] = {}
     """Further settings with which three or more servers lose nothing that they have acknowledged."""

@@ -6,8 +6,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from algorithms.machine import Record
-from playground.session.editions import FIRST, PRODUCTION, ProductionRules
-from playground.status.stoppage import Lack
+from playground.session.editions import PRODUCTION, PRODUCTION_1, ProductionRules
+from playground.status.unavailability import MissingResource
 
 CUTS = ("cut", "isolate", "partition", "mute", "deafen")
 STARTS = ("restart", "start")
@@ -33,7 +33,7 @@ class Hit(NamedTuple):
         return self.until - self.since
 
 
-class Circumstances(NamedTuple):
+class ServiceFacts(NamedTuple):
     """What a script says about one service, what it does to it, and what has come of that."""
 
     settings: Any
@@ -44,7 +44,7 @@ class Circumstances(NamedTuple):
     """The values that the user has given, as written. The service's own settings are under their paths."""
     requests: Sequence[Record]
     hits: Sequence[Hit]
-    lacks: Collection[Lack]
+    lacks: Collection[MissingResource]
     """What the servers have lacked at some time."""
     ends_down: bool
     """Whether its longest outage has lasted until the last step."""
@@ -52,7 +52,7 @@ class Circumstances(NamedTuple):
     """Whether requests were slow, have failed or still wait, or writes were lost."""
     client: Any = None
     """The settings of its clients."""
-    rules: ProductionRules = PRODUCTION[FIRST]
+    rules: ProductionRules = PRODUCTION[PRODUCTION_1]
     """The rules of the cluster's edition."""
 
     def of_kind(self, *kinds: str) -> list[Hit]:
@@ -84,7 +84,7 @@ class Assumption(NamedTuple):
     """Its id in JSON. Of several with one topic, a run gets only the first that matters."""
     text: str
     """Sentences, without the last full stop."""
-    matters: Callable[[Circumstances], object]
+    matters: Callable[[ServiceFacts], object]
     unless_stated: tuple[str, ...] = ()
     """Whoever gives one of these settings has made the choice."""
     purpose: str = ""
@@ -92,11 +92,11 @@ class Assumption(NamedTuple):
     """What serves the `purpose`, as `--set` takes it."""
     command: str = ""
     """The line of a script that serves it, if no setting does."""
-    values: Callable[[Circumstances], Mapping[str, object]] | None = None
+    values: Callable[[ServiceFacts], Mapping[str, object]] | None = None
     """Fills the braces in `text`, `settings` and `command`."""
 
 
-def data_size(copies_data: Callable[[Circumstances], object]) -> Assumption:
+def data_size(copies_data: Callable[[ServiceFacts], object]) -> Assumption:
     """The assumption of every system that its servers are nearly empty."""
     text = "Assumes that servers hold only this run's data. Larger data sets take longer to copy"
     return Assumption("data-size", text, copies_data)

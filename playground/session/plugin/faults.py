@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from playground.checks.histories.history import Key
     from playground.session.plugin.cures import Cure, Exposure
     from playground.session.spec import ServiceSpec, Spec
-    from playground.status.stoppage import Work
+    from playground.status.unavailability import Work
 
 T = TypeVar("T")
 

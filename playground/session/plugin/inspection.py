@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from algorithms import kv
 from algorithms.machine import Record
+from cluster_playground.keywords import old_keywords
 from nodes.observation import Observation, Turn
 from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.io.errors import BadInput
-from playground.io.keywords import old_keywords
 from playground.session.events.service_log import ServiceNotes
 from playground.session.language.values import PlaceSelector
 from playground.status.backlog import Backlog, Deliveries

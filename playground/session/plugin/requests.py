@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from algorithms import kv
 from algorithms.machine import Record
 from nodes.world import World
-from playground.checks.histories.history import KvReading, Reading
+from playground.checks.histories.history import KvTranslator, OperationTranslator
 from playground.io.problems import unsupported
 from playground.io.tables import Table
 from playground.session.language.requests import verb_of
@@ -52,7 +52,7 @@ class Requests:
     commands: Mapping[str, type[Record]] = {}
     """A shorthand for commands that follow the name of the service (`token: pass n2 5`) and need no grammar. Each
     becomes this record, whose fields are the arguments in order and whose docstring is the help."""
-    reading: Reading = KvReading()
+    reading: OperationTranslator = KvTranslator()
     """How its operations are written in histories."""
 
     def changes_members(self, rules: ProductionRules) -> bool:

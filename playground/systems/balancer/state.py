@@ -71,7 +71,7 @@ class BalancerState(ServiceState):
         waits = {name: (jobs - 1) * self._work_time(name) for name, jobs in queues.items()}
         if late := _most_workers(waits, self.settings.try_timeout):
             return Cause(Reason.FULL_QUEUES, late, timeout=self.timeline.timeout("try_timeout"))
-        slow = _most_workers(waits, self.timeline.patience)
+        slow = _most_workers(waits, self.timeline.slow_threshold)
         return Cause(Reason.OVERLOAD, slow) if slow else None
 
     def _work_time(self, worker: str) -> int:

@@ -9,7 +9,7 @@ from algorithms.balancer.messages import Busy, Finished, Job, Request, Response
 from algorithms.machine import counted
 from nodes.observation import Turn
 from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
 from playground.status.values import Health

@@ -8,54 +8,56 @@ from __future__ import annotations
 from algorithms.broker.commands import AlterTopic, CreateTopic
 from playground.figures.words.moves import REASSIGNMENT
 from playground.session.language.faults import LOSSY
-from playground.session.plugin.assumptions import STARTS, Assumption, Circumstances, data_size
+from playground.session.plugin.assumptions import STARTS, Assumption, ServiceFacts, data_size
 from playground.session.plugin.faults import write_list
-from playground.status.stoppage import Lack
+from playground.status.unavailability import MissingResource
 
 
-def _topic_commands(run: Circumstances) -> list[CreateTopic | AlterTopic]:
+def _topic_commands(run: ServiceFacts) -> list[CreateTopic | AlterTopic]:
     """The commands for the topic under load, whose own settings overrule the brokers'."""
     commands = (request for request in run.requests if isinstance(request, CreateTopic | AlterTopic))
     return [command for command in commands if run.workload is None or command.topic == run.workload.topic]
 
 
-def _own_replicas(run: Circumstances) -> int:
+def _own_replicas(run: ServiceFacts) -> int:
     return max((command.replicas for command in _topic_commands(run) if isinstance(command, CreateTopic)), default=0)
 
 
-def _has_own_minimum(run: Circumstances) -> bool:
+def _has_own_minimum(run: ServiceFacts) -> bool:
     return any(command.config.min_insync_replicas for command in _topic_commands(run))
 
 
-def _counts(run: Circumstances) -> dict[str, int]:
+def _counts(run: ServiceFacts) -> dict[str, int]:
     brokers = len(run.settings.brokers(run.servers))
     return {"brokers": brokers, "replicas": _own_replicas(run) or min(run.settings.default_replication_factor, brokers)}
 
 
-def _hits_broker(run: Circumstances) -> bool:
+def _hits_broker(run: ServiceFacts) -> bool:
     brokers = run.settings.brokers(run.servers)
     return any(server in brokers for hit in run.hits for server in hit.servers)
 
 
-def _rests_on_replicas(run: Circumstances) -> bool:
+def _rests_on_replicas(run: ServiceFacts) -> bool:
     return _hits_broker(run) and not _own_replicas(run) and _counts(run)["replicas"] > 1
 
 
-def _falls_below_minimum(run: Circumstances) -> bool:
+def _falls_below_minimum(run: ServiceFacts) -> bool:
     """A minimum of 2 and one of 1 differ only while a single replica of several is in sync."""
     if _has_own_minimum(run):
         return False
-    return Lack.REPLICAS in run.lacks or (_hits_broker(run) and 1 < _counts(run)["replicas"] <= run.most_hit + 1)
+    return MissingResource.REPLICAS in run.lacks or (
+        _hits_broker(run) and 1 < _counts(run)["replicas"] <= run.most_hit + 1
+    )
 
 
-def _with_separate_controllers(run: Circumstances) -> dict[str, str]:
+def _with_separate_controllers(run: ServiceFacts) -> dict[str, str]:
     """The brokers keep their names, so that the script's faults still hit brokers."""
     voters = run.settings.voters(run.servers)
     return {"voters": ", ".join(voters), "nodes": write_list([*(f"k{name}" for name in voters), *run.servers])}
 
 
-def _loses_controllers(run: Circumstances) -> bool:
-    return Lack.MAJORITY in run.lacks and run.most_hit < len(run.servers)
+def _loses_controllers(run: ServiceFacts) -> bool:
+    return MissingResource.MAJORITY in run.lacks and run.most_hit < len(run.servers)
 
 
 SHARED_CONTROLLERS = "Assumes that brokers ({voters}) also act as KRaft controllers"

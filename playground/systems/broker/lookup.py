@@ -215,7 +215,7 @@ def transactions(world: World, service: str) -> dict[str, tuple[Transaction, str
     return _at_newest_coordinators(world, service, coordinated)
 
 
-class Hanging(NamedTuple):
+class HangingTransaction(NamedTuple):
     """An open transaction that no coordinator will end. It blocks consumers of committed records at `offset`."""
 
     partition: TopicPartition
@@ -233,7 +233,7 @@ class Hanging(NamedTuple):
         return f"{self.partition}@{self.offset}: the transaction of {who} is open, and no coordinator will end it"
 
 
-def hanging(world: World, service: str) -> tuple[Hanging, ...]:
+def hanging(world: World, service: str) -> tuple[HangingTransaction, ...]:
     """Hanging transactions (KIP-664); none while a coordinator is unavailable."""
     image = newest_image(world, service)
     if image is None:
@@ -241,7 +241,7 @@ def hanging(world: World, service: str) -> tuple[Hanging, ...]:
     if TRANSACTIONS_TOPIC in image.topics and leading_replicas(world, service, TRANSACTIONS_TOPIC) is None:
         return ()
     known = {transaction.now.producer_id: transaction.now for transaction, _ in transactions(world, service).values()}
-    found: list[Hanging] = []
+    found: list[HangingTransaction] = []
     for record in image.partitions.values():
         replica = leading_replica(world, service, record.partition)
         for transaction in replica.producers.open_transactions() if replica is not None else ():
@@ -249,7 +249,7 @@ def hanging(world: World, service: str) -> tuple[Hanging, ...]:
             if now is None or not now.is_open_in(record.partition):
                 who = (now.transactional_id, now.state) if now is not None else ("", "")
                 ids = transaction.producer_id, transaction.producer_epoch
-                found.append(Hanging(record.partition, transaction.start_offset, record.leader, *ids, *who))
+                found.append(HangingTransaction(record.partition, transaction.start_offset, record.leader, *ids, *who))
     return tuple(found)
 
 

@@ -12,7 +12,7 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.machine import Record
 from playground.session.plugin.cures import Cure, Exposure
 from playground.session.spec import ServiceSpec
-from playground.status.stoppage import Work
+from playground.status.unavailability import Work
 from playground.systems.broker.settings import FACTORS
 
 USUAL_FACTOR = 3

@@ -36,10 +36,10 @@ from playground.session.plugin.system import (
     Requests,
     System,
 )
-from playground.status.stoppage import Work
+from playground.status.unavailability import Work
 from playground.systems.broker import checks
 from playground.systems.broker.checks.checker import BrokerChecker
-from playground.systems.broker.checks.reading import BrokerReading, answer
+from playground.systems.broker.checks.translator import BrokerTranslator, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
 from playground.systems.broker.checks.weaknesses import weaknesses
 from playground.systems.broker.dashboard_defaults import SHOWING
@@ -130,7 +130,7 @@ class BrokerMachines(Machines):
 class BrokerRequests(Requests):
     verbs = VERBS
     tolerates_resizing = True
-    reading = BrokerReading()
+    reading = BrokerTranslator()
     refusal = staticmethod(refusal)
     resolve = staticmethod(resolve)
     request = staticmethod(request)

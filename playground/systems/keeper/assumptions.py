@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from algorithms.keeper.settings import granted_timeout
-from playground.session.plugin.assumptions import CUTS, Assumption, Circumstances, data_size
+from playground.session.plugin.assumptions import CUTS, Assumption, ServiceFacts, data_size
 from playground.status.words import lasting
 
 
-def _waits_for_session_timeout(run: Circumstances) -> bool:
+def _waits_for_session_timeout(run: ServiceFacts) -> bool:
     """A server that is only cut off from its peers sends its clients away, and a killed one closes its connections."""
     silences = run.of_kind("pause", "power-loss")
     return bool(silences and run.is_harmed) or any(hit.clients for hit in run.of_kind("kill", "pause", *CUTS))
 
 
-def _granted(run: Circumstances) -> int:
+def _granted(run: ServiceFacts) -> int:
     return granted_timeout(run.settings, run.client.session_timeout)
 
 

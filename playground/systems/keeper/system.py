@@ -45,7 +45,7 @@ from playground.session.plugin.system import (
     System,
 )
 from playground.systems.keeper import checks, lookup
-from playground.systems.keeper.checks.reading import KeeperReading
+from playground.systems.keeper.checks.translator import KeeperTranslator
 from playground.systems.keeper.checks.watcher import KeeperWatcher
 from playground.systems.keeper.faults.kinds import KeeperFaults
 from playground.systems.keeper.holders import KeeperHolders
@@ -135,7 +135,7 @@ class KeeperMachines(Machines):
 
 
 class KeeperRequests(Requests):
-    reading = KeeperReading()
+    reading = KeeperTranslator()
     refusal = staticmethod(refusal)
     resolve = staticmethod(resolve)
     request = staticmethod(request)

@@ -30,7 +30,7 @@ QUEUE = "/jobs"
 RESOURCE = "report"
 """The holders of all locks write to it, so many tokens are outdated and must be rejected."""
 LEAVING: dict[type, type] = {c.Lock: c.Unlock, c.Elect: c.Resign, c.EnterBarrier: c.LeaveBarrier, c.Join: c.Leave}
-PATIENCE = 4
+OPERATIONS_BEFORE_CANCEL = 4
 """How many other operations a client makes while a recipe waits, before it cancels the recipe."""
 
 LOGIN = "ann:secret"
@@ -110,12 +110,12 @@ class RecipeRequests:
 
     def _interruption(self, waiting: Record, choices: Choices, value: str) -> Record:
         """A change of servers loses the reply that is under way. A second request must leave the first one intact."""
-        if self._waited > PATIENCE or choices.of(range(5)) == 0:
+        if self._waited > OPERATIONS_BEFORE_CANCEL or choices.of(range(5)) == 0:
             if isinstance(waiting, c.Lock | c.Elect):
                 return _leaving(waiting)
             if isinstance(waiting, c.Dequeue):
                 return c.Enqueue(QUEUE, value)
-            if self._waited > 2 * PATIENCE and isinstance(waiting, c.EnterBarrier | c.LeaveBarrier):
+            if self._waited > 2 * OPERATIONS_BEFORE_CANCEL and isinstance(waiting, c.EnterBarrier | c.LeaveBarrier):
                 return c.CloseSession()
         if isinstance(waiting, c.CloseSession):
             return c.Create("/k1", value, Mode.EPHEMERAL)

@@ -56,7 +56,7 @@ class PrimaryTracer(Tracer):
             return
         if type(event) is Received and isinstance(event.message, ClientRequest) and self._tries.is_ours(event.message):
             self._identity = event.message.request.client_id, event.message.request.sequence
-        if machine.patience:  # A machine that was added later takes no part.
+        if machine.takeover_delay:  # A machine that was added later takes no part.
             self._servers = sorted((node, *machine.others))
         if cites(turn, rules.TAKE_OVER):
             lacks = f" It does not have the {self._noun}." if self._holders and node not in self._holders else ""

@@ -54,7 +54,7 @@ class PrimaryBackupState(ServiceState):
         return {
             name: machine
             for name, machine in found.items()
-            if isinstance(machine, PrimaryBackupMachine) and machine.patience
+            if isinstance(machine, PrimaryBackupMachine) and machine.takeover_delay
         }
 
     @property

@@ -8,7 +8,7 @@ from algorithms.machine import Note
 from algorithms.primary_backup import rules
 from nodes.observation import Turn
 from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.status.story import Narrator, cites
 from playground.status.values import Health, LineKind
 from playground.status.words import lasting, listed, they
@@ -52,7 +52,7 @@ class PrimaryBackupNarrator(Narrator):
         machine = state.machines[turn.node]
         if cites(turn, rules.TAKE_OVER):
             rivals = [primary for primary in state.primaries if primary != name]
-            silence = self.world.now - self.timer_set[name] if name in self.timer_set else machine.patience
+            silence = self.world.now - self.timer_set[name] if name in self.timer_set else machine.takeover_delay
             text = f"{name} has heard no primary for {lasting(silence)} and takes over."
             if rivals:
                 text = f"{name} takes over, but {they(rivals, 'is', 'are')} primary too: a split brain."

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.raft.reconfiguration import HEALTH_INTERVAL
 from algorithms.units import SECOND
-from playground.session.plugin.assumptions import CUTS, STARTS, Assumption, Circumstances, data_size
+from playground.session.plugin.assumptions import CUTS, STARTS, Assumption, ServiceFacts, data_size
 
 KEEP_ALIVE = 40 * SECOND
 """Kubernetes' API server pings after 30 s of silence and waits 10 s (`storagebackend/factory/etcd3.go`)."""
@@ -12,24 +12,24 @@ STREAM_TIMEOUT = 5 * SECOND
 """Members close a connection that is silent for so long."""
 
 
-def _outlasts_keep_alive(run: Circumstances) -> bool:
+def _outlasts_keep_alive(run: ServiceFacts) -> bool:
     """A member that is only cut off from its peers answers pings, and a killed one closes its connections."""
     silences = [*run.of_kind("pause", "power-loss"), *(hit for hit in run.of_kind(*CUTS) if hit.clients)]
     long = [hit for hit in silences if hit.is_open or hit.length > KEEP_ALIVE]
     return run.is_harmed and not run.ends_down and any(0 < len(hit.servers) < len(run.servers) / 2 for hit in long)
 
 
-def _returns_after_long_silence(run: Circumstances) -> bool:
+def _returns_after_long_silence(run: ServiceFacts) -> bool:
     return any(hit.servers and not hit.is_open and hit.length >= STREAM_TIMEOUT for hit in run.of_kind("pause", *CUTS))
 
 
-def _gains_member(run: Circumstances) -> bool:
+def _gains_member(run: ServiceFacts) -> bool:
     if run.rules.changes_voters and run.of_kind("add node"):
         return True
     return bool(run.of_kind("members") and run.of_kind("add node", "disk wipe"))
 
 
-def _changes_soon_after_a_start(run: Circumstances) -> bool:
+def _changes_soon_after_a_start(run: ServiceFacts) -> bool:
     """Whether a change comes while a member may be too new to count."""
     if not run.rules.checks_reconfiguration:
         return False

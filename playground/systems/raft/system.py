@@ -89,7 +89,7 @@ def _last_change(saved: Saved, first: Configuration) -> tuple[tuple[int, int], i
     return end, change
 
 
-def _has_patient_client(service: ServiceSpec, spec: Spec) -> bool:
+def _has_later_client_deadline(service: ServiceSpec, spec: Spec) -> bool:
     """Whether the deadline of some client comes after a member's own."""
     settings: Any = service.settings
     deadlines = (getattr(service.client_settings(client), "request_timeout", 0) for client in spec.clients)
@@ -124,7 +124,7 @@ class RaftMachines(LogMachines):
         if not isinstance(factory, partial):
             return factory
         if spec.has_tcp and factory.func in (RaftMachine, EtcdMachine):
-            expires = spec.rules.answers_expired and _has_patient_client(service, spec)
+            expires = spec.rules.answers_expired and _has_later_client_deadline(service, spec)
             if spec.rules.checks_reconfiguration:
                 return partial(StrictReturningMachine if expires else StrictMachine, *factory.args)
             expiring = ReturningMachine if spec.rules.repeats_unproposed else ExpiringMachine

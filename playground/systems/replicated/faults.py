@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from playground.io.keywords import old_keywords
+from cluster_playground.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Choice, Named, Some
 from playground.systems.replicated.language.verbs import Members, Transfer

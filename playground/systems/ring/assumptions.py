@@ -3,26 +3,26 @@
 from __future__ import annotations
 
 from playground.session.language.values import ZONE
-from playground.session.plugin.assumptions import CUTS, STARTS, Assumption, Circumstances, data_size
-from playground.status.stoppage import Lack
+from playground.session.plugin.assumptions import CUTS, STARTS, Assumption, ServiceFacts, data_size
+from playground.status.unavailability import MissingResource
 
 USUAL_REPLICAS = 3
 
 
-def _may_mean_datacenters(run: Circumstances) -> bool:
+def _may_mean_datacenters(run: ServiceFacts) -> bool:
     """People describe datacenters as zones, or else by a local level and the sum of their replicas or a partition."""
     if len(run.zones) > 1:
         is_far = "network.between_zones" in run.stated
-        return is_far or run.most_hit > 1 or Lack.REPLICAS in run.lacks or run.names(ZONE)
+        return is_far or run.most_hit > 1 or MissingResource.REPLICAS in run.lacks or run.names(ZONE)
     is_local = any(str(run.stated.get(path)).upper().startswith(("LOCAL_", "EACH_")) for path in ("r", "w"))
     return is_local and run.most_hit > 1 and (run.settings.n > USUAL_REPLICAS or bool(run.hit_by(*CUTS)))
 
 
-def _rests_on_quorums(run: Circumstances) -> bool:
+def _rests_on_quorums(run: ServiceFacts) -> bool:
     """At ONE, fewer replicas would do, and one that has missed writes would give stale reads."""
     if run.settings.n == 1 or run.most_hit >= len(run.servers):
         return False
-    return Lack.REPLICAS in run.lacks or bool(run.hit_by(*CUTS, *STARTS))
+    return MissingResource.REPLICAS in run.lacks or bool(run.hit_by(*CUTS, *STARTS))
 
 
 def _level(requests: str, setting: str, *paths: str) -> Assumption:
@@ -49,7 +49,7 @@ ASSUMPTIONS = (
     Assumption(
         "keyspace-replicas",
         "Assumes a keyspace with a replication factor of 3",
-        lambda run: Lack.REPLICAS in run.lacks and run.most_hit < len(run.servers) and len(run.servers) >= 5,
+        lambda run: MissingResource.REPLICAS in run.lacks and run.most_hit < len(run.servers) and len(run.servers) >= 5,
         unless_stated=("n",),
         purpose="try 5 replicas",
         settings=("ring.replication_factor=5",),

@@ -19,7 +19,7 @@ from algorithms.ring.table import Ring
 from algorithms.ring.versions import NOTHING, Version, Versions, is_deleted, join, live_values
 from nodes.world import World
 from playground.checks import calls
-from playground.systems.ring.checks.reading import told
+from playground.systems.ring.checks.translator import told
 
 
 def servers(world: World, service: str) -> dict[str, State]:

@@ -25,7 +25,7 @@ from playground.session.probe import Probe
 from playground.status.causes import Cause, Reason, missing_among
 from playground.status.servers import SPLIT
 from playground.status.state import WHOLE, Heading, Member, Past, ServiceState
-from playground.status.stoppage import Lack, Stoppage, Work
+from playground.status.unavailability import MissingResource, Unavailability, Work
 from playground.status.values import DETECTING, SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.checks.reads import PROBE_KEY
@@ -141,7 +141,7 @@ class RingState(ServiceState):
 
     @property
     def has_stuck_shards(self) -> bool:
-        return self.shortage is not None
+        return self.missing_quorum is not None
 
     @classmethod
     def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
@@ -168,9 +168,9 @@ class RingState(ServiceState):
         state = machine.state
         return state.ring, state.serves_clients, tuple(state.membership.dead)
 
-    def stoppage_of(self, work: Work, cause: str) -> Stoppage:
+    def unavailability_of(self, work: Work, cause: str) -> Unavailability:
         needed = self.settings.r if work is Work.READS else self.settings.w
-        return Stoppage(work, Lack.REPLICAS, cause, replicas=self.settings.n, needed=needed)
+        return Unavailability(work, MissingResource.REPLICAS, cause, replicas=self.settings.n, needed=needed)
 
     @property
     def clients_take_turns(self) -> bool:
@@ -186,7 +186,7 @@ class RingState(ServiceState):
         return None if self.timeline.spec.client.retry_policy == "driver" else super().retry_time
 
     @cached_property
-    def shortage(self) -> Status | None:
+    def missing_quorum(self) -> Status | None:
         """Why writes fail, if they must. Reads may still succeed, so the clients' answers need not show it."""
         settings = self.settings
         full = self.servers.full(self.ring.everyone)
@@ -239,9 +239,9 @@ class RingState(ServiceState):
         is_blocked = self.settings.membership == "agreed" and all(len(able & {*side}) < needed for side in self.sides)
         if is_blocked and any(isinstance(it.command, ChangeCommand) for c in self._clients() for it in c.outstanding):
             status = replace(status, sentence=f"A membership change is pending: {needed} of {len(voters)} must agree.")
-        if self.shortage is not None and status.episode == DETECTING:
-            return replace(status, health=self.shortage.health, headline=self.shortage.headline)
-        return self.shortage or status
+        if self.missing_quorum is not None and status.episode == DETECTING:
+            return replace(status, health=self.missing_quorum.health, headline=self.missing_quorum.headline)
+        return self.missing_quorum or status
 
     def _with_eviction(self, status: Status) -> Status:
         """What the operator does replaces the sentence. The picture still counts the hints."""

@@ -43,11 +43,11 @@ from playground.session.plugin.system import (
     Welcome,
 )
 from playground.session.production import server_settings
-from playground.status.stoppage import Work
+from playground.status.unavailability import Work
 from playground.systems.ring import checks
 from playground.systems.ring.checks.acknowledged import count_lost
 from playground.systems.ring.checks.checker import RingChecker
-from playground.systems.ring.checks.reading import RingReading, answer
+from playground.systems.ring.checks.translator import RingTranslator, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.checks.weaknesses import as_shown, weaknesses
 from playground.systems.ring.dashboard_defaults import SHOWING
@@ -161,7 +161,7 @@ class RingMachines(Machines):
 
 class RingRequests(Requests):
     verbs = VERBS
-    reading = RingReading()
+    reading = RingTranslator()
     refusal = staticmethod(refusal)
     resolve = staticmethod(resolve)
     request = staticmethod(request)

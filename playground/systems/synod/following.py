@@ -169,7 +169,7 @@ class SynodSteps(QuorumReaction):
 
     # ------------------------------------------------------------ how things stand
 
-    def _shortage(self) -> str:
+    def _missing_quorum(self) -> str:
         """What a proposer waits for, if no proposer reaches its quorum."""
         found = []
         for name, server in self._working().items():
@@ -185,13 +185,13 @@ class SynodSteps(QuorumReaction):
         return found[0] if found else ""
 
     def is_stuck(self) -> bool:
-        return bool(self.trail.steps and self._shortage())
+        return bool(self.trail.steps and self._missing_quorum())
 
     def unfinished(self) -> str:
         trail = self.trail
         servers = self._working()
         if trying := [name for name, server in servers.items() if server.proposer.phase != "idle"]:
-            return self._shortage() or f"{they(trying, 'is', 'are')} still trying to get a value chosen."
+            return self._missing_quorum() or f"{they(trying, 'is', 'are')} still trying to get a value chosen."
         asking = [name for name in servers if trail.world.timer(name, trail.service, LEARN) is not None]
         if asking and (known := self._known()):
             return f"{they(asking, 'has', 'have')} not learned yet that {known[0]} is chosen."

@@ -16,7 +16,7 @@ from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, Nack, Prepare, Promise, ProposeRequest
 from algorithms.synod.settings import SynodSettings
 from playground.teaching.practice.answers import REJECT, OneOf
-from playground.teaching.practice.bench import Bench, Packet
+from playground.teaching.practice.bench import MachineHarness, Packet
 from playground.teaching.practice.case import Case, Kind, Table
 from playground.teaching.practice.draws import Draws
 
@@ -31,7 +31,7 @@ class _Ballots:
     """Each server proposes at most once, with a value of its own."""
 
     def __init__(self, draws: Draws) -> None:
-        self.bench = Bench({name: SynodMachine(name, SERVERS, SynodSettings()) for name in SERVERS}, draws)
+        self.bench = MachineHarness({name: SynodMachine(name, SERVERS, SynodSettings()) for name in SERVERS}, draws)
         self.wanted = dict(zip(draws.shuffled(SERVERS), draws.shuffled(VALUES), strict=True))
         """By proposer, in the order in which they begin."""
         self._draws = draws

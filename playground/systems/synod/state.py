@@ -30,7 +30,7 @@ LONGEST_VALUE = 16
 """The most characters of a value in a sentence."""
 LOOK = 50_000
 """Virtual time between two checks (us)."""
-PATIENCE = 700_000
+LEARN_TIMEOUT = 700_000
 """How long learners may take before one of them is asked to learn the value (us)."""
 
 
@@ -150,7 +150,7 @@ class SynodSettling:
         self._session = session
         self._service = service
         self._looked_at = -LOOK
-        self._ask_at = session.world.now + PATIENCE
+        self._ask_at = session.world.now + LEARN_TIMEOUT
         self._request_id: int | None = None
         self._why = "nobody has looked"
 

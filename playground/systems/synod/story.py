@@ -13,7 +13,7 @@ from algorithms.synod.view import SynodView
 from nodes.observation import Turn
 from playground.io.escaping import brief
 from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
 from playground.status.values import Health

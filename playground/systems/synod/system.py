@@ -31,7 +31,7 @@ from playground.session.plugin.system import (
 )
 from playground.systems.synod.checks import NAMES, SynodChecker
 from playground.systems.synod.checks.invariants import SynodInvariants
-from playground.systems.synod.checks.reading import SynodReading
+from playground.systems.synod.checks.translator import SynodTranslator
 from playground.systems.synod.checks.watcher import SynodWatcher
 from playground.systems.synod.lookup import views, words
 from playground.systems.synod.report import SynodLedger, section_of
@@ -61,7 +61,7 @@ class SynodMachines(Machines):
 
 class SynodRequests(Requests):
     verbs = VERBS
-    reading = SynodReading()
+    reading = SynodTranslator()
 
     def refusal(self, ask: Ask, service: str) -> str:
         verb = verb_of(ask.request)

@@ -26,7 +26,7 @@ from playground.teaching.lessons.experiment import Experiment
 from playground.teaching.lessons.glossary import terms_in, terms_of
 from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
 from playground.teaching.lessons.prediction import answer_in, rounded
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.lessons.sheet import Passage, free_play, sheet
 from playground.teaching.lessons.text import opening
 from playground.teaching.lessons.walk import advance_and_walk, told
@@ -35,7 +35,7 @@ MOST_EVENTS = 8
 BARS = " ├─┤┄"
 
 
-def converse(sitting: Sitting, lines: Iterable[str], say: Callable[[str], None]) -> None:
+def converse(sitting: LessonSession, lines: Iterable[str], say: Callable[[str], None]) -> None:
     """Play until the lesson or the reader's `lines` end."""
     with crash_handler(sitting.lesson.spec, sitting.lesson.seed) as handler:
         dialogue = _Dialogue(sitting, say)
@@ -52,7 +52,7 @@ def spoken(passage: Passage) -> str:
 
 
 class _Dialogue:
-    def __init__(self, sitting: Sitting, say: Callable[[str], None]) -> None:
+    def __init__(self, sitting: LessonSession, say: Callable[[str], None]) -> None:
         self.sitting = sitting
         self.print = say
         self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open)

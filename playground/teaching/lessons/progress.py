@@ -111,7 +111,7 @@ class ProgressStore:
             db.execute("REPLACE INTO attempts VALUES (?, ?, ?)", (key, standing, attempt))
 
 
-class Sitting:
+class LessonSession:
     """One reader at one lesson of a course. Without `progress` nothing is remembered. Raises BadInput.
 
     A database that fails does not end the lesson; `trouble` says why nothing is kept.
@@ -177,9 +177,9 @@ class Sitting:
             return f"{download(exercise.file, exercise.skeleton)} {player.say('skeleton-in-browser')}"
         return player.say("skeleton", exercise.file)
 
-    def reread(self) -> Sitting:
+    def reread(self) -> LessonSession:
         """The lesson as its file is now, at the same page and with all pages open. Raises BadInput."""
-        other = Sitting(self.course, self.name)
+        other = LessonSession(self.course, self.name)
         other.is_watched = True
         other.attempt.furthest = len(other.lesson.pages) - 1
         other.attempt.page = min(self.attempt.page, other.attempt.furthest)

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from nodes.random_streams import RandomStream
 from playground.debug.replicas import Replicas
 from playground.debug.sequence.conversation import Conversation
-from playground.debug.sequence.selection import Reading, Selection
+from playground.debug.sequence.selection import ColumnValue, Selection
 from playground.io.errors import BadInput
 from playground.runs.chaos.schedule import uniform_faults
 from playground.runs.checking.second_run import breaks_something
@@ -102,7 +102,7 @@ class Scene:
         """The later needs that have been false since the needs before them came to hold."""
         self._counted = self._look_at = 0
         self._deadline: int | None = None
-        self._patience: int | None = None
+        self._time_limit: int | None = None
 
     def close(self) -> None:
         """Remove the bug, and end the sandbox. Closing twice is fine."""
@@ -181,11 +181,12 @@ class Scene:
 
     # ------------------------------------------------------------ being driven
 
-    def start(self, lines: tuple[Line, ...], patience: int | None = None) -> None:
-        """Begin these steps. With `patience`, they are a solution: the goal must hold that soon after the last one."""
+    def start(self, lines: tuple[Line, ...], time_limit: int | None = None) -> None:
+        """Begin these steps. With `time_limit`, they are a solution: the goal must hold that soon after the last
+        one."""
         self.script = Script(self.session, lines, WHERE, names=self.names)
         self.failures = []
-        self._patience = patience
+        self._time_limit = time_limit
         self.began = self.now
         self.look()
 
@@ -195,7 +196,7 @@ class Scene:
         self.is_reached = False
         self.commands = []
         self._awaited = set()
-        self.script = self.dead_end = self._deadline = self._patience = None
+        self.script = self.dead_end = self._deadline = self._time_limit = None
         self._counted = len(self.session.interventions)
         self._look_at = self.now + GRID
         self._keep_order(goal.needs if goal else ())
@@ -221,7 +222,7 @@ class Scene:
     @property
     def _is_watching(self) -> bool:
         """A solution is played to its end even if it passes through the goal, because the next page relies on it."""
-        return self.goal is not None and not (self.script and self._patience is not None)
+        return self.goal is not None and not (self.script and self._time_limit is not None)
 
     def look_if_due(self) -> None:
         """A reaction adds no look at the goal, so a record replays without knowing how long its reactions were."""
@@ -249,7 +250,7 @@ class Scene:
             if self.script.next_at() is None:
                 self.failures = [claim for claim in self.script.checked_claims() if not claim.held]
                 self.script = None
-                self._deadline = None if self._patience is None else self.now + self._patience
+                self._deadline = None if self._time_limit is None else self.now + self._time_limit
         self.commands += [intervention.text for intervention in self.session.interventions[self._counted :]]
         self._chaos.advance()
         self._counted = len(self.session.interventions)
@@ -278,9 +279,9 @@ class Scene:
 
     # ------------------------------------------------------------ at full speed
 
-    def play(self, lines: tuple[Line, ...], patience: int | None = None) -> None:
+    def play(self, lines: tuple[Line, ...], time_limit: int | None = None) -> None:
         """Like `start`, to the end."""
-        self.start(lines, patience)
+        self.start(lines, time_limit)
         while (at := self.wants_at) is not None:
             self.session.run_until(at)
             self.look()
@@ -317,7 +318,7 @@ class Scene:
         if focus.ends_sequence:
             self.conversation = None
         before = self.conversation.selection if self.conversation else Selection()
-        readings = tuple(Reading(column, it.text, partial(self.value, it.term)) for column, it in focus.beside)
+        readings = tuple(ColumnValue(column, it.text, partial(self.value, it.term)) for column, it in focus.beside)
         drawn = {arrow.name: arrow.text for arrow in focus.drawn}
         selection = Selection(drawn or before.drawn, readings or before.readings, focus.clocks or before.clocks)
         if focus.sequence is not None:

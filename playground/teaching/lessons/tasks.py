@@ -44,7 +44,7 @@ RIGHT = "{right}"
 MOST_OPTIONS = 9
 """Each has a digit."""
 BUDGET = Range(0, 1_000)
-PATIENCE = 10_000_000
+SOLUTION_TIME_LIMIT = 10_000_000
 """The default time limit of a solution: ten virtual seconds."""
 IN_GOAL = ("need", "then-need", "lost", "not-yet", "faults", "forbid", "hint", "within", "auto-time")
 SETTING = re.compile(r"set\s+[\w.]+\s*=")
@@ -254,7 +254,7 @@ def goal(block: Block, solution: tuple[Line, ...], place: Place) -> tuple[Goal, 
             others.append(_as_text(entry))
             if "{" in entry.text:
                 doubts.append(Doubt(entry.number, str(error)))
-    found = Goal("", (), PATIENCE, (), solution, dead_ends=tuple(dead_ends), obstacles=tuple(obstacles))
+    found = Goal("", (), SOLUTION_TIME_LIMIT, (), solution, dead_ends=tuple(dead_ends), obstacles=tuple(obstacles))
     return _filled(found, others, block, place), doubts
 
 

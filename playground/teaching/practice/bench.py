@@ -29,10 +29,10 @@ from playground.teaching.practice.draws import Draws
 M = TypeVar("M", bound=Machine)
 
 CLIENT = "client"
-"""The sender of requests. It is no machine, so what is sent to it stays in `Bench.replies`."""
+"""The sender of requests. It is no machine, so what is sent to it stays in `MachineHarness.replies`."""
 
-PATIENCE = 60_000_000
-"""How long `Bench.run_until` waits (us)."""
+RUN_TIMEOUT = 60_000_000
+"""How long `MachineHarness.run_until` waits (us)."""
 
 
 class Packet(NamedTuple):
@@ -68,7 +68,7 @@ def among(nodes: Collection[str]) -> Filter:
     return lambda packet: packet.source in nodes and packet.target in nodes
 
 
-class Bench(Generic[M]):
+class MachineHarness(Generic[M]):
     """The machines are started at once, with empty disks."""
 
     def __init__(self, machines: Mapping[str, M], draws: Draws) -> None:
@@ -144,7 +144,7 @@ class Bench(Generic[M]):
 
     def run_until(self, is_done: Callable[[], object], may_arrive: Filter = every) -> None:
         """Let time pass, with every timer in its turn. Packets that may arrive take no time."""
-        deadline = self.now + PATIENCE
+        deadline = self.now + RUN_TIMEOUT
         self.exchange(may_arrive)
         while not is_done():
             node, timer = min(self._timers, key=self._timers.__getitem__)

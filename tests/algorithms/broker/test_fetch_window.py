@@ -6,7 +6,7 @@ from helpers.few_examples import few_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
-from algorithms.broker.fetch_window import FIRST, STEP, FetchWindow, patience
+from algorithms.broker.fetch_window import FIRST, STEP, FetchWindow, next_fetch_timeout
 
 MOST = 1 << 20
 TIMEOUT = 1_000_000
@@ -57,10 +57,10 @@ def test_the_window_converges_to_responses_within_the_timeout_and_a_busy_link(ba
 
 
 def test_the_timeout_grows_with_the_response_time_and_shrinks_by_half() -> None:
-    slow = patience(TIMEOUT, TIMEOUT, 3 * TIMEOUT)
+    slow = next_fetch_timeout(TIMEOUT, TIMEOUT, 3 * TIMEOUT)
     assert slow == 6 * TIMEOUT
-    assert patience(TIMEOUT, slow, 1) == 3 * TIMEOUT
-    assert patience(TIMEOUT, 3 * TIMEOUT // 2, 1) == TIMEOUT
+    assert next_fetch_timeout(TIMEOUT, slow, 1) == 3 * TIMEOUT
+    assert next_fetch_timeout(TIMEOUT, 3 * TIMEOUT // 2, 1) == TIMEOUT
 
 
 def test_a_response_that_half_fills_the_window_in_half_the_timeout_still_widens_it() -> None:

@@ -24,7 +24,7 @@ from algorithms.paxos.log import Configurations
 from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import AcceptorState, Configuration, Prepare, Promise, Proposal
 from algorithms.paxos.proposer import assign
-from algorithms.paxos.state import Leading, Preparation, State
+from algorithms.paxos.state import LeaderState, Preparation, State
 from algorithms.replicated import requests
 
 PLAIN: dict[str, Any] = {"pre_prepare": False, "leader_stickiness": False, "check_quorum": False, "alpha": 6}
@@ -128,7 +128,7 @@ def test_adopting_what_is_heard_last_is_caught(monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_a_hole_that_is_closed_by_moving_up_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
-    def close_ranks(state: State, leading: Leading, preparation: Preparation) -> None:
+    def close_ranks(state: State, leading: LeaderState, preparation: Preparation) -> None:
         for slot in sorted(preparation.adopted):
             if slot > state.commit_index:
                 leading.settled = assign(leading, preparation.adopted[slot].value)
@@ -242,7 +242,7 @@ def test_reading_without_asking_is_caught(monkeypatch: pytest.MonkeyPatch) -> No
 def test_reading_before_all_is_chosen_that_was_found_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     finish = leader.finish_predecessors
 
-    def hasty(state: State, leading: Leading, preparation: Preparation) -> None:
+    def hasty(state: State, leading: LeaderState, preparation: Preparation) -> None:
         finish(state, leading, preparation)
         leading.settled = 0
 

@@ -26,7 +26,7 @@ from algorithms.machine import CancelTimer, Effect, SetTimer
 from algorithms.raft import rules
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, Configuration, Entry, RequestVoteResponse
-from algorithms.replicated.changes import CLIENT_PATIENCE
+from algorithms.replicated.changes import CLIENT_TIMEOUT
 from algorithms.replicated.messages import ChangeConfiguration, ClientResponse, TransferLeadership
 
 OLD, NEW = ("n1", "n2", "n3"), ("n1", "n4", "n5")
@@ -460,10 +460,10 @@ def test_a_client_is_asked_to_wait_on_just_before_it_would_give_up_on_a_silent_l
     machine = settled_leader()
     ask(machine, "n1", "n2", "n4")
     answer_round(machine, "n4")  # That round began before the change.
-    last_but_one = CLIENT_PATIENCE - machine.state.settings.heartbeat_interval
+    last_but_one = CLIENT_TIMEOUT - machine.state.settings.heartbeat_interval
     assert sends(fire(machine, "heartbeat", last_but_one), ClientResponse) == []
     assert told(fire(machine, "heartbeat", last_but_one + 1), "c1").status == "in_progress"
-    assert sends(fire(machine, "heartbeat", CLIENT_PATIENCE), ClientResponse) == []
+    assert sends(fire(machine, "heartbeat", CLIENT_TIMEOUT), ClientResponse) == []
 
 
 def test_a_client_is_not_asked_to_wait_on_for_a_learner_that_answers() -> None:
@@ -471,7 +471,7 @@ def test_a_client_is_not_asked_to_wait_on_for_a_learner_that_answers() -> None:
     ask(machine, "n1", "n2", "n4")
     fire(machine, "heartbeat")
     answer_round(machine, "n4")
-    assert sends(fire(machine, "heartbeat", CLIENT_PATIENCE), ClientResponse) == []
+    assert sends(fire(machine, "heartbeat", CLIENT_TIMEOUT), ClientResponse) == []
 
 
 def test_a_learner_that_finishes_a_round_quickly_has_caught_up_though_the_log_has_grown() -> None:

@@ -27,7 +27,7 @@ from algorithms.machine import Cell, Erase, Save, Saved, Started
 from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
-from algorithms.ring.epochs import PATIENCE
+from algorithms.ring.epochs import CHANGE_TIMEOUT
 from algorithms.ring.hints import Hint
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Accepted, Prepare, RangesHeld, RingIs, RingResponse
@@ -148,11 +148,11 @@ def test_each_change_is_given_up_when_its_own_time_is_over():
     machine = server(STEADY)
     asked(machine, AddNode("n6"), 1)
     asked(machine, AddNode("n7"), 2, now=1)
-    effects = fired(machine, "proposal", PATIENCE)
+    effects = fired(machine, "proposal", CHANGE_TIMEOUT)
     assert statuses(effects) == {1: "uncertain"}
     assert proposed(machine, effects).coming == (*FIVE, Member("n7"))
-    assert statuses(fired(machine, "proposal", PATIENCE + 1)) == {2: "uncertain"}
-    assert sent(asked(machine, AddNode("n8"), 3, PATIENCE + 1), Prepare)
+    assert statuses(fired(machine, "proposal", CHANGE_TIMEOUT + 1)) == {2: "uncertain"}
+    assert sent(asked(machine, AddNode("n8"), 3, CHANGE_TIMEOUT + 1), Prepare)
 
 
 # ---------------------------------------------------------------- a new epoch

@@ -25,8 +25,8 @@ from playground.figures.measure.diagnosis import Diagnoses
 from playground.figures.measure.latencies import percentile
 from playground.figures.measure.outages import Outages
 from playground.figures.measure.requests import End, OpenRequest
-from playground.figures.measure.witness import Witness
-from playground.status.patience import PATIENCE, VERY_LONG
+from playground.figures.measure.service_context import ServiceContext
+from playground.status.slow_threshold import SLOW_THRESHOLD, VERY_LONG
 
 Figures = dict[str, float | bool | list[str] | None]
 """None stands for something that did not happen in the run."""
@@ -103,7 +103,7 @@ def during(timeline: Timeline, requests: Iterable[Request]) -> list[Request]:
 def of_report(requests: list[Request], timeline: Timeline) -> Figures:
     """The figures that a report has for every service, from the requests `during` a script."""
     times = [(min(one.ended, timeline.ended) - one.began, one.outcome) for one in requests]
-    latencies = sorted(took for took, outcome in times if outcome == OK or took >= PATIENCE / SECOND)
+    latencies = sorted(took for took, outcome in times if outcome == OK or took >= SLOW_THRESHOLD / SECOND)
     outages = _outages_of(requests)
     return {
         "outage": _longest_of(outages, timeline),
@@ -116,7 +116,7 @@ def of_report(requests: list[Request], timeline: Timeline) -> Figures:
 def _outages_of(requests: list[Request]) -> Outages:
     """The report's own code finds the outages. It cannot see the servers' state here, so requests must confirm them."""
     is_sharded = requests[0].shard != UNSHARDED
-    outages = Outages(Witness(PATIENCE, is_sharded, Diagnoses()))
+    outages = Outages(ServiceContext(SLOW_THRESHOLD, is_sharded, Diagnoses()))
     events: list[tuple[int, OpenRequest, End | None]] = []
     for number, one in enumerate(requests):
         shards = (one.shard,) if is_sharded else ()
@@ -137,7 +137,7 @@ def _longest_of(outages: Outages, timeline: Timeline) -> float:
     lengths = [
         outage.length
         for outage in outages.all(round(timeline.ended * SECOND))
-        if outage.length >= VERY_LONG * PATIENCE or not _follows_loss(outage.since / SECOND, timeline)
+        if outage.length >= VERY_LONG * SLOW_THRESHOLD or not _follows_loss(outage.since / SECOND, timeline)
     ]
     return max(lengths, default=0) / SECOND
 

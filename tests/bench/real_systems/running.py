@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from nodes import faults
-from playground.runs.commands.standing_faults import Standing, StandingFaults
+from playground.runs.commands.standing_faults import StandingFault, StandingFaults
 from playground.session.language import Command, Step, faults_of, parse_condition, write, write_step, write_who
 from playground.session.language.requests import whole_shutdown
 from playground.session.language.steps import At, Let, Now, RollingRestart, StepAction, Wait, WaitUntil
@@ -73,7 +73,7 @@ class Player:
         self._names: dict[str, str] = {}
         self._faults: list[Fault] = []
         self._standing = StandingFaults()
-        self._ends: dict[Standing, float] = {}
+        self._ends: dict[StandingFault, float] = {}
         """The faults with a duration, and when it is over."""
         self._cuts: set[network.Link] = set()
         self._losses: dict[network.Link, float] = {}

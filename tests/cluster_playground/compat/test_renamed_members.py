@@ -4,23 +4,30 @@ import dis
 import inspect
 import pickle
 from importlib import import_module
+from operator import attrgetter
 
 import msgspec
 import pytest
 from msgspec.structs import replace
 
 from algorithms.kv import Get
-from cluster_playground.compat.renamed_members import MEMBERS, actions_method, new_names
+from cluster_playground.compat.renamed_keywords import KEYWORDS
+from cluster_playground.compat.renamed_members import MEMBERS, OVERRIDABLE, actions_method, new_names
+from playground.figures.measure.full_outages import FullOutages
+from playground.figures.measure.service_context import ServiceContext
 from playground.session.language.steps import At, StepAction
 from playground.session.language.values import Ask, Calm
 from playground.session.planted_bugs.mutation import Collection
+from playground.status.state import ServiceState
 from playground.systems.replicated.faults import LogFaults
 
 
 def attributes_assigned_by(kind):
     assigned = set()
     for _, method in inspect.getmembers(kind, inspect.isfunction):
-        assigned |= {step.argval for step in dis.get_instructions(method) if step.opname == "STORE_ATTR"}
+        assigned |= {
+            step.argval for step in dis.get_instructions(inspect.unwrap(method)) if step.opname == "STORE_ATTR"
+        }
     return assigned
 
 
@@ -31,7 +38,10 @@ def test_each_old_name_reads_a_member_that_the_class_has(place):
     assigned = attributes_assigned_by(kind)
     for old, new in new_names(MEMBERS[place]).items():
         assert hasattr(kind, new) or new in assigned
-        assert getattr(kind, old).fget(type("Stub", (), {new: 7})()) == 7
+        if f"{name}.{new}" in OVERRIDABLE:
+            assert getattr(kind, old) is getattr(kind, new)
+        else:
+            assert getattr(kind, old).fget(type("Stub", (), {new: 7})()) == 7
 
 
 def test_a_request_is_built_read_and_replaced_by_its_old_name():
@@ -67,3 +77,52 @@ def test_faults_that_define_or_override_the_old_method_are_asked_through_it(monk
 
     assert actions_method(Own())("calm", 1, None) == calm
     assert actions_method(Twice())("calm", 1, None) == calm * 2
+
+
+@pytest.mark.parametrize("place", KEYWORDS)
+def test_each_old_keyword_is_passed_to_a_parameter_that_the_function_has(place):
+    module, _, path = place.partition(":")
+    function = attrgetter(path)(import_module(module))
+    names = new_names(KEYWORDS[place])
+    assert function.new_keywords == names
+    assert set(names.values()) <= set(inspect.signature(function).parameters)
+
+
+def test_a_constructor_and_a_named_tuple_accept_their_old_keywords():
+    assert FullOutages(patience=7).slow_threshold == 7
+    context = ServiceContext(patience=7, is_sharded=False, diagnoses=None)
+    assert context._replace(patience=8).patience == 8
+
+
+@pytest.mark.parametrize("is_mixin", [False, True])
+def test_a_plug_in_may_override_a_method_by_its_old_name_and_call_the_inherited_one(is_mixin):
+    class Base(ServiceState):
+        def __init__(self):
+            pass
+
+        def unavailabilities(self):
+            return ("inherited",)
+
+    class Override(*(() if is_mixin else (Base,))):
+        def stoppages(self):
+            return (*super().stoppages(), "own")
+
+    class State(Override, Base):
+        pass
+
+    assert State().unavailabilities() == State().stoppages() == ("inherited", "own")
+
+
+@pytest.mark.parametrize(
+    ("module", "old"),
+    [
+        ("playground.status.stoppage", "Stoppage"),
+        ("playground.status.holdings", "Shortage"),
+        ("playground.runs.commands.shortfalls", "Shortfall"),
+        ("playground.checks.witness", "Witness"),
+    ],
+)
+def test_a_renamed_record_keeps_its_json_type(module, old):
+    kind = getattr(import_module(module), old)
+    assert kind.__name__ != old
+    assert kind.__struct_config__.tag == old

@@ -10,7 +10,7 @@ import pytest
 from algorithms.keeper.zab import broadcast, discovery, election, machine, synchronisation
 from algorithms.keeper.zab.history import deliver_up_to
 from algorithms.keeper.zab.messages import Ack, AckEpoch, AckNewLeader, Durable, NewLeader, Vote
-from algorithms.keeper.zab.state import Following, Leading, Learner, State
+from algorithms.keeper.zab.state import Following, LeaderState, Learner, State
 from algorithms.keeper.zxid import Zxid
 from algorithms.machine import Record
 
@@ -39,7 +39,7 @@ def new_leader_is_acknowledged_before_the_log_is_on_disk(patch: pytest.MonkeyPat
 def the_epoch_is_saved_before_the_log(patch: pytest.MonkeyPatch) -> None:
     """ZOOKEEPER-4643: NEWLEADER comes before the history, so a server may claim an epoch whose history it lacks."""
 
-    def synchronise(state: State, leading: Leading, name: str, learner: Learner) -> None:
+    def synchronise(state: State, leading: LeaderState, name: str, learner: Learner) -> None:
         if learner.epoch is not None and learner.sent is None:
             learner.sent = state.last_logged
             way = synchronisation._plan(state, name, learner.epoch, learner.sent)
@@ -83,7 +83,7 @@ def commits_come_out_of_order(patch: pytest.MonkeyPatch) -> None:
 
 
 def a_minority_commits(patch: pytest.MonkeyPatch) -> None:
-    def commit(state: State, leading: Leading) -> None:
+    def commit(state: State, leading: LeaderState) -> None:
         if state.phase == "broadcast":
             reached = max(leading.voters_acked(state.name, state.voters).values())
             for transaction in state.log.between(state.last_committed, reached):
@@ -121,7 +121,7 @@ def the_shortest_history_wins(patch: pytest.MonkeyPatch) -> None:
     def is_better(vote: Vote, than: Vote, voters: tuple[str, ...]) -> bool:
         return election._rank(vote, voters) < election._rank(than, voters)
 
-    def ack_epoch(state: State, leading: Leading, name: str, learner: Learner, message: AckEpoch) -> None:
+    def ack_epoch(state: State, leading: LeaderState, name: str, learner: Learner, message: AckEpoch) -> None:
         learner.epoch = message
         if state.phase != "discovery":
             synchronisation.synchronise(state, leading, name, learner)

@@ -22,7 +22,7 @@ from playground.session.default_cluster import showcase
 from playground.session.spec import Spec
 from playground.teaching.lessons import names as lesson_names
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.dialogs.waiting import Waiting
@@ -72,7 +72,7 @@ def screen(seed: int) -> MainScreen:
             scenario = load_scenario(rng.choice(built_in()))
             return MainScreen(staged(scenario, seed, pace, config.paused), config, scenario.title)
         case 2:
-            return lesson_screen(Sitting(Course(), rng.choice(lesson_names())), config)
+            return lesson_screen(LessonSession(Course(), rng.choice(lesson_names())), config)
         case _:
             return MainScreen(fresh(Spec(), seed, pace, config.paused), config)
 

@@ -10,7 +10,7 @@ from textual.pilot import Pilot
 
 from helpers.lesson_texts import source
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.screens.lesson import LessonScreen
@@ -64,13 +64,13 @@ class Reader:
         await self.pilot.pause()
 
 
-def written(body: str, front: str = "", name: str = "mine") -> Sitting:
+def written(body: str, front: str = "", name: str = "mine") -> LessonSession:
     Path(f"{name}.md").write_text(source(body, front), encoding="utf-8")
-    return Sitting(Course("."), name, ProgressStore())
+    return LessonSession(Course("."), name, ProgressStore())
 
 
 @asynccontextmanager
-async def reading(sitting: Sitting, size: tuple[int, int] = (120, 36)) -> AsyncIterator[Reader]:
+async def reading(sitting: LessonSession, size: tuple[int, int] = (120, 36)) -> AsyncIterator[Reader]:
     async with PlaygroundApp(lesson_screen(sitting, Config())).run_test(size=size) as pilot:
         reader = Reader(pilot)
         await reader.settle()

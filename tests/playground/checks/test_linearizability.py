@@ -10,12 +10,12 @@ import msgspec
 import pytest
 from helpers.tiers import cases
 
+from playground.checks.counterexample import refuted
 from playground.checks.histories.history import Operation, Value
 from playground.checks.linearizability import check_linearizable
 from playground.checks.model import DEAD, Needs, State
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem, Step
-from playground.checks.witness import refuted
 
 # ---------------------------------------------------------------- the definition, by brute force
 

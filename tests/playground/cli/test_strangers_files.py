@@ -24,7 +24,7 @@ from playground.search.sweeps.store import open_store, usual_path
 from playground.session.own_code import RUN_PROGRAMS, SECRET, hosting
 from playground.session.session import Session
 from playground.teaching.lessons import consent, library
-from playground.teaching.lessons.progress import Sitting, as_csv
+from playground.teaching.lessons.progress import LessonSession, as_csv
 from playground.teaching.lessons.scene import Scene
 
 CLUSTER = """
@@ -73,7 +73,7 @@ def test_the_text_of_such_a_lesson_can_be_read_and_no_other_way_to_its_cluster_i
     with pytest.raises(BadInput, match="the lesson starts the program"):
         Scene(library.load("l.md").setup_of(0))
     with pytest.raises(BadInput, match="the lesson l starts the program"):
-        Sitting(library.Course(), "l.md")
+        LessonSession(library.Course(), "l.md")
     assert not Path("MARK").exists()
 
 

@@ -182,8 +182,8 @@ def test_words_choose_nodes_kinds_and_keys() -> None:
 
 
 def test_wilson_intervals_are_those_of_the_tables() -> None:
-    assert blame.Odds(0, 0, 81, 263).interval == pytest.approx((0.2553, 0.3662), abs=1e-4)
-    assert blame.Odds(0, 0, 0, 20).interval == pytest.approx((0, 0.1611), abs=1e-4)
+    assert blame.FailureRate(0, 0, 81, 263).interval == pytest.approx((0.2553, 0.3662), abs=1e-4)
+    assert blame.FailureRate(0, 0, 0, 20).interval == pytest.approx((0, 0.1611), abs=1e-4)
 
 
 def test_bisection_finds_a_step_among_many_turns() -> None:

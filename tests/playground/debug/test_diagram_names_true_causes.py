@@ -21,7 +21,7 @@ from playground.debug.sequence.reaction import latest_reaction, reaction_in
 from playground.debug.sequence.reasons import of_answer
 from playground.debug.travel.keyframes import Keyframes
 from playground.runs.scenarios.scenario import load
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.session import Session
 
 NODES = ["n1", "n2", "n3", "n4", "n5"]
@@ -190,7 +190,7 @@ def test_a_partition_moves_because_of_its_own_leaders_silence_and_a_new_controll
     moves = {each.words.values["previous"]: each for each in point.notes if each.rule == ELECT.id}
     assert len(moves) == 2
     for previous, note in moves.items():
-        answer = of_line(graph, Happening(1, point.at, Sort.LEADER, point.node, note.text, service="broker"))
+        answer = of_line(graph, LogLine(1, point.at, Sort.LEADER, point.node, note.text, service="broker"))
         story = " ".join(each.said for each in answer.story)
         assert re.search(rf"becomes the active controller.*fences broker {previous}.*leader from {previous}", story)
         assert {each.source for each in arranged(*of_answer(answer, True)).arrows()} == {previous}
@@ -246,5 +246,5 @@ def test_a_diagram_does_not_deny_the_decisions_that_it_folds(tmp_path):
 
 
 def test_a_heading_names_only_the_node_that_has_acted_at_its_time():
-    line = Happening(1, 1_000, Sort.SUSPICION, "n4 n1", "gives up", service="ring")
+    line = LogLine(1, 1_000, Sort.SUSPICION, "n4 n1", "gives up", service="ring")
     assert "n1" not in latest_change([line], "ring", "n5").words("the ring")

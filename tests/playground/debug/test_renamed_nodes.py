@@ -24,7 +24,7 @@ from playground.debug.sequence.exchanges import around
 from playground.debug.sequence.reaction import _Decisions
 from playground.debug.sequence.rows import Mark, Stretch
 from playground.debug.sequence.wording import action_words
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.plugin.followed import Step
 
@@ -120,7 +120,7 @@ def test_a_line_about_one_of_two_silent_peers_leaves_out_only_the_other():
     graph = graph_after(f"{cluster}; wait 1s; kill is a; wait 1s")
     point = next(each for each in graph.points if len(fencings(each)) == 2)
     for note in fencings(point):
-        line = Happening(0, point.at, Sort.NOTE, point.node, "", service="broker", words=note.words)
+        line = LogLine(0, point.at, Sort.NOTE, point.node, "", service="broker", words=note.words)
         answer = of_line(graph, line)
         silences = [reason.said for reason in answer.story if "receives nothing" in reason.said]
         assert silences == [f"{point.node} receives nothing more from {note.words.values['broker']}, which is down."]
@@ -146,8 +146,8 @@ def test_of_many_notes_those_are_told_whose_values_name_the_peer():
 
 def test_the_latest_change_is_not_about_a_node_that_is_named_like_a_key():
     rule = Rule("", "", "@ moves {key} to {target}.")
-    of_node = Happening(1, 10, Sort.MOVE, "n1", "", service="ring", words=rule.words(key="x", target="a"))
-    of_key = Happening(2, 20, Sort.MOVE, "n1", "", service="ring", words=rule.words(key="a", target="n2"))
+    of_node = LogLine(1, 10, Sort.MOVE, "n1", "", service="ring", words=rule.words(key="x", target="a"))
+    of_key = LogLine(2, 20, Sort.MOVE, "n1", "", service="ring", words=rule.words(key="a", target="n2"))
     assert latest_change([of_node, of_key], "ring", "a").line == of_node
 
 

@@ -19,7 +19,7 @@ from playground.debug.sequence.arranging import arranged, everything
 from playground.debug.sequence.layout import OTHERS, Layout
 from playground.debug.sequence.reaction import latest_reaction
 from playground.debug.sequence.reasons import of_answer
-from playground.debug.sequence.rows import Fate, Fold, Marks, Messages, Order, phrase_of
+from playground.debug.sequence.rows import DeliveryStatus, Fold, Marks, Messages, Order, phrase_of
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.errors import BadInput
 from playground.io.own_files import MERMAID_HEADING, SEQUENCE_HEADING, is_written_by
@@ -73,7 +73,11 @@ def test_each_arrow_and_each_order_is_that_of_the_run(tmp_path, seed):
         arrows = [*diagram.arrows(), *folded]
         told = Counter((it.at, it.source, it.target, repr(it.flight.message)) for it in arrows if it.arrival)
         assert told == Counter((it.at, it.event.source, it.node, repr(it.event.message)) for it in arrivals)
-        assert all((it.at, it.source, it.target, it.flight.message) in losses for it in arrows if it.fate is Fate.LOST)
+        assert all(
+            (it.at, it.source, it.target, it.flight.message) in losses
+            for it in arrows
+            if it.fate is DeliveryStatus.LOST
+        )
         for node in diagram.nodes:
             assert_column_is_in_order(diagram, node, iter(each for each in turns if each.node == node))
     assert not folded
@@ -113,7 +117,7 @@ def test_an_election_shows_the_votes_of_a_majority_before_the_win(tmp_path):
         assert len({*re.findall(r"n\d", " ".join(votes)), winner}) == 3
 
 
-@pytest.mark.parametrize(("fault", "fate"), [("kill n3", Fate.LOST), ("pause n3", Fate.UNDER_WAY)])
+@pytest.mark.parametrize(("fault", "fate"), [("kill n3", DeliveryStatus.LOST), ("pause n3", DeliveryStatus.UNDER_WAY)])
 def test_the_rings_silence_is_drawn_as_the_probe_that_got_no_answer(tmp_path, fault, fate):
     diagram = arranged(*reaction(tmp_path, "ring", fault, lasts=900_000))
     assert ("Ping", "n3", fate) in {(each.flight.kind, each.target, each.fate) for each in diagram.arrows()}

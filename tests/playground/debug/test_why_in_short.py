@@ -17,8 +17,8 @@ from playground.debug.travel.keyframes import Keyframe
 from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import load, read_scenario
 from playground.session.default_cluster import showcase
-from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import EventLog, merged
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -145,7 +145,7 @@ def struck(fault):
 @pytest.mark.slow
 def test_a_line_about_a_cut_is_explained_by_the_cut_and_not_by_an_earlier_turn():
     run, leader, _ = struck("isolate")
-    line = Happening(0, 1_000_000, Sort.NOTE, leader, "The leader is cut off.", service="raft")
+    line = LogLine(0, 1_000_000, Sort.NOTE, leader, "The leader is cut off.", service="raft")
     assert [each.said[:6] for each in of_line(Graph.of(run), line).story] == [f"Cut {leader}"]
     assert "from follower to pre-candidate" in why(run, f"role({leader}, raft)").heading
 
@@ -215,7 +215,7 @@ def test_a_question_that_the_system_cannot_answer_is_refused(subject):
 
 def test_shared_lines_keep_the_order_of_each_node():
     votes = [("n3", "votes for n4"), ("n1", "votes for n3"), ("n1", "votes for n4")]
-    lines = [Happening(at, at, Sort.NOTE, *each, service="keeper") for at, each in enumerate(votes)]
+    lines = [LogLine(at, at, Sort.NOTE, *each, service="keeper") for at, each in enumerate(votes)]
     assert merged(lines) == lines
 
 

@@ -9,7 +9,7 @@ from helpers.tiers import cases
 
 from playground.figures.words.sentences import sentences_of
 from playground.runs.steps.length import length_of
-from playground.status.stoppage import Lack, Work
+from playground.status.unavailability import MissingResource, Work
 
 SMALL = ("nodes=3", "workload.rate=5")
 BROKER = ('services=["broker"]', *SMALL)
@@ -71,7 +71,7 @@ def test_a_script_can_forbid_that_something_stays_down():
 @pytest.mark.parametrize(("quorum", "work"), [("ring.r=3", Work.READS), ("ring.w=3", Work.WRITES)])
 def test_a_quorum_of_all_replicas_stops_with_one_of_them(quorum, work):
     (stoppage,) = figures_of("kill n1\nwait 1s", *RING, "ring.sloppy_quorum=false", quorum).stayed_down
-    assert (stoppage.work, stoppage.lack, stoppage.length) == (work, Lack.REPLICAS, SECOND)
+    assert (stoppage.work, stoppage.lack, stoppage.length) == (work, MissingResource.REPLICAS, SECOND)
 
 
 def test_a_topic_that_nobody_uses_is_down_for_as_long_as_its_only_replica():

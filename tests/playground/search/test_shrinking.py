@@ -22,7 +22,7 @@ from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import Expectations, Scenario, load, read_scenario
 from playground.search.shrinking import edits
 from playground.search.shrinking.attempt import play
-from playground.search.shrinking.best import Best
+from playground.search.shrinking.best import SmallestFailure
 from playground.search.shrinking.shrinker import Shrinker
 from playground.session import recording
 from playground.session.language.draws import read_draw, write_draw
@@ -210,7 +210,7 @@ def test_a_run_that_also_fails_without_the_bug_is_given_up():
         is_broken = trial.bug or len(trial.run.interventions) == len(lost)
         return play(trial._replace(bug=None, run=trial.run if is_broken else run()))
 
-    best = Best(run(*lost, "skew n2 +1s", "skew n3 +1s"), Expectations(), "linearizable", "a-bug", pretend)
+    best = SmallestFailure(run(*lost, "skew n2 +1s", "skew n3 +1s"), Expectations(), "linearizable", "a-bug", pretend)
     assert best.offer(run(*lost, "skew n2 +1s"))
     assert best.offer(run(*lost))
     assert seen.count(None) == 1

@@ -4,7 +4,7 @@ import pytest
 
 from playground.status.cause_words import in_words
 from playground.status.causes import Cause, Missing, Reason
-from playground.status.servers import Absence
+from playground.status.servers import UnavailableNodes
 from playground.systems.broker.narration.lag import lag_in_words
 from playground.systems.broker.state.lag_causes import LagCause, LagReason
 
@@ -20,6 +20,6 @@ from playground.systems.broker.state.lag_causes import LagCause, LagReason
 )
 def test_outages_and_consumer_lag_describe_a_node_in_the_same_terms(state, peers, clause):
     outage = Cause(Reason.NO_COORDINATOR, (Missing("n1", state, peers),))
-    lag = LagCause(LagReason.NO_COORDINATOR, (Absence(state, ("n1",), peers),))
+    lag = LagCause(LagReason.NO_COORDINATOR, (UnavailableNodes(state, ("n1",), peers),))
     assert in_words(outage).startswith(f"{clause}, so ")
     assert lag_in_words(lag).startswith(f"{clause}, so ")

@@ -18,7 +18,7 @@ from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.parser import read_lesson
 from playground.teaching.lessons.plain import converse
 from playground.teaching.lessons.player import LessonPlayer
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 from playground.teaching.lessons.scene import scene_at
 from playground.teaching.lessons.web import web_page
 
@@ -149,7 +149,7 @@ def test_the_tokens_in_the_captions_are_those_on_the_arrows():
 def test_plain_mode_tells_each_row_once(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
     printed = []
-    converse(Sitting(Course(str(FILE.parent)), FILE.stem, ProgressStore()), ["", "", ""], printed.append)
+    converse(LessonSession(Course(str(FILE.parent)), FILE.stem, ProgressStore()), ["", "", ""], printed.append)
     said = "\n".join(printed)
     expected = rows_on(2)
     assert [each for each in said.splitlines() if each in expected] == expected

@@ -12,7 +12,7 @@ from playground.teaching.first_steps import MERGED, UNLISTED
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.onward import offers_after
 from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 from playground.teaching.lessons.text import list_text
 
 COURSE = Course()
@@ -39,8 +39,8 @@ def test_nothing_leads_to_a_merged_lesson():
 @pytest.mark.slow
 def test_a_merged_lesson_keeps_its_progress_and_counts_once_it_is_begun(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
-    converse(Sitting(COURSE, "3", ProgressStore()), ["", ""], lambda _: None)
-    assert Sitting(COURSE, "silence", ProgressStore()).attempt.page > 0
+    converse(LessonSession(COURSE, "3", ProgressStore()), ["", ""], lambda _: None)
+    assert LessonSession(COURSE, "silence", ProgressStore()).attempt.page > 0
     table = run_python("-m", "playground", "learn", "--progress").stdout
     assert "silence" in table
     assert f"0 of {len(COURSE.listed) + 1} lessons finished" in table

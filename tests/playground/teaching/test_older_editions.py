@@ -15,7 +15,7 @@ from playground.teaching.lessons.attempt import Attempt, read_attempt
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.plain import converse
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
 RELEASED = Path(__file__).parents[2] / "released"
 NAME = "first-look"
@@ -38,7 +38,7 @@ def finished(release: str, name: str = NAME) -> Attempt:
 
 def dialogue(progress: ProgressStore, *lines: str, restart: bool = False) -> str:
     said: list[str] = []
-    converse(Sitting(Course(), NAME, progress, restart), lines, said.append)
+    converse(LessonSession(Course(), NAME, progress, restart), lines, said.append)
     return "\n".join(said)
 
 

@@ -20,7 +20,7 @@ from playground.runs.checking.checked_session import CheckedSession
 from playground.runs.commands.standing_faults import StandingFaults
 from playground.runs.reports import cost_cells
 from playground.session.default_cluster import showcase
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from tui.dashboard.cost_rows import MOST_ROWS
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import fresh
@@ -110,7 +110,7 @@ class Audit:
             return operation.invoked_at, end, operation.outcome
         end = min(stops, default=end)
         outcome = "given up" if stops else "open"
-        return operation.invoked_at, end, outcome if end - operation.invoked_at >= PATIENCE else "young"
+        return operation.invoked_at, end, outcome if end - operation.invoked_at >= SLOW_THRESHOLD else "young"
 
     def _check_down(self, service, cells, requests):
         """A history does not name the shards of failed requests, so it only bounds the time."""

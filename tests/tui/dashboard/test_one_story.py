@@ -20,7 +20,7 @@ from playground.runs.reports.strips import Strips
 from playground.runs.reports.timeline import timeline_of
 from playground.session.recording import read, save
 from tui.filming.replay import Replay
-from tui.live.effects import Aftermath
+from tui.live.effects import PostFaultRun
 from tui.live.pace import UNLIMITED, Pace
 from tui.live.runs import fresh, go_to_result, presented
 from tui.screens.comparison import Side
@@ -64,7 +64,7 @@ def assert_same_on_tiles(run, overview):
 
 def assert_same_in_what_if(run, overview):
     since = run.session.interventions[0].at
-    again = Aftermath.of_branch(run.branches.current, run.session.seed, since, list(overview.figures))
+    again = PostFaultRun.of_branch(run.branches.current, run.session.seed, since, list(overview.figures))
     again.pass_fault(since)
     for name, effect in again.after(run.now - since).items():
         experience = overview.experiences[name]

@@ -32,7 +32,7 @@ from tui.live.last_fault import last_fault
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import staged
 from tui.live.what_if import WhatIf, concerned, suggestions
-from tui.systems.questions import FaultKind, Question
+from tui.systems.what_if import FaultKind, Question
 
 TILES = ("ring", "raft", "broker")
 

@@ -18,7 +18,7 @@ from tui.screens.restarting import Replaced
 from tui.screens.tools import Loaded
 
 if TYPE_CHECKING:
-    from playground.teaching.lessons.progress import Sitting
+    from playground.teaching.lessons.progress import LessonSession
 
 LOOK = 0.25
 """Real seconds between two checks whether another lesson is open."""
@@ -38,7 +38,7 @@ class PageApp(PlaygroundApp):
         return cast(PageDriver | None, self._driver)
 
     @property
-    def sitting(self) -> Sitting | None:
+    def sitting(self) -> LessonSession | None:
         """The lesson that is open."""
         control = getattr(self.main, "lesson", None)
         return control.sitting if control else None

@@ -58,11 +58,11 @@ async def _show_scenario(scenario: Scenario, seed: int | None, make_app: MakeApp
 async def _show_lesson(address: Address, make_app: MakeApp) -> None:
     from playground.teaching.lessons.catalogue import HOME
     from playground.teaching.lessons.library import Course
-    from playground.teaching.lessons.progress import ProgressStore, Sitting
+    from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
     own = _own_file(address.lesson, ".md", [path.stem for path in HOME.glob("*.md")], "lesson")
     course = Course(str(own.parent) if own else None, address.lang)
-    sitting = Sitting(course, address.lesson, ProgressStore(), address.restart)
+    sitting = LessonSession(course, address.lesson, ProgressStore(), address.restart)
     with prepared(lesson=sitting, make_app=make_app) as screen:
         await screen
 

@@ -6,8 +6,8 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.view import BrokerView
 from algorithms.machine import Ok, Record
 from playground.systems.broker.state.service import BrokerState
-from tui.systems.broker.questions import questions
 from tui.systems.broker.tile import draw_tile
+from tui.systems.broker.what_if import questions
 from tui.systems.broker.words import MESSAGES, outcome_words, place
 from tui.systems.display import NOTHING, Display, Inspection
 

@@ -13,7 +13,7 @@ from playground.extras.hosts.maelstrom.specs import hosted, settings_of
 from playground.extras.hosts.maelstrom.state import title_of
 from playground.io.escaping import visible
 from playground.runs.commands.topology import arrange
-from playground.search.told import Attributes, Timers, Told, ToldStep
+from playground.search.failure_description import Attributes, FailureDescription, Timers, ToldStep
 from playground.session.recording import Recording
 from playground.session.session import Session
 from tui.drawing.canvas import Canvas, Machine
@@ -50,7 +50,7 @@ class ShownMessage(NamedTuple):
 class Stage:
     """The pictures of one story. Picture 0 is the start, and picture N follows the Nth step."""
 
-    def __init__(self, told: Told, recording: Recording) -> None:
+    def __init__(self, told: FailureDescription, recording: Recording) -> None:
         spec = recording.spec
         self._told = told
         self._service = hosted(spec)

@@ -8,8 +8,8 @@ from algorithms.raft.messages import AppendEntries
 from nodes.world import World
 from tui.systems.display import Display
 from tui.systems.raft.messages import MESSAGES
-from tui.systems.raft.questions import questions
 from tui.systems.raft.tile import draw_tile
+from tui.systems.raft.what_if import questions
 from tui.systems.replicated import change_voters, heir
 
 

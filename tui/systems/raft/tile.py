@@ -99,12 +99,12 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
         def entry(index: int) -> Entry | None:
             if (found := own.at(index)) is None:
                 return None
-            witness = surest if surest and index <= states[surest].commit_index else newest
-            agrees = (stored[witness].at(index) or found).term == found.term
+            reference = surest if surest and index <= states[surest].commit_index else newest
+            agrees = (stored[reference].at(index) or found).term == found.term
             is_final: bool | None = index <= certain or (index <= committed and agrees)
-            if certain < index <= stored[witness].base:
+            if certain < index <= stored[reference].base:
                 # The leader that wrote the snapshot's last entry had all earlier entries of its term.
-                is_in_snapshot = found.term == stored[witness].base_term
+                is_in_snapshot = found.term == stored[reference].base_term
                 is_final = True if is_in_snapshot and not scene.shows("table") else None
             return Entry(found.term, is_final, found.payload)
 

@@ -8,5 +8,5 @@
 | write inside it | `middle`, `stale_read` |
 | draw beside it | `bars`, `key_panel`, `move_steps`, `file_strip`, `lesson_boxes` |
 | replace it for hash mod n | `buckets` |
-| put things into words | `messages`, `words`, `questions` |
+| put things into words | `messages`, `words`, `what_if` |
 """

@@ -11,8 +11,8 @@ from playground.systems.ring.lookup import table
 from tui.input.key_commands import CannotNow
 from tui.systems.display import NOTHING, Display, Inspection
 from tui.systems.ring.messages import MESSAGES
-from tui.systems.ring.questions import questions
 from tui.systems.ring.tile import draw_tile
+from tui.systems.ring.what_if import questions
 from tui.systems.ring.words import result_words
 
 

@@ -10,7 +10,7 @@ from rich.cells import cell_len
 
 from algorithms.machine import counted
 from playground.systems.ring.movement import copies_of
-from playground.systems.ring.narration.member_change import Beats
+from playground.systems.ring.narration.member_change import MembershipChange
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.frame.scene import Scene
@@ -83,7 +83,7 @@ def _progress(spread: Spread, move: Move) -> Wordings:
     return (what, count, "copies moved"), (what, count, "moved"), (count, "moved"), (what,)
 
 
-def _result(beats: Beats, has_rival: bool) -> Wordings:
+def _result(beats: MembershipChange, has_rival: bool) -> Wordings:
     """The share of the copies that a rebalance has moved, and the share that hash mod n would have moved."""
     node, verb = beats.subject
     what = {"joins": f"{node} joined", "leaves": f"{node} left"}.get(verb, "rebalanced")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from playground.systems.ring.narration.member_change import Beats
+from playground.systems.ring.narration.member_change import MembershipChange
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.wrapping import first_fit, wrap
@@ -45,7 +45,9 @@ def _rows_of(lines: Sequence[_Line], width: int) -> int:
     return sum(len(wrap(line.text, width - 2 * len(line.sign))) for line in lines)
 
 
-def _versions(canvas: Canvas, spread: Spread, beats: Beats, move: Move, with_headline: bool) -> Iterator[list[_Line]]:
+def _versions(
+    canvas: Canvas, spread: Spread, beats: MembershipChange, move: Move, with_headline: bool
+) -> Iterator[list[_Line]]:
     """The longest first."""
     colors = canvas.colors
     is_done = move.beat == DONE

@@ -19,7 +19,7 @@ from playground.session.spec import ServiceSpec
 from playground.status.timeline import Timeline
 from playground.systems.ring.lookup import deleted_keys, store_of
 from playground.systems.ring.movement import Change
-from playground.systems.ring.narration.member_change import NAMED, Beats
+from playground.systems.ring.narration.member_change import NAMED, MembershipChange
 from tui.frame.moment import Moment
 from tui.systems.ring.key_on_disks import HINT_CELL, Cells
 from tui.systems.ring.values import Circle
@@ -41,7 +41,7 @@ class Spread(Struct, frozen=True, eq=False):
     keys: Mapping[str, float]
     """The place of each key that is not deleted, as a fraction of a turn."""
     is_sample: bool
-    beats: Beats | None
+    beats: MembershipChange | None
     """The latest change, as the story tells it."""
     moves: Mapping[str, list[str]]
     """The keys that it moves, each with the nodes that receive it."""
@@ -123,7 +123,7 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
     new = placement(ring.goal, settings)
     if isinstance(change, Change) and change.after == ring.goal:
         old = placement(change.before, settings)
-        beats = Beats(old, new, settings, change.movement)
+        beats = MembershipChange(old, new, settings, change.movement)
         for key, node in change.movement.moves:
             moves.setdefault(key, []).append(node)
     has_modulo = any(getattr(service.settings, "placement", "") == "modulo" for service in moment.aim.services)

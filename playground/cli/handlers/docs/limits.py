@@ -42,7 +42,7 @@ def _of_files() -> Iterator[Limit]:
     yield Limit("the solution or record of a lesson", size(grading.LARGEST))
     yield Limit("virtual time that such a solution lets pass", f"{grading.LONGEST // 1_000_000} s")
     yield Limit("options of a question in a lesson", f"{tasks.MOST_OPTIONS}")
-    yield Limit("waiting for the writer of a named pipe", f"{input_file.PATIENCE:g} s")
+    yield Limit("waiting for the writer of a named pipe", f"{input_file.PIPE_TIMEOUT:g} s")
 
 
 def _of_clusters() -> Iterator[Limit]:
@@ -81,7 +81,7 @@ def _of_real_clients(served: Limits) -> Iterator[Limit]:
         "clients that a report names, for each service", f"{experience.MOST_CLIENTS}", "The others share a line."
     )
     sizes = f"{size(http_server.LARGEST_HEAD)} of headers, {size(http_server.LARGEST_BODY)} of body"
-    yield Limit("a request to the control API", f"{sizes}, sent within {http_server.PATIENCE:g} s each")
+    yield Limit("a request to the control API", f"{sizes}, sent within {http_server.REQUEST_TIMEOUT:g} s each")
     yield Limit(
         "requests that the control API has under way", f"{http_server.MOST_KNOWN}", "A new one gets status 503."
     )

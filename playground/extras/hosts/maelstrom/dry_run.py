@@ -35,7 +35,7 @@ SHORTEST = SECOND
 """By then reads have followed writes, so a reply of the wrong form has shown."""
 TRIAL = 3 * SECOND
 """The most virtual time for one of several workloads, at first."""
-PATIENT_TRIAL = 15 * SECOND
+LONG_TRIAL = 15 * SECOND
 """The same if none has worked, to allow for a slow election."""
 MOST_MESSAGES = 5_000
 """To servers and services. Messages that multiply would otherwise let a dry run take all the time."""
@@ -73,7 +73,7 @@ def _by_trying(hinted: Sequence[str], main: str, cluster: Callable[[str], Spec])
             refused.add(name)
     # None works yet. A Raft that has a function `broadcast` must not be taken for that exercise.
     likely = [name for name in meant if name not in refused] or meant
-    late = (name for name in likely if len(likely) > 1 and _tried(cluster(name), PATIENT_TRIAL).serves_some())
+    late = (name for name in likely if len(likely) > 1 and _tried(cluster(name), LONG_TRIAL).serves_some())
     by_fit = sorted(likely, key=lambda name: -sum(f"{request}_ok" in main for request in WORKLOADS[name]))
     return next(chain(late, by_fit, hinted), "")
 

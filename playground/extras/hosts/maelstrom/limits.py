@@ -30,6 +30,6 @@ LIMITS = (
     Limit("processor time of a node in the sandbox", f"{confinement.SECONDS} s", ENDS),
     Limit("processor time of one turn in the sandbox", f"{supervision.TURN:g} s", ENDS),
     Limit("memory of a node in the sandbox", size(confinement.MEMORY), ENDS),
-    Limit("real time of one turn in the sandbox", f"{sandbox.PATIENCE:g} s", ENDS),
+    Limit("real time of one turn in the sandbox", f"{sandbox.TURN_TIMEOUT:g} s", ENDS),
     Limit("real time of one part of a lab", f"{sandbox.ALLOWANCE:g} s", "The remaining tests of the part fail."),
 )

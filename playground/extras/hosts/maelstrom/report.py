@@ -17,7 +17,7 @@ from playground.extras.hosts.maelstrom.evidence import has_succeeded
 from playground.extras.hosts.maelstrom.local_services import contents
 from playground.extras.hosts.maelstrom.server import Lives, Server
 from playground.extras.hosts.maelstrom.settings import MaelstromSettings
-from playground.extras.hosts.maelstrom.workloads import MaelstromReading, json_of
+from playground.extras.hosts.maelstrom.workloads import MaelstromTranslator, json_of
 from playground.extras.hosts.program.tracebacks import Tracebacks
 from playground.figures.measure.latencies import percentile
 from playground.io.escaping import visible
@@ -92,7 +92,7 @@ class Ledger:
         self._service = service
         self._records = history is None
         self.settings = lives(world, service)[0].setup.settings
-        self.history = history or HistoryRecorder(service, clients, MaelstromReading())
+        self.history = history or HistoryRecorder(service, clients, MaelstromTranslator())
         self.end: tuple[int, int] | None = None
         """The numbers of operations and of messages when the workload was wound down."""
 
@@ -158,14 +158,14 @@ def section(world: World, service: str, ledger: Ledger) -> Section:
         f"({figures.server_messages:,} messages for {figures.operations:,} operations)",
         f"{what}: median {rounded(figures.median_latency)}, longest {rounded(figures.max_latency)}",
     )
-    lines = [*_stoppages(ledger.history.operations), *_tracebacks(world, service), timing]
+    lines = [*_unavailabilities(ledger.history.operations), *_tracebacks(world, service), timing]
     lines += cost if latencies(ledger.operations) else ()
     if too_slow := overload(world, service):
         lines.append(f"{too_slow}; use fewer nodes, a lower rate, or the service timer")
     return Section(service, tuple(lines), replace(figures, reproducible=reproducible))
 
 
-def _stoppages(operations: tuple[Operation, ...]) -> Iterator[str]:
+def _unavailabilities(operations: tuple[Operation, ...]) -> Iterator[str]:
     """The types of requests that have worked at first, and then never again. No outage shows them while others work."""
     for kind in dict.fromkeys(operation.f for operation in operations):
         made = [(place, operation) for place, operation in enumerate(operations, 1) if operation.f == kind]

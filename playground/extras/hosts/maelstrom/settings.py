@@ -101,7 +101,7 @@ class MaelstromClientSettings(Record, frozen=True):
 
 
 RANGES: Ranges = {
-    "runtime_edition": Range(editions.FIRST, editions.LATEST_RUNTIME),
+    "runtime_edition": Range(editions.RUNTIME_1, editions.LATEST_RUNTIME),
     "availability": PERCENT,
     "max_txn_length": Range(1, 1_000),
     "max_writes_per_key": Range(0, 1_000_000),

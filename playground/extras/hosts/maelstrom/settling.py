@@ -43,7 +43,7 @@ LONGEST_ROUND = 1_000_000
 
 GRACE = 2_000_000
 """How long the workload's last requests are waited for (us), unless a share of all requests must succeed."""
-PATIENCE = 1_000_000
+PROBE_TIMEOUT = 1_000_000
 """How long a probe waits for the other servers once one has replied (us)."""
 MOST_KEYS = 10
 """How many keys of a store are read, and how many logs are polled at once."""
@@ -218,15 +218,15 @@ class Settling:
             elif settings.workload == OWN and attempt >= len(self._nodes):  # It may be waiting for another request.
                 self._send("rpc", node, own_words(settings, "", next(self._values)))
             asked[request := self._send("rpc", node, demand.words(settings, next(self._values)))] = node
-            patience = world.now + wait
+            timeout = world.now + wait
             end = world.now + wait + rest
             while world.now < end:
                 for server, outcome in self._take_outcomes(asked):
                     if is_served(settings.workload, demand.request, outcome):
                         self._first = server
                         return
-                if request not in asked and world.now < patience:
-                    patience = world.now
+                if request not in asked and world.now < timeout:
+                    timeout = world.now
                     end = world.now + rest
                 yield missing
 
@@ -266,7 +266,7 @@ class Settling:
             yield from self._wait(ROUND, missing)
 
     def _replies(self, asked: dict[str, int], missing: str) -> Generator[str, None, dict[str, Record]]:
-        """The outcomes by server, `PATIENCE` after the first at the latest."""
+        """The outcomes by server, `PROBE_TIMEOUT` after the first at the latest."""
         world = self._session.world
         end = None
         ended = dict[str, Record]()
@@ -277,7 +277,7 @@ class Settling:
             has_succeeded = any(map(_is_success, ended.values()))
             awaited = [node for node in asked if node not in ended and not (has_succeeded and node in self._silent)]
             if ended and end is None:
-                end = world.now + PATIENCE
+                end = world.now + PROBE_TIMEOUT
             if not awaited or (end is not None and world.now >= end):
                 return ended
             yield f"{listed(awaited)} had not responded" if has_succeeded else missing

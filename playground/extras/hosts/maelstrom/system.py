@@ -36,14 +36,14 @@ from playground.extras.hosts.maelstrom.settings import (
 from playground.extras.hosts.maelstrom.settling import Settling, repair_time
 from playground.extras.hosts.maelstrom.shared import MembersChanged
 from playground.extras.hosts.maelstrom.state import MaelstromNarrator, MaelstromState
-from playground.extras.hosts.maelstrom.workloads import Draws, MaelstromReading
+from playground.extras.hosts.maelstrom.workloads import Draws, MaelstromTranslator
 from playground.extras.hosts.variables.copies import copy_of
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.python_sources import own_sources
 from playground.session import editions
 from playground.session.events.chapter import Chapter
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.service_log import ServiceNotes
 from playground.session.language.names import no_such
 from playground.session.language.requests import nodes_of, verb_of
@@ -151,7 +151,7 @@ class MaelstromCode(UserCode):
 class MaelstromRequests(Requests):
     verbs = ("put", "get", "cas", ADD, REMOVE)
     commands = {"rpc": Call, "final-read": FinalRead, "wind-down": WindDown}
-    reading = MaelstromReading()
+    reading = MaelstromTranslator()
 
     def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
         """A request may go to `leader`. Raises BadInput if it does not fit the workload."""

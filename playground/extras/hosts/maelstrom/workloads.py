@@ -14,7 +14,15 @@ import msgspec
 from algorithms.machine import Failed, Ok, Record, Unknown
 from algorithms.maelstrom.protocol import Body, Message, Rpc
 from nodes.random_streams import RandomStream
-from playground.checks.histories.history import Argument, Compound, Details, Key, Reading, Value, without_result
+from playground.checks.histories.history import (
+    Argument,
+    Compound,
+    Details,
+    Key,
+    OperationTranslator,
+    Value,
+    without_result,
+)
 from playground.extras.hosts.maelstrom.keys import ActiveKeys
 from playground.extras.hosts.maelstrom.rules.declared import requests_of
 from playground.extras.hosts.maelstrom.rules.requests import content_of, drawn
@@ -178,7 +186,7 @@ class OwnRequest(Request, frozen=True):
     """One of the user's own types. Its name means nothing to us, even if a workload has a request of that name."""
 
 
-class MaelstromReading(Reading):
+class MaelstromTranslator(OperationTranslator):
     """Writes operations as Maelstrom's own histories have them; those of `lin-kv`, as those of any store."""
 
     def call(self, command: Record) -> tuple[str, Key, Argument] | None:

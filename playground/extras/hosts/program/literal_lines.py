@@ -20,7 +20,7 @@ WITH_REDIRECTIONS = "0.6.0"
 def with_literal_lines(table: Table, defaults: Record) -> Table:
     """The service's table, with the arguments quoted if a scenario asks for the first edition."""
     writer = writer_of(table.source)
-    is_first = table.values.get(EDITION, getattr(defaults, EDITION)) == editions.FIRST
+    is_first = table.values.get(EDITION, getattr(defaults, EDITION)) == editions.RUNTIME_1
     if not is_first or not table.source or (writer and not writer.is_before(WITH_REDIRECTIONS)):
         return table
     # `trio_program` has the first edition unasked, and has been released with `< FILE` too.

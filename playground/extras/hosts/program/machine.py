@@ -43,7 +43,7 @@ from playground.extras.hosts.program.packets import Datagram, Directory, Segment
 from playground.extras.hosts.program.process import Process
 from playground.extras.hosts.program.transport import Transport
 from playground.extras.hosts.program.views import FUNCTIONS, ClientView, Flush, ProgramView
-from playground.extras.hosts.variables.reading import Reading
+from playground.extras.hosts.variables.reading import VariableSnapshot
 from playground.io.run_limits import OVER_LIMIT
 from playground.session.debugging import passed_over
 
@@ -85,7 +85,7 @@ class ProgramMachine(WallClock):
         """What has ended the program, if that was an exception or an exit code other than 0."""
         self.printed = deque[str](maxlen=KEPT_LINES)
         """The program's last lines, for the screen."""
-        self.reading = Reading()
+        self.reading = VariableSnapshot()
         """The variables of the program, while it runs."""
         self._launch = launch
         self._role = "running" if launch.arguments else "idle"
@@ -377,7 +377,7 @@ class ProgramMachine(WallClock):
         """
         self._process = None
         self._due = None
-        self.reading = Reading()
+        self.reading = VariableSnapshot()
         if failure:
             self._network.note_exception()
         self._network.close_all()

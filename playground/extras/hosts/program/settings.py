@@ -107,7 +107,7 @@ class ClientSettings(Record, frozen=True):
 
 
 RANGES = {
-    "runtime_edition": Range(editions.FIRST, editions.LATEST_RUNTIME),
+    "runtime_edition": Range(editions.RUNTIME_1, editions.LATEST_RUNTIME),
     "long_every": Range(1, 1_000),
     "write_gap": Range(1_000, TIME.most),
     "compute_limit": Range(100_000, 3_600_000_000),

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from algorithms.machine import Rule
 from nodes.observation import Turn
 from playground.extras.hosts.program.calls import STDERR, STDOUT, script_of
-from playground.extras.hosts.variables.reading import Reading
+from playground.extras.hosts.variables.reading import VariableSnapshot
 from playground.io.escaping import brief
 from playground.status.state import Member, ServiceState
 from playground.status.story import Narrator
@@ -30,14 +30,16 @@ class ProgramState(ServiceState):
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
-        reading: Reading = getattr(machine, "reading", Reading())
+        reading: VariableSnapshot = getattr(machine, "reading", VariableSnapshot())
         return Member(reading.role, reading.term, leads=reading.leads) if reading.role else super().member(machine)
 
     @cached_property
-    def readings(self) -> dict[str, Reading]:
+    def readings(self) -> dict[str, VariableSnapshot]:
         """The variables of each server whose program runs."""
         running = (node for node in self.servers.names if self.field(node, "role") == "running")
-        return {node: getattr(self.world.machine(node, self.service), "reading", Reading()) for node in running}
+        return {
+            node: getattr(self.world.machine(node, self.service), "reading", VariableSnapshot()) for node in running
+        }
 
     @property
     def has_roles(self) -> bool:

@@ -45,11 +45,11 @@ LONGEST_SLEEP = 1 << 52
 
 
 class Launch(NamedTuple):
-    """What a node runs at each boot; without `arguments`, nothing. Only clients have `patience` (us) for requests."""
+    """What a node runs at each boot; without `arguments`, nothing. Only clients have `timeout` (us) for requests."""
 
     node: str
     arguments: tuple[str, ...]
-    patience: int
+    timeout: int
     hosts: Mapping[str, str] = {}
     seed: str = ""
 
@@ -103,7 +103,7 @@ class Computer:
         self._outcomes: Counter[type] = Counter()
         self._program: Program | None = None
         if launch.arguments:
-            self._program = Program(list(launch.arguments), self.interface, saved, rng.below(1 << 52), launch.patience)
+            self._program = Program(list(launch.arguments), self.interface, saved, rng.below(1 << 52), launch.timeout)
             REAPER.watch(self, self._program)
 
     def handle(self, event: Event, now: int, wall_offset: int) -> list[Effect]:
@@ -169,7 +169,7 @@ class Computer:
             return ProgramView("idle", len(transport.connections), ports)
         role = "failed" if program.failure else "ended" if program.process.has_ended else "running"
         facts = role, len(transport.connections), ports, os.path.basename(self._launch.arguments[0]), program.failure
-        if not self._launch.patience:
+        if not self._launch.timeout:
             return ProgramView(*facts)
         commands = tuple(name for kind, name in FUNCTIONS.items() if program.has(kind))
         ended = self._outcomes

@@ -21,7 +21,7 @@ from trio import run as run_trio
 from nodes.host.clock import MICROSECONDS
 from playground.extras.hosts.program.trio_sockets import Interface
 
-PATIENCE = 120.0
+WALL_TIME_LIMIT = 120.0
 """Wall seconds for which a program may run without waiting."""
 CLEANUP_STEPS = 20
 """How many timeouts a cancelled program may wait for before it is abandoned."""
@@ -63,12 +63,12 @@ class Process(trio.abc.Clock):
         if self.thread.ident is None:
             self.thread.start()
         try:
-            self._rested.get(timeout=PATIENCE)
+            self._rested.get(timeout=WALL_TIME_LIMIT)
         except BaseException as error:  # Also Ctrl-C. The thread is still running, so it cannot be resumed again.
             self.has_ended = self._is_killed = True
             if isinstance(error, Empty):
                 raise TimeoutError(
-                    f"it has not waited for a packet or a timeout for {PATIENCE:g} real seconds"
+                    f"it has not waited for a packet or a timeout for {WALL_TIME_LIMIT:g} real seconds"
                 ) from None
             raise
 

@@ -30,14 +30,14 @@ FRAMES = 6
 
 
 class Program:
-    """Runs the script `arguments[0]` as Python would. With `patience` (us) for requests, it stays to carry them out."""
+    """Runs the script `arguments[0]` as Python would. With `timeout` (us) for requests, it stays to carry them out."""
 
-    def __init__(self, arguments: list[str], interface: Interface, saved: Saved, seed: int, patience: int) -> None:
+    def __init__(self, arguments: list[str], interface: Interface, saved: Saved, seed: int, timeout: int) -> None:
         self.process = Process(self._main, interface)
         self.failure = ""
         """What has ended it, if that was an exception or an exit code other than 0."""
         self._script = arguments[0]
-        self._patience = patience
+        self._timeout = timeout
         self._folder = Folder(saved) if any(FOLDER in argument for argument in arguments) else None
         if self._folder is not None:
             arguments = [argument.replace(FOLDER, str(self._folder.path)) for argument in arguments]
@@ -79,7 +79,7 @@ class Program:
         self._surroundings.move_in()
         try:
             exec(compiled(self._script), vars(self._surroundings.main))
-            if self._patience and any(map(self.has, FUNCTIONS)):
+            if self._timeout and any(map(self.has, FUNCTIONS)):
                 self.process.run(trio.sleep_forever)
         except Killed:
             raise
@@ -107,7 +107,7 @@ class Program:
         if self.has(type(command)):
             outcome = Unknown("no answer in time")
             try:
-                with trio.move_on_after(self._patience / 1e6):
+                with trio.move_on_after(self._timeout / 1e6):
                     outcome = _outcome(command, await getattr(self._surroundings.main, name)(*astuple(command)))
             except Exception as error:
                 # The message may have an address in memory, so it goes into a note, which is no part of the digest.

@@ -14,7 +14,7 @@ class ProgramSettings(ServerSettings, frozen=True):
     runtime: Literal["", "shared", "process"] = ""
     """`process` gives each program a process, as `program` does. With `shared` they run in the playground's own. A
     scenario that says nothing gets the first, and a stored run the second, with which it was made."""
-    runtime_edition: int = editions.FIRST
+    runtime_edition: int = editions.RUNTIME_1
     """The edition of the runtime `process`."""
 
 

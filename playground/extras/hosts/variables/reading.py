@@ -39,7 +39,7 @@ CLOCK = 1e9
 _value_of = lru_cache(maxsize=256)(value_of)
 
 
-class Reading(NamedTuple):
+class VariableSnapshot(NamedTuple):
     """`holder` says where the variables are, as in `the Node object`."""
 
     holder: str = ""
@@ -59,10 +59,10 @@ class Reading(NamedTuple):
         changes: Iterable[tuple[str, str]],
         is_midway: bool,
         is_locked: bool = False,
-    ) -> Reading:
+    ) -> VariableSnapshot:
         kept = self.copies if holder == self.holder else {}
         copies = {name: copy for name, copy in {**kept, **dict(changes)}.items() if copy}
-        return Reading(holder, meanings, copies, is_midway, is_locked)
+        return VariableSnapshot(holder, meanings, copies, is_midway, is_locked)
 
     def value(self, meaning: str) -> Any:
         """None if the server has no such variable. The value is shared, so do not change it."""

@@ -26,7 +26,7 @@ from typing import Any, Literal, NamedTuple
 from playground.checks.verdict import Finding, Lead
 from playground.extras.hosts.variables.copies import shortened, written
 from playground.extras.hosts.variables.names import BASE, CANDIDATE, LEADER
-from playground.extras.hosts.variables.reading import Reading, are_same
+from playground.extras.hosts.variables.reading import VariableSnapshot, are_same
 
 GUARANTEES = {
     "one-vote": "no server votes for two candidates in one term",
@@ -50,8 +50,8 @@ class Step(NamedTuple):
 
     at: int
     node: str
-    reading: Reading
-    before: Reading
+    reading: VariableSnapshot
+    before: VariableSnapshot
     """The last reading of this process that was not midway; an empty one after a start."""
     receivers: frozenset[str] = frozenset()
     """The nodes to which the server has sent something in the same turn."""
@@ -129,7 +129,7 @@ class Logs:
         self._offset = int(counting == "position")
         self._committed: list[tuple[Any, Step]] = []
         """Each entry, and the step that first showed it as committed."""
-        self._latest: dict[str, Reading] = {}
+        self._latest: dict[str, VariableSnapshot] = {}
         self._known: dict[str, list[Any]] = {}
         """By server: what it has committed since its start. Its commit index may have fallen since."""
         self._highest_commit = 0
@@ -199,7 +199,7 @@ class Logs:
         fits = step.reading.commit is None or step.reading.commit + self._offset <= len(log)
         return fits and not self.has_snapshots and _first_missing(self._known[step.node], log) is None
 
-    def _has_lost_its_front(self, latest: Reading, step: Step, log: list[Any]) -> bool:
+    def _has_lost_its_front(self, latest: VariableSnapshot, step: Step, log: list[Any]) -> bool:
         """Whether a snapshot may have replaced entries. The variable that counts those may have any name."""
         commits = (commit for commit in (step.reading.commit, step.before.commit) if commit is not None)
         is_short = any(commit + self._offset > len(log) for commit in commits)
@@ -209,7 +209,7 @@ class Logs:
         front = [entry for entry, _ in self._committed[: min(FRONT, len(log))]]
         return is_short and _first_missing(front, log) is not None  # It has been sent a snapshot.
 
-    def _committed_in(self, reading: Reading) -> list[Any]:
+    def _committed_in(self, reading: VariableSnapshot) -> list[Any]:
         """A follower may take over its leader's commit index before it has all those entries."""
         return [] if reading.commit is None else (reading.log or [])[: max(0, reading.commit + self._offset)]
 

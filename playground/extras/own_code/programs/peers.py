@@ -16,7 +16,7 @@ from playground.extras.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
 from playground.io.wording import listed
-from playground.runs.chaos.timeouts import LEAST_PATIENCE, LONGEST, ClientTimeouts
+from playground.runs.chaos.timeouts import LONGEST, MIN_RECOVERY_TIMEOUT, ClientTimeouts
 from playground.session.language import write_duration
 
 FASTEST = 100 * MS
@@ -105,7 +105,7 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
     own = [
         wait.duration for _, life in seen.lives for wait in life.timeouts if wait.is_own and wait.duration <= LONGEST
     ]
-    lasting = max([LEAST_PATIENCE, *(2 * duration for duration in own)])
+    lasting = max([MIN_RECOVERY_TIMEOUT, *(2 * duration for duration in own)])
     setup = plan.setup
     if setup.is_cluster:
         busy_time = seen.now - (seen.first_talk or 0)
@@ -113,8 +113,10 @@ def with_lasting_progress(plan: Plan, seen: ProgramObservations, has_properties:
         lasting = max(setup.pace, min(max(lasting, 2 * setup.warm_up), WATCHED * busy_time // max(1, turns)))
         if seen.first_election is not None:
             plan = plan.demanding(long_every=LONG_EVERY)
-        if (needed := ELECTIONS * setup.warm_up) > LEAST_PATIENCE:  # A program that polls its clock shows no timeouts.
-            patience = write_duration(max(needed, ClientTimeouts.MOST_PATIENCE))
+        if (
+            needed := ELECTIONS * setup.warm_up
+        ) > MIN_RECOVERY_TIMEOUT:  # A program that polls its clock shows no timeouts.
+            patience = write_duration(max(needed, ClientTimeouts.MAX_RECOVERY_TIMEOUT))
             plan = plan.demanding(patience=setup.promises.get("patience", patience))
     plan = plan.demanding(lasting=write_duration(lasting // MS * MS))
     endless = [node for node in setup.peers or seen.servers or seen.programs if node not in seen.ended]

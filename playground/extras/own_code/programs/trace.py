@@ -29,7 +29,7 @@ REACTION = 10_000
 """Microseconds. A handler may wait for a lock or the disk before it changes a variable."""
 
 
-class Happening(NamedTuple):
+class TraceEvent(NamedTuple):
     """A server has got a message at an instant (us), or its variables have changed."""
 
     at: int
@@ -45,7 +45,7 @@ class Trace:
     def __init__(self, world: World, servers: tuple[str, ...]) -> None:
         self._world = world
         self._servers = servers
-        self.happenings: list[Happening] = []
+        self.events: list[TraceEvent] = []
         self._steps = Steps(world, self._take_step)
         self._writer = Writer({}, shows_keys=True)
         self._words: dict[tuple[str, bytes], str] = {}
@@ -65,7 +65,7 @@ class Trace:
         if type(event) is Received and isinstance(event.message, Data | Datagram):
             words = self._words.get((event.source, event.message.data))
             if words and seen.node in self._servers:
-                self.happenings.append(Happening(seen.at, seen.node, f"← {event.source}: {words}"))
+                self.events.append(TraceEvent(seen.at, seen.node, f"← {event.source}: {words}"))
         self._steps.observe(seen)
 
     def _take_step(self, step: Step) -> None:
@@ -80,30 +80,30 @@ class Trace:
             text = f"{'sets' if before else 'starts with'} {', '.join(changed)}"
             if is_election:
                 text += f" (term {reading.term})"
-            self.happenings.append(Happening(at, node, text, is_change=True, is_election=is_election))
+            self.events.append(TraceEvent(at, node, text, is_change=True, is_election=is_election))
         if step.is_elected and settled.leads:
             text = f"remains leader, now in term {reading.term} instead of {settled.term}"
-            self.happenings.append(Happening(at, node, text, is_change=True, is_election=True))
+            self.events.append(TraceEvent(at, node, text, is_change=True, is_election=True))
 
 
-def decisive(happenings: list[Happening], proofs: set[tuple[int, str]]) -> list[Happening]:
+def decisive(events: list[TraceEvent], proofs: set[tuple[int, str]]) -> list[TraceEvent]:
     """The last changes, the last elections and the changes at the `proofs`, each with the message just before it.
 
     `proofs` are instants with their servers. Without variables, the last messages that differ stand in for all that.
     """
-    changed = [happening for happening in happenings if happening.is_change]
+    changed = [event for event in events if event.is_change]
     if not changed:
-        latest = {(happening.node, happening.text): happening for happening in happenings}
-        return sorted(latest.values(), key=lambda happening: happening.at)[-LAST_MESSAGES:]
-    elections = [happening for happening in changed if happening.is_election]
-    chosen = [*changed[-LAST_CHANGES:], *elections[-LAST_ELECTIONS:], *happenings[-1:]]
+        latest = {(event.node, event.text): event for event in events}
+        return sorted(latest.values(), key=lambda event: event.at)[-LAST_MESSAGES:]
+    elections = [event for event in changed if event.is_election]
+    chosen = [*changed[-LAST_CHANGES:], *elections[-LAST_ELECTIONS:], *events[-1:]]
     for at, node in proofs:  # A change is checked when it is complete, which may be a little later.
-        chosen += [happening for happening in changed if happening.node == node and happening.at <= at][-1:]
+        chosen += [event for event in changed if event.node == node and event.at <= at][-1:]
     shown = set(chosen)
-    last_message = dict[str, Happening]()
-    for happening in happenings:
-        if not happening.is_change:
-            last_message[happening.node] = happening
-        elif happening in shown and (cause := last_message.get(happening.node)) and happening.at - cause.at < REACTION:
+    last_message = dict[str, TraceEvent]()
+    for event in events:
+        if not event.is_change:
+            last_message[event.node] = event
+        elif event in shown and (cause := last_message.get(event.node)) and event.at - cause.at < REACTION:
             shown.add(cause)
-    return [happening for happening in happenings if happening in shown]
+    return [event for event in events if event in shown]

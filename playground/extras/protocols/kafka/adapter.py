@@ -41,9 +41,9 @@ from playground.extras.protocols.kafka import (
 )
 from playground.extras.protocols.kafka.call import Brokers, Call, Context, Edition, Memory
 from playground.extras.protocols.kafka.codec import Fields, Reader, encode
+from playground.extras.protocols.kafka.observer import KafkaObserver
 from playground.extras.protocols.kafka.operations import Operations
 from playground.extras.protocols.kafka.topic_settings import config_of
-from playground.extras.protocols.kafka.witness import KafkaWitness
 from playground.extras.serving.gateway import Connection, Gateway, ProtocolError, Slot, framed
 from playground.session import editions
 from playground.session.language import write_duration
@@ -64,7 +64,7 @@ START = struct.Struct(">hhi")
 FIRST_REPEAT = 500_000
 """The time before a request is repeated (us). It doubles up to `SLOWEST_REPEAT`."""
 SLOWEST_REPEAT = 4_000_000
-PATIENCE = 30_000_000
+RESPONSE_TIMEOUT = 30_000_000
 """How long a response may be overdue before its connection is closed (us)."""
 MOST_FORWARDS = 3
 """How often a message follows a broker's hint at the controller."""
@@ -98,10 +98,10 @@ PURPOSES: dict[str, tuple[type[Call[Any]], ...]] = {
 }
 CALLS = {each.key: each for each in sorted(chain(*PURPOSES.values()), key=lambda each: each.key)}
 EDITIONS = {
-    editions.FIRST: first_edition.edition(CALLS),
-    editions.SECOND: Edition(CALLS, config_of, tells_old_commits=False, shares_broker_settings=False),
-    editions.THIRD: Edition(CALLS, config_of, shares_broker_settings=False),
-    editions.LATEST: Edition(CALLS, config_of),
+    editions.PROTOCOL_1: first_edition.edition(CALLS),
+    editions.PROTOCOL_2: Edition(CALLS, config_of, tells_old_commits=False, shares_broker_settings=False),
+    editions.PROTOCOL_3: Edition(CALLS, config_of, shares_broker_settings=False),
+    editions.LATEST_PROTOCOL: Edition(CALLS, config_of),
 }
 
 
@@ -229,7 +229,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
             self._report()
             return
         delay = connection.delay if isinstance(call, data.Produce | data.Fetch) else 0
-        backoff = min(FIRST_REPEAT + delay, PATIENCE // 2)
+        backoff = min(FIRST_REPEAT + delay, RESPONSE_TIMEOUT // 2)
         exchange = connection.exchange = _Exchange(call, correlation_id, self.expect(connection), backoff)
         faults.before_request(exchange.slot, call)
         self._ask(connection, exchange, messages)
@@ -347,7 +347,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
             exchange.backoff *= 2
         if not exchange.waiting:
             self._finish(connection, exchange)
-        elif connection.has_ended or self.now - call.context.now > call.longest_wait + PATIENCE:
+        elif connection.has_ended or self.now - call.context.now > call.longest_wait + RESPONSE_TIMEOUT:
             self._hang_up(connection, f"has not answered {type(call).__name__}")
         elif call.is_repeatable:
             call.repeated()
@@ -412,7 +412,7 @@ ADAPTER = Adapter(
     is_serving=is_serving,
     vocabulary=VOCABULARY,
     variables={"KAFKA_BOOTSTRAP_SERVERS": "{addresses}"},
-    witness=KafkaWitness,
+    witness=KafkaObserver,
     first_edition={"strict_sequences": "all"},
     third_edition={"retention_rolls_segment": True, "offsets_commit_timeout": 500_000, "full_commit_validation": True},
     before_fourth_edition={"flush_on_roll": False},

@@ -17,7 +17,7 @@ NO_TRANSACTIONS = "the playground's stores have no transactions; use a pipeline 
 class RedisConnection(Connection):
     """`protocol` is the version of RESP that the client has asked for."""
 
-    def __init__(self, opened: SocketOpened, edition: int = editions.LATEST) -> None:
+    def __init__(self, opened: SocketOpened, edition: int = editions.LATEST_PROTOCOL) -> None:
         super().__init__(opened)
         self._offer = facts.offer_of(edition)
         self.requests = RequestReader(self.buffer)

@@ -59,7 +59,7 @@ _FIRST_CONFIGURATION = (
 )
 _LATEST = Offer(tuple(COMMANDS), OWN_COMMANDS, tuple(CONFIGURATION), tuple(SECTIONS))
 _RELEASED = {
-    editions.FIRST: Offer(
+    editions.PROTOCOL_1: Offer(
         _FIRST_COMMANDS.split(),
         b"PING ECHO HELLO SELECT CLIENT RESET QUIT TIME ROLE INFO CONFIG COMMAND".split(),
         _FIRST_CONFIGURATION.split(),

@@ -8,7 +8,7 @@ from algorithms.ring.client import RingClient
 from algorithms.ring.commands import Delete, Found, Read, Write
 from playground.extras.protocols.redis.entries import Siblings
 from playground.extras.protocols.redis.gateway import Store, redis_adapter
-from playground.systems.ring.checks.reading import plain
+from playground.systems.ring.checks.translator import plain
 
 
 def found(result: Record) -> kv.Value:

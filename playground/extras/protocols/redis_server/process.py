@@ -21,7 +21,7 @@ MAIN = "playground.extras.protocols.redis_server.engine.main"
 LIBRARIES = ("fakeredis", "lupa", "msgpack")
 FAKEREDIS = "2.42.1"
 """The engine overrides its private members, and its replies are part of a run. Even a patch release changes both."""
-PATIENCE = 10.0
+CPU_TIME_LIMIT = 10.0
 """Seconds of processor time for one question. Steps cannot be counted inside one call of C, such as `string.find`."""
 
 
@@ -55,7 +55,7 @@ class EngineProcess:
             self._questions.append(question := encode((now, orders)))
             return decode_result(child.ask_bytes(question))
         except fresh.Ended as ended:
-            why = f"has spent {PATIENCE:g} s on one command, such as a pattern that backtracks, and was stopped"
+            why = f"has spent {CPU_TIME_LIMIT:g} s on one command, such as a pattern that backtracks, and was stopped"
             if ended.output and not isinstance(ended, fresh.Stuck):
                 why = f"has crashed on a command ({ended})"
         raise Refused(f"Redis on {self._node} {why}")
@@ -63,7 +63,7 @@ class EngineProcess:
     def _start(self) -> fresh.Child:
         try:
             require_libraries()
-            child = fresh.start(f"{MAIN}:main", self._argument, preload=(MAIN,), patience=PATIENCE)
+            child = fresh.start(f"{MAIN}:main", self._argument, preload=(MAIN,), cpu_time_limit=CPU_TIME_LIMIT)
         except BadInput as missing:
             raise Refused(str(missing)) from None
         except fresh.Ended as ended:

@@ -9,7 +9,7 @@ from algorithms.redis_server import rules
 from nodes.observation import Turn
 from playground.extras.protocols.redis_server.state import RedisState
 from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.sentences import note_clause
 from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites

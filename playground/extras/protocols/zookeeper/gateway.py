@@ -30,7 +30,7 @@ from playground.session.language import write_duration
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.vocabulary import Vocabulary
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
 from playground.systems.keeper.settings import REAL_TIMINGS
 
@@ -214,7 +214,7 @@ class KeeperGateway(Gateway[KeeperConnection]):
         """Without a session id, the response says that the session has expired."""
         waited = self.now - self._waits_since(connection)
         session_id = response.session_id or connection.session_id
-        if waited >= PATIENCE and session_id:
+        if waited >= SLOW_THRESHOLD and session_id:
             self.experiences[f"session {session_id:#x}"].note_wait(waited)
         connection.timeout = response.timeout
         connection.takes_requests = True

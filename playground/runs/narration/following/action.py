@@ -10,7 +10,7 @@ from algorithms.machine import Note
 from nodes.faults import Fault, Restart, ShutDown
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from playground.runs.commands.add_and_remove_nodes import changes_nodes
-from playground.runs.narration.following.base import PATIENCE, BaseFollower, following_of
+from playground.runs.narration.following.base import STALL_THRESHOLD, BaseFollower, following_of
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.language import Ask, parse, write
 from playground.session.plugin.followed import Followed
@@ -45,7 +45,7 @@ class NoteReaction(Reaction):
 
     def unfinished(self) -> str:
         """Nothing says when such a service has finished, so it has once it writes no new kind of note."""
-        is_recent = self.trail.world.now - self._latest < PATIENCE // 2
+        is_recent = self.trail.world.now - self._latest < STALL_THRESHOLD // 2
         return f"{self.trail.service} is still at work." if self._notes and is_recent else ""
 
     def conclusion(self) -> str:
@@ -162,7 +162,7 @@ class ActionFollower(BaseFollower):
         self.is_only_watching = False
         if trail.is_gathering:
             return
-        has_waited = trail.world.now - self._quiet_since() >= PATIENCE
+        has_waited = trail.world.now - self._quiet_since() >= STALL_THRESHOLD
         unfinished = reaction.unfinished()
         is_finished = not unfinished and (has_waited or (self._has_reacted and not self.carriers()))
         if unfinished and (has_waited or (reaction.is_stuck() and not self.carriers())):

@@ -24,7 +24,7 @@ from playground.session.plugin.system import System
 from playground.session.session import Session
 from playground.status.words import fitted, listed
 
-PATIENCE = 1_200_000
+STALL_THRESHOLD = 1_200_000
 """After this long without a step, a story that is not over says what it waits for (us)."""
 
 LONGEST_REMARK = 18
@@ -253,7 +253,11 @@ class BaseFollower:
             return None
         if steps[-1].text == self._awaited and (unfinished := self._tracer.unfinished()) != self._awaited:
             return replace(steps[-1], text=unfinished) if unfinished else None
-        return steps[-1] if steps[-1].text == self._awaited or session.world.now - steps[-1].at <= PATIENCE else None
+        return (
+            steps[-1]
+            if steps[-1].text == self._awaited or session.world.now - steps[-1].at <= STALL_THRESHOLD
+            else None
+        )
 
     def _followed(self, title: str, remarks: Sequence[Remark], steps: int | None) -> Followed:
         trail = self._trail

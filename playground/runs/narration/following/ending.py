@@ -7,7 +7,7 @@ its cost only over many requests. So a walk watches on until the outcome has set
 from __future__ import annotations
 
 from algorithms.units import SECOND
-from playground.runs.commands.shortfalls import trouble_of
+from playground.runs.commands.step_warnings import trouble_of
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.narration.story.outcome import Sign
 from playground.session.plugin.followed import Step, Tone
@@ -21,9 +21,9 @@ SHORTEST = SECOND
 """The least time from an action to its outcome. Before that, "no outage" would be a guess."""
 SHORTEST_WHILE_HINDERED = 3 * SECOND
 """The same beside a fault that strikes only now and then, such as a lossy link."""
-PATIENCE = 3 * SECOND
+IDLE_TIMEOUT = 3 * SECOND
 """How long after its last step a walk still waits for another one, or for the clients to recover."""
-PATIENCE_WHILE_STUCK = SECOND
+IDLE_TIMEOUT_WHILE_STUCK = SECOND
 LONGEST = 10 * SECOND
 """Under some faults, such as a link that loses most messages, the steps never end."""
 LONGEST_AT_WORK = 60 * SECOND
@@ -66,10 +66,10 @@ class Ending:
             return True
         if is_finished and stage is Stage.DONE and not outcome.is_unwell:
             return True
-        patience = PATIENCE_WHILE_STUCK if stage is Stage.STUCK else PATIENCE
+        timeout = IDLE_TIMEOUT_WHILE_STUCK if stage is Stage.STUCK else IDLE_TIMEOUT
         if watched_for < self._slowest and not (is_finished and stage is Stage.STUCK):
             return False
-        return (is_finished or is_resting) and now - last_step_at >= patience
+        return (is_finished or is_resting) and now - last_step_at >= timeout
 
     def step(self, safety: str) -> Step:
         """How the service is doing now, and which faults go on. `safety` says that nothing was lost."""

@@ -11,7 +11,7 @@ from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTim
 from nodes.node import CLIENT_WENT_DOWN
 from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
-from playground.runs.narration.following.base import PATIENCE, BaseFollower, following_of, posthumous
+from playground.runs.narration.following.base import STALL_THRESHOLD, BaseFollower, following_of, posthumous
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.events.sentences import in_all
 from playground.session.language import Ask, write
@@ -152,7 +152,7 @@ class Follower(BaseFollower):
         if not self.is_lost:
             unfinished = self._tracer.unfinished()
             waited = session.world.now - trail.steps[-1].at
-            if waited >= PATIENCE and unfinished not in ("", self._awaited):
+            if waited >= STALL_THRESHOLD and unfinished not in ("", self._awaited):
                 self._awaited = unfinished  # Its time is rounded, since a replay looks at other instants.
                 trail.steps.append(Step(session.world.now - waited % 100_000, unfinished, "waiting", ()))
             is_finished = not (unfinished or trail.is_gathering or self.carriers())

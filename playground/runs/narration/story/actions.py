@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from nodes import faults
 from nodes.faults import Fault, LinkFault
 from playground.session.events.faults import fault_line, values_of
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.language.faults import wording_of
 from playground.status.values import Health, Line
 from playground.status.words import lasting, listed

@@ -10,7 +10,7 @@ from nodes.faults import Calm
 from nodes.world import World
 from playground.runs.commands.no_effect import is_void
 from playground.runs.narration.story.outcome import Account
-from playground.status.patience import PATIENCE
+from playground.status.slow_threshold import SLOW_THRESHOLD
 
 MOST_ACTIONS = 5
 """So many actions have a row in the table of costs, and a mark in the strips. More marks would hide those."""
@@ -49,7 +49,7 @@ class Episode:
     def note_action(self, at: int, restarts_recovery: bool = True) -> None:
         """Begin an episode, unless one goes on. An action at time 0 begins one only if it leaves a fault in force."""
         self.acted_at = at
-        if not self.actions or at - self.actions[-1] >= PATIENCE:
+        if not self.actions or at - self.actions[-1] >= SLOW_THRESHOLD:
             self.actions.append(at)
         if restarts_recovery:
             self.recovers_from = at

@@ -28,8 +28,8 @@ from playground.session.plugin.registry import system_of
 from playground.session.spec import LoadSpec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
-from playground.status.patience import LONG, SILENCE, VERY_LONG
 from playground.status.response import Response, Stage, response_of
+from playground.status.slow_threshold import LONG, SILENCE, VERY_LONG
 from playground.status.state import WHOLE, ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, Status
@@ -154,7 +154,7 @@ class ServiceMonitor:
             state = self.state()
             begin = self._last_seen
             status = self.narrator.status(state)
-            longest = max(SILENCE, self.meter.patience)
+            longest = max(SILENCE, self.meter.slow_threshold)
             for at in range(begin, min(self._world.now, begin + longest + 2 * CALM_LOOK), CALM_LOOK):
                 yield at, self._with_clients(state, status, at).health
 
@@ -210,8 +210,8 @@ class ServiceMonitor:
         It is not told right after a command, which would seem to be its cause and may well be its cure.
         """
         requests = self.requests
-        patience = self.meter.patience
-        is_long = status.stalled >= LONG * patience and self._world.now - self._last_fault >= patience
+        slow_threshold = self.meter.slow_threshold
+        is_long = status.stalled >= LONG * slow_threshold and self._world.now - self._last_fault >= slow_threshold
         if self._outage is None and status.headline == OUTAGE and is_long:
             self._outage = requests.succeeded
             self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
@@ -411,17 +411,17 @@ class ServiceMonitor:
         """A service is as well as what its clients get. The state's words stay if they name a cause."""
         requests = self.requests
         outages = self.meter.outages.full
-        patience = self.meter.patience
-        if status.health is Health.DOWN and requests.last_served > max(self._last_fault, now - patience):
+        slow_threshold = self.meter.slow_threshold
+        if status.health is Health.DOWN and requests.last_served > max(self._last_fault, now - slow_threshold):
             return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
         if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
             stalled = outages.unserved_for(now)
             # If other shards have served since the fault, a short time without any success is only chance.
             has_working_shards = self.meter.shard_noun and requests.last_served > self._last_fault
-            least = (VERY_LONG if has_working_shards else LONG) * patience
+            least = (VERY_LONG if has_working_shards else LONG) * slow_threshold
             if status.health is Health.DOWN or len(outages.present(now)) >= least:
                 return replace(status, health=Health.DOWN, stalled=stalled)
-            return replace(status, stalled=stalled if stalled >= patience else 0)
+            return replace(status, stalled=stalled if stalled >= slow_threshold else 0)
         # Requests that were given up before the latest change say nothing about the service as it is now.
         # Nor does one that has only just begun.
         changed_at = max(self.narrator.last_outcome, self._last_fault)
@@ -457,7 +457,7 @@ class ServiceMonitor:
         """The words for an outage of a service whose servers work. They admit a leader that the picture shows, and
         name the clients, since others may be served by requests that do not count, such as a consumer's polls."""
         leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
-        is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.meter.patience)
+        is_new = self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.meter.slow_threshold)
         if is_new and (state.leader or status.health is Health.OK):
             sentence = f"{leads} now, but clients are not being served yet." if leads else status.sentence
             return replace(status, headline=RECOVERING, sentence=sentence, offer=None)

@@ -9,7 +9,7 @@ from nodes.faults import Fault
 from nodes.network import Link
 from nodes.node import Node
 from nodes.touches import Touch
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.plugin.forms import Form
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from nodes import faults
 from playground.io.amounts import duration, write_duration, write_latency, write_share, write_size
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.language.faults.description import Description, Undo, Wording, by
 
 _LINK = ("n1", "n2")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from nodes import faults
 from nodes.work import NO_LIMIT
 from playground.io.amounts import write_duration
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.language.faults.description import Description, Undo, Wording, by, is_down
 
 

@@ -49,7 +49,7 @@ class Tries:
         self.finished: set[str | None] = set()
 
 
-class Front:
+class BalancerIncarnation:
     """One life of a balancer."""
 
     def __init__(self, pool: tuple[str, ...]) -> None:
@@ -78,7 +78,7 @@ class GuaranteeChecker:
         self._findings = Findings(world)
         self._amnesia = Amnesia(world)
         self._machines: dict[str, object] = {}
-        self._fronts: dict[str, Front] = {}
+        self._fronts: dict[str, BalancerIncarnation] = {}
         self._calls: dict[str, dict[int, Call]] = {}
         """By client, and the number under which the request was asked for."""
         self._responses: dict[str, dict[str, str]] = {}
@@ -91,7 +91,7 @@ class GuaranteeChecker:
         """By balancer and client: the highest place of a pool that it has saved."""
         for name in world.names if world.now == 0 else ():
             if isinstance(machine := world.machine(name, service), Balancer):
-                self._fronts[name] = Front(tuple(machine.pool))
+                self._fronts[name] = BalancerIncarnation(tuple(machine.pool))
                 self._fronts[name].missed.update(machine.pool)
 
     def observe(self, seen: Observation) -> None:
@@ -128,9 +128,9 @@ class GuaranteeChecker:
 
     def _boots(self, turn: Turn, event: Started, machine: Balancer) -> None:
         saved = event.saved.cell("pool")
-        self._fronts[turn.node] = Front(saved.workers if isinstance(saved, Pool) else tuple(machine.pool))
+        self._fronts[turn.node] = BalancerIncarnation(saved.workers if isinstance(saved, Pool) else tuple(machine.pool))
 
-    def _balancer(self, turn: Turn, front: Front, machine: Balancer) -> None:
+    def _balancer(self, turn: Turn, front: BalancerIncarnation, machine: Balancer) -> None:
         event = turn.event
         if type(event) is Received:
             self._receives(turn, front, machine, event)
@@ -149,7 +149,7 @@ class GuaranteeChecker:
             if machine.settings.health_checks and not is_set:
                 self._fail(POOL_HOLDS, turn, "has stopped probing its workers")
 
-    def _receives(self, turn: Turn, front: Front, machine: Balancer, event: Received) -> None:
+    def _receives(self, turn: Turn, front: BalancerIncarnation, machine: Balancer, event: Received) -> None:
         message = event.message
         if type(message) is Healthy and event.source in front.missed:
             front.missed[event.source] = 0
@@ -167,7 +167,7 @@ class GuaranteeChecker:
             if message.job.attempt != len(tries.workers) and turn.effects:
                 self._fail(TRUE_ANSWERS, turn, f"mistakes a late reply from {event.source} for the reply to a retry")
 
-    def _changes_pool(self, turn: Turn, front: Front, client: str, request: str, pool: Pool) -> None:
+    def _changes_pool(self, turn: Turn, front: BalancerIncarnation, client: str, request: str, pool: Pool) -> None:
         """A balancer may confirm a pool without saving it only if it has had a later one of the same client."""
         place = self._pools.get(request, -1)
         newest = self._newest.get((turn.node, client), -1)
@@ -182,7 +182,7 @@ class GuaranteeChecker:
                 if not is_overtaken:
                     self._fail(POOL_HOLDS, turn, f"confirms the pool {', '.join(pool.workers)}, but has not synced it")
 
-    def _sends(self, turn: Turn, front: Front, machine: Balancer, worker: str, job: Job) -> None:
+    def _sends(self, turn: Turn, front: BalancerIncarnation, machine: Balancer, worker: str, job: Job) -> None:
         settings = machine.settings
         tries = front.tries.setdefault(job.id, Tries())
         tries.workers.append(worker)
@@ -202,7 +202,7 @@ class GuaranteeChecker:
         elif +machine.outstanding != Counter(attempts.workers[-1] for attempts in front.tries.values()):
             self._fail(LIMITS_HOLD, turn, "has a wrong count of the unanswered jobs of some worker")
 
-    def _responds(self, turn: Turn, front: Front, machine: Balancer, response: Response) -> None:
+    def _responds(self, turn: Turn, front: BalancerIncarnation, machine: Balancer, response: Response) -> None:
         tries = front.tries.pop(response.id, None) or Tries()
         status = response.status
         if status == "ok":

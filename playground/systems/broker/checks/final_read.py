@@ -23,7 +23,7 @@ from playground.systems.broker.checks.lost_decisions import lost_decision, lost_
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.retained import Log, log_of
 from playground.systems.broker.lookup import (
-    Hanging,
+    HangingTransaction,
     brokers,
     cleanup_policies,
     client_of,
@@ -181,7 +181,7 @@ class LastReader:
                 found.setdefault(names[transaction.partition], (transaction.offset, excuse))
         return found
 
-    def excuse_for_hanging(self, stuck: Hanging) -> Excuse | None:
+    def excuse_for_hanging(self, stuck: HangingTransaction) -> Excuse | None:
         """The power loss that has left this transaction open, if one has."""
         replica = leading_replica(self._world, self._service, stuck.partition)
         assert replica is not None, "A transaction hangs in the log of a leader."

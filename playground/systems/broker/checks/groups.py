@@ -334,19 +334,19 @@ class GroupRules:
             leader = group.members.get(group.leader)
             if group.state != STABLE or (leader is None and group.consumer is None):
                 continue
-            patience = self._patience(leader, group)
+            timeout = self._timeout(leader, group)
             for partition in without_owner(group, partial(_partitions_in, images[0])):
                 if self._cannot_rebalance(name) or not all(partition in image.partitions for image in images):
                     continue
                 key = name, group.generation, partition
                 since = self._orphans[key] = before.get(key, self._world.now)
-                if 0 <= since < self._world.now - patience:
+                if 0 <= since < self._world.now - timeout:
                     sentence = f"no member of the stable group {name} has owned {partition} for"
                     cause = f"the coordinator has not assigned it in epoch {group.generation}"
                     if leader is not None:
                         cause = f"{leader.client}, which leads generation {group.generation}, has not assigned it"
                     nodes = (leader.client,) if leader is not None else ()
-                    self._findings.add(NO_ORPHANS, f"{sentence} {patience // SECOND} s", nodes, cause)
+                    self._findings.add(NO_ORPHANS, f"{sentence} {timeout // SECOND} s", nodes, cause)
                     self._orphans[key] = REPORTED
 
     def _cannot_rebalance(self, group: str) -> bool:
@@ -360,7 +360,7 @@ class GroupRules:
         is_stuck = found[0].consumer is not None and replica is not None and not state.enough_in_sync(replica)
         return is_stuck or self._world.node(state.name).paused or partition in state.groups.read_up_to
 
-    def _patience(self, leader: Member | None, group: Group) -> int:
+    def _timeout(self, leader: Member | None, group: Group) -> int:
         if leader is None:  # The next heartbeat of any member makes the coordinator look at the topics.
             return 2 * max(member.session_timeout for member in group.members.values())
         if _is_real_consumer(leader, group):

@@ -23,7 +23,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.messages.administration import PartitionAlteration
 from algorithms.broker.records import RecordBatch
-from algorithms.broker.replica import Leading, Replica
+from algorithms.broker.replica import LeaderState, Replica
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append
@@ -177,7 +177,7 @@ class BrokerInvariants(ProtocolInvariants[State]):
             return False
         return max((replica.producers.epoch_of(producer_id) for replica in copies), default=epoch) < epoch
 
-    def _joining(self, name: str, replica: Replica, leading: Leading) -> None:
+    def _joining(self, name: str, replica: Replica, leading: LeaderState) -> None:
         """The controller may elect a replica from the moment at which the leader proposes it."""
         needed = max(replica.high_watermark, leading.epoch_start_offset)
         for other in leading.proposed or ():

@@ -25,19 +25,19 @@ LOST = 0.5
 THIN = 1_024
 """So does one that carries fewer bytes a second, or queues fewer: a consumer does not ask for less in a fetch."""
 FETCHES = ("FetchRequest", "FetchResponse")
-REAL_PATIENCE = 60 * SECOND
+REAL_CONSUMER_TIMEOUT = 60 * SECOND
 """Kafka's default.api.timeout.ms. The settings of a real consumer are not known."""
 
 
 class _Place(NamedTuple):
-    """The offset at which a consumer on the client node `node` waits in one partition. `patience` is in us."""
+    """The offset at which a consumer on the client node `node` waits in one partition. `timeout` is in us."""
 
     consumer: str
     node: str
     partition: TopicPartition
     offset: int
     read_committed: bool
-    patience: int
+    timeout: int
 
 
 class Readers:
@@ -63,7 +63,7 @@ class Readers:
                 continue
             offset, since = before.get((place.consumer, place.partition), (place.offset, now))
             since = since if offset == place.offset else now
-            if now - since > place.patience:
+            if now - since > place.timeout:
                 self._found(place, replica, now - since)
                 since = now
             self._waiting[place.consumer, place.partition] = place.offset, since
@@ -72,14 +72,14 @@ class Readers:
         for client, machine in clients(self._world, self._service).items():
             settings = machine.session.settings
             committed = settings.isolation_level == "read_committed"
-            patience = settings.metadata_max_age + settings.default_api_timeout
+            timeout = settings.metadata_max_age + settings.default_api_timeout
             for entry in () if machine.consumer.is_busy else machine.consumer.consumed_view():
-                yield _Place(client, client, entry.partition, entry.position, committed, patience)
+                yield _Place(client, client, entry.partition, entry.position, committed, timeout)
         for node, request, _, _ in self._real.waiting(self._world.now):
             name = request.client_id
             committed = request.read_committed
             for asked in request.partitions:
-                yield _Place(name, node, asked.partition, asked.fetch_offset, committed, REAL_PATIENCE)
+                yield _Place(name, node, asked.partition, asked.fetch_offset, committed, REAL_CONSUMER_TIMEOUT)
 
     def _is_apart(self, client: str, replica: Replica) -> bool:
         """Whether a pause, or a broken or thin link, keeps the client from fetching from the partition's leader."""

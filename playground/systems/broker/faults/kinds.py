@@ -14,7 +14,7 @@ from algorithms.broker.commands import Consume, CreateTopic, ElectLeader, StopCo
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record
-from playground.io.keywords import old_keywords
+from cluster_playground.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Group, Named, OnNodes, PlaceSelector, Who
 from playground.systems.broker.language.verbs import Reassign, write_partition

@@ -22,7 +22,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.settings import BrokerSettings
-from algorithms.broker.state import CONTROLLER_PATIENCE
+from algorithms.broker.state import CONTROLLER_TIMEOUT
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.transactions.markers import RETRY
 from algorithms.machine import Received, Record, Send
@@ -31,7 +31,7 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.runs.chaos.injector import ECHO, Lines, Outcome
 from playground.runs.chaos.races import general_races
-from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
+from playground.runs.chaos.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
 from playground.runs.chaos.steps import Awaited
 from playground.runs.steps.line import Line
 from playground.session.language.values import Ask, Named, OnLinks
@@ -64,7 +64,7 @@ def _one_after_another(stage: Stage, service: ServiceSpec) -> Lines:
     left = permitted_races(stage, service)
     if not left and (general := general_races(stage)):
         yield from picker.any(general)()
-    while left and (yield from injector.wait_until_recovered(PATIENCE)):
+    while left and (yield from injector.wait_until_recovered(STEP_TIMEOUT)):
         yield from left.pop(picker.between(0, len(left) - 1))()
         yield from injector.end_all_but([ECHO])
         yield from injector.wait(ROUND_TRIP)
@@ -147,7 +147,7 @@ class BrokerRaces:
         yield from self._produce(partition)  # This ends the follower's long poll.
         if not (yield from self._sends(lambda it: isinstance(it, AlterPartitionRequest) and _is_about(it, partition))):
             return
-        yield from injector.wait(CONTROLLER_PATIENCE * 2 // 3)  # Without metadata the leader would soon be fenced.
+        yield from injector.wait(CONTROLLER_TIMEOUT * 2 // 3)  # Without metadata the leader would soon be fenced.
         yield from injector.hold("records", (leader,), (joiner,), "FetchResponse")
         yield from injector.hold("metadata", others, (leader,), "MetadataQuorum")
         yield from injector.cut("answer", others, (leader,), message="AlterPartitionResponse")
@@ -156,7 +156,7 @@ class BrokerRaces:
         yield from self._sends(lambda it: isinstance(it, AlterPartitionResponse) and _is_about(it, partition))
         yield from injector.wait(DEPARTURE)
         yield from injector.end(("answer",))
-        yield from self._steps.wait_for(injector, lambda it: _gets_an_answer(it, partition), CONTROLLER_PATIENCE)
+        yield from self._steps.wait_for(injector, lambda it: _gets_an_answer(it, partition), CONTROLLER_TIMEOUT)
         yield from self._commit_a_record(partition, 2 * ROUND_TRIP)
         yield from injector.end(("metadata",))
         yield from self._elect(partition, joiner)
@@ -197,7 +197,7 @@ class BrokerRaces:
         late = picker.between(4 * RETRY, 6 * RETRY)
         yield from injector.do(OnLinks("slow", brokers, brokers, False, (late,), message))
         yield from self._sends(lambda it: isinstance(it, WriteTxnMarkersRequest), 3 * ROUND_TRIP)
-        yield from injector.wait(self._patience(DEPARTURE))
+        yield from injector.wait(self._timeout(DEPARTURE))
         yield from injector.do(OnLinks("heal", brokers, brokers, False, (), message))
         if turn.node in picker.cut_clients:
             yield from injector.hold("end", (turn.node,), servers, "EndTxnRequest")
@@ -226,7 +226,7 @@ class BrokerRaces:
             yield from self._until(lambda: self._committed(group, partition) > offset, 3 * ROUND_TRIP)
         for consumer in self._members():  # Their next commit would cover the damage.
             yield from injector.hold("next commit", (consumer,), picker.present(), "OffsetCommitRequest")
-        yield from injector.wait(self._patience(DEPARTURE))
+        yield from injector.wait(self._timeout(DEPARTURE))
         yield from injector.end(("commit",))
         yield from self._ask(Consume(topics, group), member)
         yield from injector.wait(ROUND_TRIP)
@@ -247,9 +247,9 @@ class BrokerRaces:
         return self._ask(ProduceRecord(partition.topic, name, name, partition.partition, "all"))
 
     def _append_a_record(self, partition: TopicPartition) -> Outcome:
-        return self._write(partition, lambda it: it.log.end_offset, PATIENCE // 2)
+        return self._write(partition, lambda it: it.log.end_offset, STEP_TIMEOUT // 2)
 
-    def _commit_a_record(self, partition: TopicPartition, within: int = PATIENCE // 2) -> Outcome:
+    def _commit_a_record(self, partition: TopicPartition, within: int = STEP_TIMEOUT // 2) -> Outcome:
         return self._write(partition, lambda it: it.high_watermark, within)
 
     def _write(self, partition: TopicPartition, reached: Callable[[Replica], int], within: int) -> Outcome:
@@ -281,26 +281,26 @@ class BrokerRaces:
 
         if not leads() and (yield from self._prefer(partition, broker)):
             yield from self._ask(ElectLeader(partition))
-            yield from self._until(leads, PATIENCE // 2)
+            yield from self._until(leads, STEP_TIMEOUT // 2)
         return leads()
 
     # ------------------------------------------------------------ waiting
 
-    def _patience(self, within: int) -> int:
+    def _timeout(self, within: int) -> int:
         """A wait ends just before the time for faults does, so that a race can still undo its requests."""
         return min(within, self._injector.until - 1 - self._injector.now)
 
-    def _until(self, is_so: Callable[[], bool], within: int = PATIENCE) -> Outcome:
-        return self._injector.wait_until(is_so, self._patience(within), LOOK)
+    def _until(self, is_so: Callable[[], bool], within: int = STEP_TIMEOUT) -> Outcome:
+        return self._injector.wait_until(is_so, self._timeout(within), LOOK)
 
-    def _sends(self, is_awaited: Callable[[Record], bool], within: int = PATIENCE) -> Awaited:
+    def _sends(self, is_awaited: Callable[[Record], bool], within: int = STEP_TIMEOUT) -> Awaited:
         """Wait for the turn that sends such a message."""
 
         def sends(turn: Turn) -> bool:
             messages = (effect.message for effect in turn.effects if type(effect) is Send)
             return turn.service == self._service and any(map(is_awaited, messages))
 
-        return self._steps.wait_for(self._injector, sends, self._patience(within))
+        return self._steps.wait_for(self._injector, sends, self._timeout(within))
 
     def _healthy_partition(self) -> Generator[Line, None, PartitionRecord | None]:
         """One that has followers, all of them in sync."""

@@ -21,7 +21,7 @@ from algorithms.raft import rules as raft
 from nodes.observation import Turn
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.service_log import EarlierNote, Reversal, ServiceNotes
 from playground.systems.replicated.narration.raft_chapter import raft_chapter
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from playground.status.cause_words import in_words, state_label
 from playground.status.causes import Cause
 from playground.status.faults import so, together
-from playground.status.servers import Absence, LinkGap
-from playground.status.stoppage import Stoppage
+from playground.status.servers import LinkGap, UnavailableNodes
+from playground.status.unavailability import Unavailability
 from playground.status.words import listed, they
 from playground.systems.broker.state.lag_causes import LagCause, LagReason
 
@@ -39,11 +39,11 @@ CLAUSES = {
 }
 
 
-def lag_in_words(cause: Cause | Stoppage | LagCause) -> str:
-    """The cause as a clause. That of an outage or a stoppage reads as it does there."""
+def lag_in_words(cause: Cause | Unavailability | LagCause) -> str:
+    """The cause as a clause. That of an outage or an unavailability reads as it does there."""
     if isinstance(cause, Cause):
         return in_words(cause)
-    if isinstance(cause, Stoppage):
+    if isinstance(cause, Unavailability):
         return cause.cause
     clauses = [_fault_clause(fault) for fault in cause.faults]
     faults = together(clauses)
@@ -61,7 +61,7 @@ def lag_in_words(cause: Cause | Stoppage | LagCause) -> str:
     return clause + _in_brackets(cause.timeout)
 
 
-def _fault_clause(fault: Absence | LinkGap) -> str:
+def _fault_clause(fault: UnavailableNodes | LinkGap) -> str:
     """Format a fault in the same terms as the cause of an outage."""
     if isinstance(fault, LinkGap):
         return fault.clause

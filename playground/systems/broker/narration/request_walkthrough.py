@@ -110,7 +110,7 @@ class Readers:
         consumers = ((name, self._trail.machine(name).consumer) for name in self._trail.running(BrokerClient))
         return [it.group or name for name, it in consumers if it.state_word and self._command.topic in it.topics]
 
-    def hindrance(self, reader: str, partition: TopicPartition, offset: int) -> str:
+    def why_blocked(self, reader: str, partition: TopicPartition, offset: int) -> str:
         """A sentence on what keeps one of the `expected` from the record; empty if nothing seems to."""
         trail = self._trail
         where = named(partition)
@@ -340,7 +340,7 @@ class ProduceTracer(Tracer):
             return f"The record is above the high watermark. It is on {listed(self.holders(), 5)}."
         if readers := self._readers.expected():
             who = they([shown(consumer) for consumer in readers], "has", "have")
-            why = self._readers.hindrance(readers[0], copies.partition, copies.offset)
+            why = self._readers.why_blocked(readers[0], copies.partition, copies.offset)
             return f"The record is below the high watermark, but {who} not read it. {why}".rstrip()
         groups = [shown(group) for group in self._readers.uncommitted()]
         return (

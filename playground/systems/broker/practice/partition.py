@@ -12,7 +12,7 @@ from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
-from playground.teaching.practice.bench import Bench, Packet
+from playground.teaching.practice.bench import MachineHarness, Packet
 from playground.teaching.practice.case import LogPicture, LogRow
 from playground.teaching.practice.draws import Draws
 
@@ -35,7 +35,9 @@ class Partition:
             broker_session_timeout=300_000,
         )
         self.names = tuple(f"n{number}" for number in range(1, replicas + 1))
-        self.bench = bench = Bench({name: BrokerMachine(name, self.names, settings) for name in self.names}, draws)
+        self.bench = bench = MachineHarness(
+            {name: BrokerMachine(name, self.names, settings) for name in self.names}, draws
+        )
         self._limits: dict[str, int] = {}
         """By follower: the log end offset at which the leader's answers stop reaching it."""
         self._requests = 0

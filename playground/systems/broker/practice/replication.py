@@ -80,7 +80,7 @@ WATERMARK = Kind(
 # ---------------------------------------------------------------- a write, and the leader's failure
 
 
-class Fate(NamedTuple):
+class WriteOutcome(NamedTuple):
     """The answer in two parts: whether a write is acknowledged, and the offsets that can be lost."""
 
     is_acknowledged: bool
@@ -174,7 +174,7 @@ def _write(draws: Draws, pitfall: str) -> Case:
             "in-sync replicas (ISR) change. A new leader is elected."
         ),
         question=f"Was the write acknowledged? And which offsets of {leader}'s log can be lost, acknowledged or not?",
-        answer=Fate(error is Error.NONE, lost),
+        answer=WriteOutcome(error is Error.NONE, lost),
         reason=f"{answered} {election} can pick {successor}, whose last offset is {partition.end(successor) - 1}.",
         rule=f"{write.rule} {ELECTION}",
         source=SOURCE,

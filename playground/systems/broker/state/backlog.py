@@ -26,8 +26,8 @@ from algorithms.machine import Answer
 from nodes.observation import Turn
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.causes import Cause
-from playground.status.patience import LONG
 from playground.status.phases import Phases
+from playground.status.slow_threshold import LONG
 from playground.status.state import Past
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, leading_replica
@@ -300,7 +300,7 @@ class GroupBacklog:
         """Return whether the reader's oldest unread record has waited long enough to need a cause."""
         if not reader.marks:
             return False
-        return now - reader.marks[0].at >= LONG * self._timeline.patience
+        return now - reader.marks[0].at >= LONG * self._timeline.slow_threshold
 
     def _sample_causes(self, now: int) -> None:
         """Note the present cause of lag for each reader that is behind."""

@@ -290,7 +290,7 @@ class GroupDeliveries:
         if deletion is None or deletion.is_on_request:
             return cause
         # A record is stamped a little before it is acknowledged.
-        is_young = deletion.at - record.at < deletion.retention_time - self._timeline.patience
+        is_young = deletion.at - record.at < deletion.retention_time - self._timeline.slow_threshold
         if deletion.retention_bytes and (is_young or deletion.retention_time <= 0):
             return f"{cause} (retention.bytes: {write_bytes(deletion.retention_bytes)})"
         return f"{cause} (retention.ms: {lasting(deletion.retention_time)})"

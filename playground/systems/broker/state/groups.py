@@ -164,7 +164,7 @@ class GroupState:
         timers = (world.timer(member.client, service, "consumer heartbeat") for member in behind)
         return min((timer.due for timer in timers if timer is not None), default=0)
 
-    def hindrance(self, leaders: Mapping[TopicPartition, str], names: Callable[[list[TopicPartition]], str]) -> str:
+    def why_blocked(self, leaders: Mapping[TopicPartition, str], names: Callable[[list[TopicPartition]], str]) -> str:
         """A sentence on a member that cannot fetch unread records from their leader; empty if all can."""
         servers = self._servers
         for member in self.group.members.values():

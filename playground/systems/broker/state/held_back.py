@@ -18,10 +18,10 @@ from algorithms.broker.topics import TopicPartition
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.phases import Phase
 from playground.status.state import Past
-from playground.status.stoppage import Stoppage
+from playground.status.unavailability import Unavailability
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of, leading_replica
-from playground.systems.broker.state.stoppages import AllPartitions
+from playground.systems.broker.state.unavailability import AllPartitions
 
 if TYPE_CHECKING:
     from playground.systems.broker.state.lag_causes import LagCause
@@ -42,12 +42,12 @@ class _Held:
         """The end of the acknowledged records at the last sample."""
         self.marks: deque[tuple[int, int]] = deque()
         """Offsets of such records, each with the sample that found it."""
-        self.causes: Counter[Stoppage | LagCause] = Counter()
-        self.times: dict[Stoppage | LagCause, tuple[int, int]] = {}
+        self.causes: Counter[Unavailability | LagCause] = Counter()
+        self.times: dict[Unavailability | LagCause, tuple[int, int]] = {}
         """The first and the last look at which each of the `causes` was seen."""
         self.next_look = now + LOOK
 
-    def add_cause(self, cause: Stoppage | LagCause, now: int) -> None:
+    def add_cause(self, cause: Unavailability | LagCause, now: int) -> None:
         self.causes[cause] += 1
         first, _ = self.times.get(cause, (now, now))
         self.times[cause] = first, now

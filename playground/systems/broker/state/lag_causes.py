@@ -13,13 +13,13 @@ from algorithms.broker.groups.group import REBALANCING
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from playground.status.causes import Cause
-from playground.status.servers import Absence, LinkGap
+from playground.status.servers import LinkGap, UnavailableNodes
 from playground.status.state import WHOLE
-from playground.status.stoppage import Stoppage, Work
+from playground.status.unavailability import Unavailability, Work
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
-from playground.systems.broker.state.stoppages import AllPartitions
+from playground.systems.broker.state.unavailability import AllPartitions
 
 
 class LagReason(Enum):
@@ -57,7 +57,7 @@ class LagCause(NamedTuple):
     """What keeps a group from the records of one partition. Each `reason` uses only some of the other fields."""
 
     reason: LagReason
-    faults: tuple[Absence | LinkGap, ...] = ()
+    faults: tuple[UnavailableNodes | LinkGap, ...] = ()
     client: str = ""
     """The consumer that owns the partition, or the producer whose transaction is open."""
     awaited: tuple[str, ...] = ()
@@ -210,12 +210,14 @@ def _why_unfetched(state: BrokerState, name: str) -> LagCause:
 
 def why_held_back(
     state: AllPartitions, partition: TopicPartition, replica: Replica, readable: int, producers: Mapping[int, str]
-) -> Stoppage | LagCause:
+) -> Unavailability | LagCause:
     """Why a leader hands out nothing from the offset `readable` on. `producers` has the clients by producer id."""
     unfinished = replica.producers.open_transactions() if readable < replica.high_watermark else ()
-    for stoppage in state.stoppages():
-        if write_partition(partition) in stoppage.shards or (unfinished and stoppage.work is Work.TRANSACTIONS):
-            return replace(stoppage, shards=())  # It is the same cause, whichever other partitions share it.
+    for unavailability in state.unavailabilities():
+        if write_partition(partition) in unavailability.shards or (
+            unfinished and unavailability.work is Work.TRANSACTIONS
+        ):
+            return replace(unavailability, shards=())  # It is the same cause, whichever other partitions share it.
     if not unfinished:
         return LagCause(LagReason.HIGH_WATERMARK)
     name = producers.get(unfinished[0].producer_id)

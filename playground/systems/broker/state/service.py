@@ -11,7 +11,7 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.machine import Record, counted
 from playground.status.causes import Cause
 from playground.status.state import WHOLE, Past
-from playground.status.stoppage import Stoppage
+from playground.status.unavailability import Unavailability
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.broker.language.verbs import write_partition
@@ -20,7 +20,7 @@ from playground.systems.broker.state.causes import down_partitions
 from playground.systems.broker.state.hold_ups import held_up_partitions
 from playground.systems.broker.state.partitions import PartitionState
 from playground.systems.broker.state.shards import partitions_of
-from playground.systems.broker.state.stoppages import AllPartitions
+from playground.systems.broker.state.unavailability import AllPartitions
 
 
 class BrokerState(PartitionState):
@@ -58,8 +58,8 @@ class BrokerState(PartitionState):
     def contacts(self) -> Mapping[str, str]:
         return {write_partition(record.partition): record.leader for record in self.partitions if record.leader}
 
-    def stoppages(self) -> list[Stoppage]:
-        return AllPartitions(self.timeline).stoppages()
+    def unavailabilities(self) -> list[Unavailability]:
+        return AllPartitions(self.timeline).unavailabilities()
 
     def servers_of(self, shard: str) -> list[str]:
         """A write waits for the leader, and with acks=all for each in-sync replica."""
@@ -242,7 +242,9 @@ class BrokerState(PartitionState):
 
     def hindered_consumers(self) -> Status | None:
         """None unless a group is behind because a member cannot fetch from a leader."""
-        causes = (group.hindrance(self.shard_leaders, self.names) for group in self.groups.values() if group.is_behind)
+        causes = (
+            group.why_blocked(self.shard_leaders, self.names) for group in self.groups.values() if group.is_behind
+        )
         return next((Status(Health.DEGRADED, "consumers lagging", cause) for cause in causes if cause), None)
 
     def _at_risk(self) -> Status | None:

@@ -26,7 +26,7 @@ from algorithms.keeper.zab.messages import (
     Transaction,
     Vote,
 )
-from algorithms.keeper.zab.state import EPOCHS, Leading
+from algorithms.keeper.zab.state import EPOCHS, LeaderState
 from algorithms.keeper.zxid import ZERO, Zxid, zxid_of
 from algorithms.machine import Append, Effect, Save, Trim
 from nodes.observation import Turn
@@ -40,7 +40,7 @@ LOOK = 100_000
 SESSIONS = "Hunt, Konar, Junqueira, Reed 2010, 4.4"
 
 
-class Life:
+class ServerIncarnation:
     """What is remembered of one life of a server."""
 
     def __init__(self, state: State) -> None:
@@ -69,7 +69,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
     claims = general.CLAIMS
 
     def __init__(self, world: World, service: str) -> None:
-        self._lives: dict[str, Life] = {}
+        self._lives: dict[str, ServerIncarnation] = {}
         super().__init__(world, service)
         self._initial: dict[int, Zxid] = {}
         """By epoch: the end of its initial history."""
@@ -120,7 +120,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
             self._joins(turn, zab.current_epoch, zab.last_logged)
 
     def booted(self, name: str, state: State) -> None:
-        self._lives[name] = Life(state)
+        self._lives[name] = ServerIncarnation(state)
 
     def turn(self, turn: Turn, state: State) -> None:
         zab = state.zab.state
@@ -150,7 +150,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
         for what in wrongs:
             self.broken(name, what, source)
 
-    def _logs(self, turn: Turn, state: State, life: Life) -> None:
+    def _logs(self, turn: Turn, state: State, life: ServerIncarnation) -> None:
         log = state.zab.state.log
         if len(log.transactions) < life.logged and not any(type(effect) in (Append, Trim) for effect in turn.effects):
             self.broken(turn.node, "truncates its log in memory, but not on disk", "ZOOKEEPER-1154")
@@ -213,7 +213,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
                 self.broken(turn.node, f"accepts an old connection of {peer} after a newer one", "Zab, section 2")
             newest[channels, peer] = segment.connection
 
-    def _believes(self, turn: Turn, leading: Leading, acknowledged: Zxid) -> None:
+    def _believes(self, turn: Turn, leading: LeaderState, acknowledged: Zxid) -> None:
         """The leader counts on no more than a follower has acknowledged, by ACK or as its initial history."""
         source = source_of(turn)
         acks = self._lives[turn.node].acks
@@ -264,14 +264,14 @@ class KeeperInvariants(ProtocolInvariants[State]):
         if not is_new and any(type(response) is AckEpoch and response.counts for response in answers):
             self.broken(turn.node, f"promises epoch {epoch}, which it had accepted before", "Zab, phase 1")
 
-    def _chooses(self, state: State, leading: Leading) -> None:
+    def _chooses(self, state: State, leading: LeaderState) -> None:
         infos = {name: learner.info for name, learner in leading.learners.items()}
         self._needs_majority(
             state, "proposes", [state.name, *(name for name in infos if infos[name].accepted_epoch < leading.epoch)],
             "reported an epoch older than",
         )  # fmt: skip
 
-    def _serves(self, state: State, life: Life) -> None:
+    def _serves(self, state: State, life: ServerIncarnation) -> None:
         """The initial history of an epoch is committed, and delivered, before anybody is served in that epoch."""
         name = state.name
         epoch = state.zab.state.current_epoch
@@ -292,7 +292,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
             what = f"{step} epoch {zab.accepted_epoch}, though only {', '.join(voters)} {done} it"
             self.broken(state.name, what, "Zab, section 4")
 
-    def _begins(self, name: str, leading: Leading, previous: int) -> None:
+    def _begins(self, name: str, leading: LeaderState, previous: int) -> None:
         self._initial[leading.epoch] = leading.initial
         for other, learner in leading.learners.items():
             theirs = learner.epoch

@@ -1,8 +1,8 @@
 """Checks barriers and queues, and finds clients that are stuck (ZooKeeper recipes and solutions).
 
 The outcomes that clients get are compared with the committed transactions. A client is stuck if it should have
-proceeded, and has since been in contact with its server for `PATIENCE`; until then the message that releases it may be
-on its way.
+proceeded, and has since been in contact with its server for `PROGRESS_TIMEOUT`; until then the message that releases it
+may be on its way.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from playground.systems.keeper.checks.names import BARRIERS, MOVES_ON, QUEUES
 from playground.systems.keeper.checks.sequence import Sequence
 from playground.systems.keeper.lookup import client_of
 
-PATIENCE = 1_000_000
+PROGRESS_TIMEOUT = 1_000_000
 """How long a client that is in contact with its server may fail to proceed (virtual us)."""
 
 Complaint = tuple[str, str, tuple[str, ...]]
@@ -210,10 +210,10 @@ class RecipeRules:
         self._looked_at = now
 
     def check(self) -> None:
-        """Report the complaints that have held for longer than `PATIENCE`. Call this at the end of a run."""
+        """Report the complaints that have held for longer than `PROGRESS_TIMEOUT`. Call this at the end of a run."""
         self.look()
         for (check, sentence, nodes), age in self._complaints.items():
-            if age.in_contact >= PATIENCE:
+            if age.in_contact >= PROGRESS_TIMEOUT:
                 self._findings.add(check, sentence, nodes, at=age.since)
         self._complaints = {}
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from algorithms.keeper.commands import CloseSession, Reconnect
-from playground.io.keywords import old_keywords
+from cluster_playground.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Named, OnNodes
 

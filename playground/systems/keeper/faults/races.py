@@ -20,7 +20,7 @@ from algorithms.units import MS
 from nodes.observation import Turn
 from playground.runs.chaos.injector import ECHO, Lines
 from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
+from playground.runs.chaos.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
 from playground.runs.steps.line import Line
 from playground.session.language.values import Ask
 from playground.systems.keeper import lookup
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 LINKS = "the links between the voters"
 """The name under which the injector knows the cuts and holds of a race."""
-STALLED = 2 * PATIENCE
+STALLED = 2 * STEP_TIMEOUT
 """A sync that takes this long is still under way when the power fails."""
 
 
@@ -74,7 +74,7 @@ class KeeperRaces:
             yield from race()
             yield from injector.end_all_but([ECHO])
             yield from injector.wait(MS)
-            if not (yield from injector.wait_until_recovered(PATIENCE)) or injector.now >= injector.until:
+            if not (yield from injector.wait_until_recovered(STEP_TIMEOUT)) or injector.now >= injector.until:
                 return
 
     def return_to_a_deposed_leader(self) -> Lines:
@@ -138,7 +138,7 @@ class KeeperRaces:
         yield from injector.begin("disk slow", (winner,), STALLED)
         yield from self._ask(client, Reconnect(leader), *self._write(self._picker.between(3, 5)))
         yield from injector.crash((leader,))
-        if (yield from self._steps.wait_for(injector, votes_for_the_winner, PATIENCE)):
+        if (yield from self._steps.wait_for(injector, votes_for_the_winner, STEP_TIMEOUT)):
             yield from injector.hold(LINKS, others, (winner,))
             yield from injector.pause(MS, ROUND_TRIP)
             yield from injector.begin("power-loss", (winner,))
@@ -159,7 +159,7 @@ class KeeperRaces:
         yield from injector.cut(LINKS, stale, current, both=True)
         yield from injector.begin("pause", stale)
         yield from injector.restart(current)
-        yield from self._wait_until(lambda: bool(self._leader(current)), PATIENCE)
+        yield from self._wait_until(lambda: bool(self._leader(current)), STEP_TIMEOUT)
         if not (leader := self._leader(current)):
             return None
         yield from self._ask(client, Reconnect(leader), *self._write())
@@ -182,7 +182,7 @@ class KeeperRaces:
 
         yield from injector.restart((leader,))
         yield from injector.end((LINKS, *stale))
-        if (yield from steps.wait_for(injector, sends_its_history, PATIENCE)):
+        if (yield from steps.wait_for(injector, sends_its_history, STEP_TIMEOUT)):
             yield from injector.begin("disk slow", stale, STALLED)
             yield from steps.wait_for(injector, arrives, 2 * ROUND_TRIP)
 
@@ -193,7 +193,7 @@ class KeeperRaces:
 
     def _let_clients_see(self, servers: Names) -> Lines:
         """The client that has seen least goes first, because a server refuses one that has seen a lost write."""
-        yield from self._wait_until(lambda: bool(self._leader(servers)), PATIENCE)
+        yield from self._wait_until(lambda: bool(self._leader(servers)), STEP_TIMEOUT)
         clients = self._clients()
         for client in sorted(clients, key=lambda name: clients[name].last_zxid)[:2]:
             if leader := self._leader(servers):

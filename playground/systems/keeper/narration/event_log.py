@@ -7,7 +7,7 @@ from typing import ClassVar
 from algorithms.keeper import rules
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.service_log import ServiceNotes
 
 KEEPER = Chapter(

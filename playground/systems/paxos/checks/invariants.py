@@ -19,7 +19,7 @@ from algorithms.paxos.messages import (
     Proposal,
     TakeOver,
 )
-from algorithms.paxos.state import Leading, State
+from algorithms.paxos.state import LeaderState, State
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.invariants import Derived, sent, source_of
@@ -166,7 +166,7 @@ class PaxosInvariants(ReadInvariants[State]):
             if name != turn.node and name not in asked:
                 self.broken(turn.node, f"times out, but does not contact the acceptor {name}", f"{PAPER} 2.4")
 
-    def _leads(self, turn: Turn, state: State, leading: Leading) -> None:
+    def _leads(self, turn: Turn, state: State, leading: LeaderState) -> None:
         for name in _counting(state) if turn.event == HEARTBEAT else ():
             if name != turn.node and name not in leading.progress:
                 self.broken(turn.node, f"sends nothing to {name}, an acceptor of an undecided slot", f"{PAPER} 3")
@@ -177,7 +177,7 @@ class PaxosInvariants(ReadInvariants[State]):
         if leading.transfer is not None and turn.node in self.tenures and any(sent(turn, TakeOver)):
             self.tenures[turn.node].has_handed_over = True
 
-    def _must_propose_what_was_reported(self, name: str, state: State, leading: Leading) -> None:
+    def _must_propose_what_was_reported(self, name: str, state: State, leading: LeaderState) -> None:
         """A value may also come from a higher ballot that an acceptor outside the quorum has reported."""
         reports = [(source, proposal) for (source, _), part in self._reported.pop(name).items() for proposal in part]
         if state.preparation is None or state.settings.allow_broken_quorums:

@@ -17,7 +17,7 @@ from algorithms.replicated.messages import ClientCommand
 from algorithms.units import MS
 from playground.runs.chaos.injector import Lines
 from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.stage import GLANCE, MOMENT, PATIENCE, ROUND_TRIP, Race, Sides, Stage
+from playground.runs.chaos.stage import GLANCE, MOMENT, ROUND_TRIP, STEP_TIMEOUT, Race, Sides, Stage
 from playground.runs.steps.line import Line
 from playground.session.language.values import Ask, Named
 from playground.session.spec import ServiceSpec
@@ -73,7 +73,7 @@ class Cluster:
         size = minority_of(acceptors)
         return Sides(servers[:size], servers[size:-size], servers[-size:])
 
-    def wait_until(self, among: Names, holds: Callable[[State], bool], within: int = PATIENCE) -> Found:
+    def wait_until(self, among: Names, holds: Callable[[State], bool], within: int = STEP_TIMEOUT) -> Found:
         def found() -> str:
             return next((server for server in among if (state := self.state(server)) and holds(state)), "")
 
@@ -128,7 +128,7 @@ def _cut_the_power_after_a_choice(cluster: Cluster) -> Lines:
     yield from injector.partition(quorum, sides.other)
     yield from injector.begin("disk slow", (slow,), picker.between(100 * MS, 200 * MS))
     writes = yield from cluster.write(client, 3)
-    yield from cluster.wait_until(quorum[:1], partial(_has_applied, writes), PATIENCE // 2)
+    yield from cluster.wait_until(quorum[:1], partial(_has_applied, writes), STEP_TIMEOUT // 2)
     yield from injector.partition((slow, *sides.other), _without(quorum, slow))
     yield from injector.begin("power-loss", (slow,))
     yield from injector.end((slow,))
@@ -206,7 +206,7 @@ def _prepare_the_same_round(cluster: Cluster) -> Lines:
     first = yield from cluster.write(clients[0], 1)
     second = yield from cluster.write(clients[1], 1)
     for writes in (first, second):
-        yield from cluster.wait_until(rivals, partial(_has_applied, writes), PATIENCE // 3)
+        yield from cluster.wait_until(rivals, partial(_has_applied, writes), STEP_TIMEOUT // 3)
     yield from injector.wait(ROUND_TRIP // 2)
     yield from injector.end()
     yield from cluster.read(picker.any(clients), (*first, *second))
@@ -220,7 +220,7 @@ def _overtake_a_change(cluster: Cluster) -> Lines:
     injector = cluster.injector
     picker = cluster.picker
     sides = cluster.sides()
-    if sides is None or injector.until - injector.now < 2 * PATIENCE:  # There must be time to undo the change.
+    if sides is None or injector.until - injector.now < 2 * STEP_TIMEOUT:  # There must be time to undo the change.
         return
     leader = sides.one[:1]
     future = sides.other
@@ -234,7 +234,7 @@ def _overtake_a_change(cluster: Cluster) -> Lines:
     yield from injector.cut("change", leader, leaving, message="Accept")
     yield from cluster.change(client, future)
     for server in future:
-        yield from cluster.wait_until((server,), _has_a_change_open, PATIENCE // 4 // len(future) + ROUND_TRIP)
+        yield from cluster.wait_until((server,), _has_a_change_open, STEP_TIMEOUT // 4 // len(future) + ROUND_TRIP)
     for kind in ("Accept", "Chosen", "InstallSnapshot"):
         yield from injector.cut("news", (*leader, *leaving), future, message=kind)
     yield from injector.end(("change", f"requests of {client}"))
@@ -243,7 +243,7 @@ def _overtake_a_change(cluster: Cluster) -> Lines:
     if picker.sometimes(0.3):
         yield from injector.wait(ROUND_TRIP)
         yield from injector.crash(leader)
-    yield from cluster.wait_until(future, _leads, PATIENCE // 3)
+    yield from cluster.wait_until(future, _leads, STEP_TIMEOUT // 3)
     yield from injector.end()
     yield from cluster.read(client, writes)
     yield from cluster.change(client, (*leader, *leaving, *future))

@@ -6,7 +6,7 @@ from typing import ClassVar
 
 from algorithms.paxos import rules
 from playground.session.events.chapter import Chapter, rules_in
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.systems.replicated.narration.event_log import ReplicatedLog
 
 PAXOS = Chapter(

@@ -27,7 +27,7 @@ from nodes.observation import Turn
 from playground.session.plugin.followed import Remark
 from playground.session.plugin.following import Trail, notes, sends, values
 from playground.status.words import listed, they
-from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction, shortage
+from playground.systems.replicated.narration.fault_walkthrough import QuorumReaction, why_no_leader
 
 REFUSALS = (rules.ANSWER_PRE_PREPARE, rules.P1A, rules.STICKINESS, rules.WIPED)
 TOLD_AS_NOTED = (
@@ -297,7 +297,7 @@ class PaxosReaction(QuorumReaction):
             return "No leader is in touch with a quorum, and no ballot has won one yet."
         best = max(servers, key=lambda server: len(self._reach(server)))
         quorums = best.quorums_for(best.commit_index + 1)
-        return shortage(
+        return why_no_leader(
             len(self._reach(best)), self._acceptors(best), "acceptors", max(quorums.phase_1, quorums.phase_2)
         )
 

@@ -156,7 +156,7 @@ class PrimaryBackupInvariants(ProtocolInvariants[PrimaryBackupMachine]):
         self._looked_at = world.now
         for name, state in self.states.items():
             running = [timer for service, timer in world.nodes[name].timers if service == self.service]
-            needed = ["heartbeat"] if state.is_primary else ["takeover"] if state.patience else []
+            needed = ["heartbeat"] if state.is_primary else ["takeover"] if state.takeover_delay else []
             if world.machine(name, self.service) is state and running != needed:
                 role = "the primary" if state.is_primary else "a backup"
                 self.broken(name, f"is {role}, but its timers are {' and '.join(running) or 'all stopped'}", SOURCE)

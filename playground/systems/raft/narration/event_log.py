@@ -8,7 +8,7 @@ from algorithms.machine import Record
 from algorithms.raft import rules
 from algorithms.raft.messages import RequestVote
 from nodes.observation import Turn
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.status.story import cites
 from playground.systems.replicated.narration.event_log import ReplicatedLog
 from playground.systems.replicated.narration.raft_chapter import raft_chapter

@@ -10,7 +10,7 @@ from algorithms.raft.messages import Configuration, RequestVote, RequestVoteResp
 from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import State
 from algorithms.replicated.messages import ClientCommand, ClientRequest
-from playground.teaching.practice.bench import Bench, Packet, among
+from playground.teaching.practice.bench import MachineHarness, Packet, among
 from playground.teaching.practice.case import LogPicture, LogRow
 from playground.teaching.practice.draws import Draws
 
@@ -26,7 +26,9 @@ class History:
         settings = RaftSettings(
             pre_vote=False, leader_stickiness=False, check_quorum=False, no_op_on_election=False, max_batch=max_batch
         )
-        self.bench = Bench({name: RaftMachine(name, Configuration(SERVERS), settings) for name in SERVERS}, draws)
+        self.bench = MachineHarness(
+            {name: RaftMachine(name, Configuration(SERVERS), settings) for name in SERVERS}, draws
+        )
         self.draws = draws
         self._commands = 0
 

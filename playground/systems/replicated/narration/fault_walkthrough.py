@@ -98,7 +98,7 @@ class QuorumReaction(Reaction):
         return [name for name in others if self.trail.can_talk(node, name)]
 
 
-def shortage(reached: int, voters: Collection[str], noun: str, needed: int) -> str:
+def why_no_leader(reached: int, voters: Collection[str], noun: str, needed: int) -> str:
     """Why no server can lead, given the most `voters` that any server reaches."""
     count = f"no server reaches more than {reached} of the {len(voters)} {noun}, itself included"
     return f"No leader can be elected: {count}, and {are_needed(needed)}."

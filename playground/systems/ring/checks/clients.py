@@ -30,7 +30,7 @@ class Open:
         """Its tries without those that were refused."""
 
 
-class Life:
+class ClientIncarnation:
     def __init__(self) -> None:
         self.open: dict[int, Open] = {}
         """By the id under which it was asked for."""
@@ -46,7 +46,7 @@ class Clients(Part):
     """Follows the requests of all clients."""
 
     def begin(self) -> None:
-        self._lives: dict[str, Life] = {}
+        self._lives: dict[str, ClientIncarnation] = {}
         self.requests: dict[tuple[str, int], Message] = {}
         """By client id and sequence: those that have reached a server."""
         self._versions: dict[tuple[str, Dot], Version] = {}
@@ -73,7 +73,7 @@ class Clients(Part):
         event = turn.event
         life = self._lives.get(turn.node)
         if life is None or type(event) is Started:
-            life = self._lives[turn.node] = Life()
+            life = self._lives[turn.node] = ClientIncarnation()
         response = event.message if type(event) is Received and type(event.message) is RingResponse else None
         if response is not None and response.status == "refused" and response.sequence in life.numbered:
             life.numbered[response.sequence].unrefused -= 1
@@ -90,7 +90,7 @@ class Clients(Part):
                 life.numbered.pop(request.message.sequence, None)
                 self._ends(turn.node, life, request, effect.result, response)
 
-    def _writes(self, name: str, life: Life, write: WriteRequest) -> None:
+    def _writes(self, name: str, life: ClientIncarnation, write: WriteRequest) -> None:
         read = life.read.pop(write.key, None)
         last = life.written.get(write.key)
         life.written[write.key] = write
@@ -99,7 +99,9 @@ class Clients(Part):
         if lacks or (last is not None and not knows(write.context, last.version.dot)):
             self.broken(name, f"writes {write.key} without replacing all versions that it has read or written", NAMES)
 
-    def _ends(self, name: str, life: Life, request: Open, result: object, response: RingResponse | None) -> None:
+    def _ends(
+        self, name: str, life: ClientIncarnation, request: Open, result: object, response: RingResponse | None
+    ) -> None:
         message = request.message
         if type(result) is Failed and type(message) is not ReadRequest and request.unrefused > 0:
             self.broken(name, "reports a request as failed, though one of its attempts was not refused", OUTCOMES)

@@ -29,23 +29,27 @@ class DurableCopies:
     def __init__(self, evidence: Evidence) -> None:
         self.evidence = evidence
         self.looked = 0
-        self._gone: dict[tuple[str, Dot], Finding] = {}
-        self._missed: set[tuple[str, Dot]] = set()
+        self._violations: dict[tuple[str, Dot], Finding] = {}
+        self._currently_lost: set[tuple[str, Dot]] = set()
         """The writes that the screen counts as lost. A coordinator or a late message can bring one back."""
-        self._given_up: dict[tuple[str, Dot], Written] = {}
+        self._lost_by_forced_removal: dict[tuple[str, Dot], Written] = {}
         """The lost writes whose only copies were on nodes that were removed by force."""
 
     def acknowledged(self, written: Written) -> None:
         """A client has received the acknowledgement."""
-        self._look(written, "at that moment")
+        self._check_durable(written, "at that moment")
 
     def stored(self, key: str, held: Versions | None) -> None:
         """Some node saves this. A write that comes back is no longer lost, but the check has still failed."""
-        if self._missed and held and (back := self._missed & {(key, version.dot) for version in held.siblings}):
-            self._missed -= back
+        if (
+            self._currently_lost
+            and held
+            and (back := self._currently_lost & {(key, version.dot) for version in held.siblings})
+        ):
+            self._currently_lost -= back
             self.evidence.harm.regain(len(back))
-            for name in back & self._given_up.keys():
-                self._given_up.pop(name).dropped = ""
+            for name in back & self._lost_by_forced_removal.keys():
+                self._lost_by_forced_removal.pop(name).dropped = ""
 
     def changed(self, node: str, cell: str, key: str, before: Versions, now: Versions | None) -> None:
         """`node` replaces `before` in this cell by `now` (None: erases it)."""
@@ -54,13 +58,13 @@ class DurableCopies:
         for written in self.evidence.ledger.frontier.get(key, ()):
             if (now is None or not knows(now.clock, written.dot)) and knows(before.clock, written.dot):
                 does = f"{node} {'erases' if now is None else 'overwrites'} {cell}"
-                self._look(written, f"when {does} at {moment(self.evidence.world.now)}", node, cell)
+                self._check_durable(written, f"when {does} at {moment(self.evidence.world.now)}", node, cell)
 
     def damaged(self, keys: Iterable[str], what: str) -> None:
         """A disk with these keys was damaged."""
         for key in keys:
             for written in self.evidence.ledger.frontier.get(key, ()):
-                self._look(written, f"since {what}")
+                self._check_durable(written, f"since {what}")
 
     def expelled(self, node: str) -> None:
         """The node is removed by force. A write that only it had stays lost, even if the key is written again."""
@@ -72,16 +76,16 @@ class DurableCopies:
             cells = evidence.holdings.cells_of(key)
             left = [held.clock for holder, _, held in cells if holder not in evidence.tables.expelled]
             for written in evidence.ledger.frontier.get(key, ()):
-                is_missed = (key, written.dot) in self._missed and not (written.replaced or written.dropped)
-                if is_missed and not any(knows(clock, written.dot) for clock in left):
+                is_lost = (key, written.dot) in self._currently_lost and not (written.replaced or written.dropped)
+                if is_lost and not any(knows(clock, written.dot) for clock in left):
                     written.dropped = f"no other node had it when {what}"
-                    self._given_up[key, written.dot] = written
+                    self._lost_by_forced_removal[key, written.dot] = written
 
-    def _look(self, written: Written, when: str, node: str = "", cell: str = "") -> None:
+    def _check_durable(self, written: Written, when: str, node: str = "", cell: str = "") -> None:
         """Check that the write is durable in a cell other than this one. (A node writes in order, so earlier writes to
         other cells are durable when this one is.)"""
         self.looked += 1
-        if (written.key, written.dot) in self._gone or self.evidence.forgettable(written.key, (written.version,)):
+        if (written.key, written.dot) in self._violations or self.evidence.forgettable(written.key, (written.version,)):
             return
         service = self.evidence.service
         nodes = self.evidence.world.nodes
@@ -100,9 +104,9 @@ class DurableCopies:
             f"{moment(written.acked_at)}, has no durable copy on any disk {when}"
         )
         concerned = tuple(filter(None, (node, written.coordinator)))
-        self._gone[written.key, written.dot] = Finding(sentence, self.evidence.world.now, concerned)
+        self._violations[written.key, written.dot] = Finding(sentence, self.evidence.world.now, concerned)
         if not written.dropped:
-            self._missed.add((written.key, written.dot))
+            self._currently_lost.add((written.key, written.dot))
             self.evidence.harm.lose(1, f"no disk has the latest value of {written.key} any more", *concerned)
 
     def _was_deleted_and_collected(self, written: Written) -> bool:
@@ -113,9 +117,9 @@ class DurableCopies:
 
     def result(self) -> CheckResult:
         """The verdict so far."""
-        if self._gone:
-            findings = tuple(islice(self._gone.values(), MOST))
-            return CheckResult(DURABLE_COPIES, "fail", f"{findings[0].sentence}{more(len(self._gone))}", findings)
+        if self._violations:
+            findings = tuple(islice(self._violations.values(), MOST))
+            return CheckResult(DURABLE_COPIES, "fail", f"{findings[0].sentence}{more(len(self._violations))}", findings)
         size = f"checked {counted(self.looked, 'time')}; acknowledged writes always had a durable copy"
         return CheckResult(DURABLE_COPIES, "pass", size)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.placement.ring import Member
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
-from algorithms.ring.leaving import PATIENCE
+from algorithms.ring.leaving import MAX_HINT_INTERVALS
 from algorithms.ring.messages import (
     Accept,
     Accepted,
@@ -151,7 +151,7 @@ class Epochs(Part):
 
     def hints_kept(self, turn: Turn, state: State, message: HintsKept) -> None:
         if message.epoch >= state.ring.epoch:
-            self._held_up[turn.node] = state.now + PATIENCE * state.settings.hint_interval
+            self._held_up[turn.node] = state.now + MAX_HINT_INTERVALS * state.settings.hint_interval
 
     def leaves(self, turn: Turn, state: State, begins: bool = False) -> None:
         """A node is switched off once it has left. Until then it holds up the move and offers its counted hints."""

@@ -34,7 +34,7 @@ LOOK = 500_000
 """The least virtual time between two looks at transfers and clients (us)."""
 
 
-class Known:
+class ServerSnapshot:
     """What a server had after its last turn."""
 
     __slots__ = ("exchanges", "indirect", "probes", "reads", "ring", "state")
@@ -59,7 +59,7 @@ class RingInvariants(ProtocolInvariants[State]):
     claims = general.CLAIMS
 
     def __init__(self, world: World, service: str) -> None:
-        self._known: dict[str, Known] = {}
+        self._known: dict[str, ServerSnapshot] = {}
         self._amnesia = Amnesia(world)
         self._looked_at = 0
         shared = self._amnesia, self.broken
@@ -125,7 +125,7 @@ class RingInvariants(ProtocolInvariants[State]):
 
     def booted(self, name: str, state: State) -> None:
         before = self._known.get(name)
-        self._known[name] = Known(state)
+        self._known[name] = ServerSnapshot(state)
         life = self.world.node(name).disk.durable.cells.get((self.service, "life"))
         if before is not None and before.state is not state and progress.reuses_numbers(before.state, state, life):
             self.broken(name, "reuses request numbers from before its restart", "late answers")
@@ -160,7 +160,7 @@ class RingInvariants(ProtocolInvariants[State]):
         if type(turn.event) is TimerFired:
             self._after_timer(turn, state, known, turn.event.name)
 
-    def _enters(self, turn: Turn, state: State, known: Known) -> None:
+    def _enters(self, turn: Turn, state: State, known: ServerSnapshot) -> None:
         before = known.ring
         known.ring = state.ring
         self._epochs.enters(turn, state, before)
@@ -169,7 +169,7 @@ class RingInvariants(ProtocolInvariants[State]):
         if wrong := coordination.wrong_owners(state):
             self.broken(turn.node, wrong, MOVES)
 
-    def _completes(self, turn: Turn, state: State, known: Known) -> None:
+    def _completes(self, turn: Turn, state: State, known: ServerSnapshot) -> None:
         """A node writes the keys of an exchange first, and then what follows from its end."""
         if state.exchanges_done != known.exchanges:
             known.exchanges = state.exchanges_done
@@ -207,7 +207,7 @@ class RingInvariants(ProtocolInvariants[State]):
         elif type(request) is ChangeRequest and not self._amnesia.happened:
             self._epochs.answers(turn, state, request, response)
 
-    def _after_timer(self, turn: Turn, state: State, known: Known, timer: str) -> None:
+    def _after_timer(self, turn: Turn, state: State, known: ServerSnapshot, timer: str) -> None:
         if timer == "tombstones":
             self._forgetting.asks(turn, state)
         elif timer == "hints":

@@ -90,7 +90,7 @@ class Written:
 Frontier = tuple[Written, ...]
 
 
-class Asking:
+class PendingRequest:
     """A client request in progress. `frontier` contains the writes acknowledged before it began."""
 
     __slots__ = ("at", "client", "frontier", "key", "n", "r", "request")
@@ -123,7 +123,7 @@ class Ledger:
         """By key and dot, in the order in which they were sent."""
         self.frontier: dict[str, Frontier] = {}
         """By key: the acknowledged writes not replaced by an acknowledged write with an equally strong quorum."""
-        self._asking: dict[tuple[str, int], Asking] = {}
+        self._asking: dict[tuple[str, int], PendingRequest] = {}
         self._known: dict[tuple[str, int], None] = {}
         """All requests so far, so that a delayed copy of a completed request does not restart it."""
 
@@ -159,7 +159,7 @@ class Ledger:
             known.setdefault(request.version.dot, Written(client, at, request, quorum, basis))
         seen = self.frontier.get(request.key, ())
         self._known[name] = None
-        self._asking[name] = Asking(client, at, request, quorum, seen)
+        self._asking[name] = PendingRequest(client, at, request, quorum, seen)
         return True
 
     def forget_old(self, holdings: Holdings) -> None:
@@ -180,7 +180,7 @@ class Ledger:
             needed.update(write.dot for write in self.frontier.get(key, ()))
             self.writes[key] = {dot: write for dot, write in known.items() if dot in needed or dot in in_progress}
 
-    def asking(self, response: RingResponse) -> Asking | None:
+    def asking(self, response: RingResponse) -> PendingRequest | None:
         """The request in progress that this response completes successfully; None if there is none."""
         return self._asking.get((response.client_id, response.sequence)) if response.status == "ok" else None
 
@@ -191,7 +191,7 @@ class Ledger:
             return None
         return self.writes[asking.key].get(asking.request.version.dot)
 
-    def ended(self, response: RingResponse) -> Asking | None:
+    def ended(self, response: RingResponse) -> PendingRequest | None:
         """Complete a request. Returns None if it was already complete, or did not succeed."""
         if response.status != "ok":
             return None

@@ -15,7 +15,7 @@ from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
-from playground.systems.ring.checks.ledger import Asking, Written, overlap
+from playground.systems.ring.checks.ledger import PendingRequest, Written, overlap
 from playground.systems.ring.checks.sentences import found, moment, values, version
 
 MONOTONIC_READS = "monotonic-reads"
@@ -41,7 +41,7 @@ class MonotonicReads:
         self._first = ""
         self._seen: dict[tuple[str, str], Seen] = {}
 
-    def came_back(self, asking: Asking, source: str, response: RingResponse, at: int) -> None:
+    def came_back(self, asking: PendingRequest, source: str, response: RingResponse, at: int) -> None:
         """Compare a read with the last one by the same client that ended before it began."""
         self.count += 1
         siblings = response.versions.siblings
@@ -60,7 +60,7 @@ class MonotonicReads:
         gone = (write for write in writes if not knows(now.clock, write.dot))
         return next((write for write in gone if not self.evidence.covered(write, now.siblings)), None)
 
-    def _report(self, asking: Asking, before: Seen, now: Seen, missing: Written) -> None:
+    def _report(self, asking: PendingRequest, before: Seen, now: Seen, missing: Written) -> None:
         self.went_back += 1
         sentence = (
             f"{asking.client} found {version(asking.key, missing.version)} through {before.source} at "

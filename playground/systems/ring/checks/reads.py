@@ -18,7 +18,7 @@ from playground.checks.harm import StaleRead
 from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
-from playground.systems.ring.checks.ledger import Asking, Written, overlap
+from playground.systems.ring.checks.ledger import PendingRequest, Written, overlap
 from playground.systems.ring.checks.revivals import Revivals
 from playground.systems.ring.checks.sentences import as_hint, found, moment, names, value, values, version
 from playground.systems.ring.workload import unpadded
@@ -45,7 +45,7 @@ class Reads:
         """The reads that missed an acknowledged write, whether or not their quorum promised it."""
 
     def came_back(
-        self, asking: Asking, source: str, response: RingResponse, at: int, answered: tuple[str, ...] = ()
+        self, asking: PendingRequest, source: str, response: RingResponse, at: int, answered: tuple[str, ...] = ()
     ) -> None:
         """Compare a read with what was acknowledged when it began. `answered` are the replicas that it has heard."""
         self.count += 1
@@ -77,7 +77,7 @@ class Reads:
                     where = self._where(first, source, answered)
                     self.found.add(check, sentence, (asking.client, source), where, at, missed=values(first.version))
 
-    def count_if_stale(self, asking: Asking, versions: Versions) -> None:
+    def count_if_stale(self, asking: PendingRequest, versions: Versions) -> None:
         """For the screen, a read is stale whether or not its quorum promises a fresh one.
 
         A chunk is no read of the user's. The file's own answer says which of them did not come back.
@@ -93,7 +93,7 @@ class Reads:
             harm.allowed_stale += 1
         harm.add_example(self._example(asking, versions, max(missed, key=lambda written: written.acked_at or 0)))
 
-    def _example(self, asking: Asking, versions: Versions, missed: Written) -> StaleRead:
+    def _example(self, asking: PendingRequest, versions: Versions, missed: Written) -> StaleRead:
         got = [version for version in versions.siblings if not version.deleted]
         return StaleRead(
             at=self.evidence.world.now,
@@ -117,13 +117,13 @@ class Reads:
             return True
         return not knows(versions.clock, written.dot) and not self.evidence.covered(written, versions.siblings)
 
-    def _may_miss(self, asking: Asking, versions: Versions, written: Written) -> bool:
+    def _may_miss(self, asking: PendingRequest, versions: Versions, written: Written) -> bool:
         """Whether the quorums allow a read to miss this write. None allows a resurrection."""
         if _has_replaced(versions, written) and self._is_a_resurrection(versions, written):
             return False
         return self.evidence.settings.sloppy_quorum or not asking.is_guaranteed(written)
 
-    def _is_strict(self, asking: Asking, written: Written) -> bool:
+    def _is_strict(self, asking: PendingRequest, written: Written) -> bool:
         """Whether nothing excuses a read that misses this write.
 
         A scenario with sloppy quorums lets `fresh-reads` fail. That must not hide the stale reads of those of its runs
@@ -137,7 +137,9 @@ class Reads:
         is_whole = not evidence.amnesia.happened and not evidence.tables.was_small
         return is_strong and is_whole and overlap(asking.r, usual.w, usual.n)
 
-    def _look_for_a_loss(self, asking: Asking, source: str, versions: Versions, at: int, written: Written) -> None:
+    def _look_for_a_loss(
+        self, asking: PendingRequest, source: str, versions: Versions, at: int, written: Written
+    ) -> None:
         """A result that knows a write and has neither it nor a replacement is not stale: the write was discarded.
 
         The end of the run would not show that, because the reader's next write seems to replace it.
@@ -170,7 +172,7 @@ class Reads:
 
     # ------------------------------------------------------------ what was gone
 
-    def _look_for_the_dead(self, asking: Asking, source: str, versions: Versions, at: int, by: Written) -> None:
+    def _look_for_the_dead(self, asking: PendingRequest, source: str, versions: Versions, at: int, by: Written) -> None:
         for sibling in versions.siblings:
             if sibling.dot != by.dot and knows(by.clock, sibling.dot) and self._is_a_resurrection(versions, by):
                 sentence = f"{asking.client} read {_replaced(sibling, by)}"
@@ -243,7 +245,7 @@ def _shown(written: Version) -> str:
     return word if word.isalnum() else text
 
 
-def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:
+def _stale(asking: PendingRequest, source: str, versions: Versions, written: Written) -> str:
     assert written.acked_at is not None, "a read must only see what was acknowledged"
     key = written.key
     change = version(written.key, written.version)
@@ -257,7 +259,7 @@ def _stale(asking: Asking, source: str, versions: Versions, written: Written) ->
     )
 
 
-def _quorums(asking: Asking, written: Written) -> str:
+def _quorums(asking: PendingRequest, written: Written) -> str:
     replicas = max(asking.n, written.n)
     if asking.r == written.w:
         return f"The write and the read each waited for {asking.r} of {replicas} replicas"

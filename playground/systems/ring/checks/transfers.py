@@ -33,7 +33,7 @@ class Offer(NamedTuple):
     keys: dict[str, Versions]
 
 
-class Taker:
+class TransferProgress:
     """What one node has fetched and handed on in its present epoch and life."""
 
     def __init__(self, moving: Moving | None, held: list[bool]) -> None:
@@ -50,11 +50,11 @@ class Transfers(Part):
     def begin(self) -> None:
         self._offers: dict[tuple[str, int], Offer] = {}
         """By the node that asks, and the number of its exchange."""
-        self._takers: dict[str, Taker] = {}
+        self._takers: dict[str, TransferProgress] = {}
         self._unheard: dict[str, tuple[Unheard, ...]] = {}
 
     def booted(self, name: str, state: State) -> None:
-        self._takers[name] = Taker(state.moving, [*state.moving.held] if state.moving else [])
+        self._takers[name] = TransferProgress(state.moving, [*state.moving.held] if state.moving else [])
         self._unheard[name] = state.unheard
         for offer in self._offers.values():
             if offer.peer == name:
@@ -64,7 +64,7 @@ class Transfers(Part):
         """A new owner goes on waiting for the former owners that it has not heard."""
         before = self._takers[state.name].moving
         moving = state.moving
-        self._takers[state.name] = Taker(moving, [False] * len(moving.units) if moving else [])
+        self._takers[state.name] = TransferProgress(moving, [False] * len(moving.units) if moving else [])
         for source in before.unheard if before else ():
             owns = state.name in owners_at(state.hash_ring, source.span.last, state.settings.n)
             if owns and source.owner in state.everyone and source not in state.unheard:

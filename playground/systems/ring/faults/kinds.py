@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
 from algorithms.units import MS
-from playground.io.keywords import old_keywords
+from cluster_playground.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Named
 from playground.systems.ring.language.verbs import AddNode, RemoveNode, SetWeight

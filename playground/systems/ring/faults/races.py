@@ -17,7 +17,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import with_member, zone_of
 from algorithms.units import SECOND
 from playground.runs.chaos.injector import ECHO, Lines
-from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
+from playground.runs.chaos.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
 from playground.session.language.values import Named, Reach
 from playground.systems.ring.faults.kinds import NEWCOMERS, WEIGHTS
 from playground.systems.ring.faults.staging import RingStage
@@ -159,7 +159,7 @@ def _overwrite_strays_under_way(ring: RingStage) -> Lines:
     yield from injector.hold("confirmations", homes, keepers, "KeysFetched")
     if not coordinator or not (yield from ring.write(key, reach=Reach(n=n + w, w=n + w))):
         return
-    if not (yield from ring.until(lambda: senders() >= {*keepers}, min(2 * PATIENCE, ring.settings.hint_interval))):
+    if not (yield from ring.until(lambda: senders() >= {*keepers}, min(2 * STEP_TIMEOUT, ring.settings.hint_interval))):
         return
     yield from injector.cut("writes", picker.present(), homes, message="Store")
     # The coordinator has a copy and hints, too. A power loss keeps some of what is unsynced, but seldom the last write.
@@ -169,7 +169,7 @@ def _overwrite_strays_under_way(ring: RingStage) -> Lines:
     yield from injector.begin("power-loss", coordinator)
     yield from injector.end_all_but([ECHO])
     # A read that overlaps the handover could ask the homes too early, and the keepers too late.
-    if (yield from ring.until(ring.has_no_strays, 2 * PATIENCE)):
+    if (yield from ring.until(ring.has_no_strays, 2 * STEP_TIMEOUT)):
         yield from ring.ask(kv.Get(key), Reach(n=n + w, r=n + 1))
         yield from injector.wait(ROUND_TRIP)
 
@@ -200,12 +200,12 @@ def _keep_a_copy_beyond_the_grace_time(ring: RingStage) -> Lines:
     if (yield from ring.write(key, Delete(key), Reach(w=n), through=homes)):
         yield from ring.until(has_changed, settings.tombstone_grace)
         # A hint keeps a tombstone, too. Then one round asks about it, and the next may drop it.
-        yield from ring.until(lambda: has_changed() or ring.has_no_hints(key), 2 * PATIENCE)
+        yield from ring.until(lambda: has_changed() or ring.has_no_hints(key), 2 * STEP_TIMEOUT)
         yield from ring.until(has_changed, 2 * tombstones.SHORTEST + 2 * GLANCE)
         # They refuse what they have just forgotten, but only in the same life. A power loss might undo the erasure.
         yield from injector.begin("restart", () if has_changed() else homes)
         yield from injector.end(("keeper", "answers"))
-        yield from ring.until(ring.has_no_strays, 2 * PATIENCE)
+        yield from ring.until(ring.has_no_strays, 2 * STEP_TIMEOUT)
         yield from ring.ask(kv.Get(key))
         yield from injector.wait(ROUND_TRIP)
     # A copy of the old value may still be under way, and may arrive after the grace time.

@@ -13,7 +13,7 @@ from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
 from playground.runs.chaos.injector import Lines, Outcome
 from playground.runs.chaos.picker import Names
-from playground.runs.chaos.stage import GLANCE, MOMENT, PATIENCE, Stage
+from playground.runs.chaos.stage import GLANCE, MOMENT, STEP_TIMEOUT, Stage
 from playground.runs.steps.line import Line
 from playground.session.language.steps import At, StepAction
 from playground.session.language.values import Ask, Named, Reach
@@ -37,7 +37,7 @@ class RingStage:
         self.client = self.picker.ordinary_clients[0]
         """It makes all requests, so each of its writes replaces the one before."""
 
-    def until(self, holds: Callable[[], object], within: int = PATIENCE) -> Outcome:
+    def until(self, holds: Callable[[], object], within: int = STEP_TIMEOUT) -> Outcome:
         """False also if the time for faults is over, because the rest of a race would then be ignored."""
         return (yield from self.injector.wait_until(holds, within, GLANCE)) and self.injector.now < self.injector.until
 
@@ -73,7 +73,7 @@ class RingStage:
         """Wait until these nodes own their ranges."""
         for node in nodes:
             yield from self._change(AddNode(node), node, joins=True)
-        return (yield from self.until(self.is_steady, 2 * PATIENCE)) and {*nodes} <= {*self.table().names}
+        return (yield from self.until(self.is_steady, 2 * STEP_TIMEOUT)) and {*nodes} <= {*self.table().names}
 
     def remove(self, nodes: Names) -> Outcome:
         """Wait until these nodes have left."""
@@ -81,7 +81,7 @@ class RingStage:
             return False  # The scenario's steps have removed others.
         for node in nodes:
             yield from self._change(RemoveNode(Named(node)), node, joins=False)
-        return (yield from self.until(self.is_steady, 2 * PATIENCE)) and {*nodes}.isdisjoint(self.table().names)
+        return (yield from self.until(self.is_steady, 2 * STEP_TIMEOUT)) and {*nodes}.isdisjoint(self.table().names)
 
     def _change(self, request: Record, node: str, joins: bool) -> Lines:
         def is_agreed() -> bool:
@@ -142,7 +142,7 @@ class RingStage:
         def is_acknowledged(_: object) -> bool:
             return activity.acknowledged > before and activity.writes[-1].key == key
 
-        return (yield from self.steps.wait_for(self.injector, is_acknowledged, PATIENCE // 2)) is not None
+        return (yield from self.steps.wait_for(self.injector, is_acknowledged, STEP_TIMEOUT // 2)) is not None
 
     def overwrite(self, key: str) -> Lines:
         """Put a new value on all homes, even if the time for faults is over and the injector ignores requests."""

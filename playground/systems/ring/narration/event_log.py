@@ -27,7 +27,7 @@ from algorithms.ring.versions import Versions
 from nodes.observation import Turn
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
-from playground.session.events.happening import Sort
+from playground.session.events.log_line import Sort
 from playground.session.events.service_log import ServiceNotes
 
 RING = Chapter(

@@ -15,7 +15,7 @@ NAMED = 12
 """The keys of so small a store are told by their names."""
 
 
-class Beats(NamedTuple):
+class MembershipChange(NamedTuple):
     """The change from `old` to `new`. `movement` counts the keys that existed when it began."""
 
     old: HashRing

@@ -14,7 +14,7 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import NOTHING, Dot, Version, Versions, covers, join
 from nodes.observation import Turn
 from playground.session.plugin.replicas import DELETED, Fact, KeyObserver, time_of_day, value_words
-from playground.systems.ring.checks.reading import plain
+from playground.systems.ring.checks.translator import plain
 from playground.systems.ring.lookup import newest, store_of
 
 

@@ -18,7 +18,7 @@ from playground.systems.ring.movement import copies_of
 from playground.systems.ring.state import MOST_COPIES, RingState
 
 
-class Census(NamedTuple):
+class KeysByReplicaCount(NamedTuple):
     """The live keys of a store, by the number of their copies that can be used."""
 
     keys: int
@@ -46,7 +46,7 @@ def ring_line(state: RingState, status: Status) -> Response:
     return _at_rest(state, status, census)
 
 
-def _census(state: RingState) -> Census | None:
+def _census(state: RingState) -> KeysByReplicaCount | None:
     """None if the store is too large to count its keys at each look."""
     members = state.ring.everyone
     if sum(len(server.storage) for server in state.states.values()) > MOST_COPIES:
@@ -57,7 +57,7 @@ def _census(state: RingState) -> Census | None:
         keys = live_keys([state.stores[name] for name in members], state.settings).keys()
     unreached = _unreached(state)
     if not (state.missing or state.keys_short_of_copies or unreached):
-        return Census(len(keys), 0, Counter())  # A write that is under way is no trouble.
+        return KeysByReplicaCount(len(keys), 0, Counter())  # A write that is under way is no trouble.
 
     def copies_on(nodes: Iterable[str]) -> Counter[str]:
         counts = Counter[str]()
@@ -69,7 +69,7 @@ def _census(state: RingState) -> Census | None:
     best = reduce(or_, by_side)  # The union of counters has the larger count.
     wanted = _copies_wanted(state)
     short = Counter({copies: count for copies, count in Counter(best.values()).items() if copies < wanted})
-    return Census(len(keys), len(keys) - len(best), short)
+    return KeysByReplicaCount(len(keys), len(keys) - len(best), short)
 
 
 def _may_have_other_keys(state: RingState, node: str, keys: Collection[str]) -> bool:
@@ -97,7 +97,7 @@ def _keys_have(count: int) -> str:
     return f"{counted(count, 'key')} {'has' if count == 1 else 'have'}"
 
 
-def _unreachable(census: Census) -> Response:
+def _unreachable(census: KeysByReplicaCount) -> Response:
     count = census.unreachable
     verb = "has" if count == 1 else "have"
     return stuck(
@@ -110,7 +110,7 @@ def _unreachable(census: Census) -> Response:
 
 def _failing_writes(state: RingState) -> Response | None:
     full = state.servers.full(state.ring.everyone)
-    if state.shortage is None:
+    if state.missing_quorum is None:
         return _full_disks(full) if full else None
     needed = state.settings.w
     able = max(len(set(side).difference(full)) for side in state.sides)
@@ -147,7 +147,7 @@ def _held_up(state: RingState) -> Response | None:
     )
 
 
-def _short_of_copies(state: RingState, census: Census) -> Response:
+def _short_of_copies(state: RingState, census: KeysByReplicaCount) -> Response:
     """It says how many copies are left, since a count of missing ones reads as lost data."""
     fewest = min(census.short)
     most = max(census.short)
@@ -175,7 +175,7 @@ def _moving(state: RingState) -> Response:
     return working(f"{count} copies moved", f"{count} moved", "copies are moving")
 
 
-def _at_rest(state: RingState, status: Status, census: Census | None) -> Response:
+def _at_rest(state: RingState, status: Status, census: KeysByReplicaCount | None) -> Response:
     """No key is known to lack a copy, and none moves."""
     if state.missing:
         return done(state.servers.absence(state.missing), status.headline)
@@ -205,7 +205,7 @@ def _as_phrase(state: RingState, sentence: str) -> str:
     return phrase[:1].lower() + phrase[1:]
 
 
-def _all_well(state: RingState, census: Census | None) -> tuple[str, ...]:
+def _all_well(state: RingState, census: KeysByReplicaCount | None) -> tuple[str, ...]:
     if census is None:
         return (f"all {len(state.present)} nodes are up",)
     if not census.keys:

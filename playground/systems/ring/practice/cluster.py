@@ -9,10 +9,10 @@ from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import WriteRequest
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Dot, VectorClock, Version
-from playground.teaching.practice.bench import Bench
+from playground.teaching.practice.bench import MachineHarness
 from playground.teaching.practice.draws import Draws
 
-Cluster = Bench[RingMachine]
+Cluster = MachineHarness[RingMachine]
 
 
 def node_names(count: int) -> tuple[str, ...]:
@@ -21,7 +21,7 @@ def node_names(count: int) -> tuple[str, ...]:
 
 def started(members: Sequence[str], settings: RingSettings, draws: Draws, waiting: Sequence[str] = ()) -> Cluster:
     """The nodes in `waiting` run too, but are not on the ring."""
-    return Bench({name: RingMachine(name, tuple(members), settings) for name in (*members, *waiting)}, draws)
+    return MachineHarness({name: RingMachine(name, tuple(members), settings) for name in (*members, *waiting)}, draws)
 
 
 def write_of(key: str) -> WriteRequest:

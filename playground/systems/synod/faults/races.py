@@ -15,7 +15,7 @@ from algorithms.synod.view import SynodView
 from nodes.observation import Turn
 from playground.runs.chaos.injector import Lines
 from playground.runs.chaos.picker import Names, minority_of
-from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
+from playground.runs.chaos.stage import GLANCE, ROUND_TRIP, STEP_TIMEOUT, Race, Stage
 from playground.session.language.values import Ask
 from playground.session.spec import ServiceSpec
 from playground.systems.synod.lookup import views
@@ -59,7 +59,7 @@ class Decree:
             view = self.stage.picker.session.world.view(server, self._service)
             return isinstance(view, SynodView) and holds(view)
 
-        yield from self.stage.injector.wait_until(is_so, PATIENCE // 2, GLANCE)
+        yield from self.stage.injector.wait_until(is_so, STEP_TIMEOUT // 2, GLANCE)
 
     def wait_for_message(self, server: str, kind: str) -> Lines:
         """Until the instant at which the server sends it."""
@@ -68,7 +68,7 @@ class Decree:
         def sends_it(turn: Turn) -> bool:
             return turn.node == server and turn.service == self._service and kind in steps.sent(turn)
 
-        yield from steps.wait_for(self.stage.injector, sends_it, PATIENCE // 2)
+        yield from steps.wait_for(self.stage.injector, sends_it, STEP_TIMEOUT // 2)
 
 
 def _restart_the_proposer(decree: Decree) -> Lines:

@@ -93,7 +93,7 @@ def test_one_more_redis_command_changes_no_stored_run(monkeypatch):
     monkeypatch.setattr(facts, "_LATEST", facts._LATEST._replace(commands=tuple(COMMANDS)))
     assert playground("replay", "served-redis.json").code == 0
     newer = json.loads(Path("served-redis.json").read_bytes())
-    newer["spec"]["protocol_edition"] = editions.LATEST
+    newer["spec"]["protocol_edition"] = editions.LATEST_PROTOCOL
     Path("newer.json").write_text(json.dumps(newer))
     assert playground("replay", "newer.json").code == 3
 
@@ -101,7 +101,7 @@ def test_one_more_redis_command_changes_no_stored_run(monkeypatch):
 def test_a_served_run_names_its_edition_in_a_format_that_older_releases_refuse():
     saved = recording.save(recording.Recording(with_gateways(Spec()), 1, (), 0))
     assert json.loads(saved)["version"] == 4
-    assert recording.load(saved, "").spec.protocol_edition == editions.LATEST
+    assert recording.load(saved, "").spec.protocol_edition == editions.LATEST_PROTOCOL
 
 
 def test_a_digest_has_a_later_field_only_where_it_differs_from_its_default():

@@ -15,7 +15,7 @@ from helpers.tiers import cases
 
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
 FOLDER = Path(__file__).parents[3] / "released" / "6c4476b2"
 README = (FOLDER / "README.md").read_text("utf-8")
@@ -99,7 +99,7 @@ def test_progress_is_listed_as_it_was():
 
 @pytest.mark.slow
 def test_a_lesson_goes_on_where_its_reader_left_it():
-    sitting = Sitting(Course(), "raft-election", ProgressStore())
+    sitting = LessonSession(Course(), "raft-election", ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert (player.number + 1, player.attempt.score(sitting.lesson).points, player.changes) == (5, 2, [])
 

@@ -14,7 +14,7 @@ from playground.debug.stored.comparing import compare
 from playground.debug.travel.sharing import read_stored
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
 FOLDER = Path(__file__).parents[3] / "released" / "c06ae8ac"
 README = (FOLDER / "README.md").read_text("utf-8")
@@ -71,7 +71,7 @@ def test_progress_is_listed_as_it_was():
 
 
 def test_a_lesson_that_was_left_in_a_walk_goes_on_at_its_page_with_its_bet():
-    sitting = Sitting(Course(), "raft-election", ProgressStore())
+    sitting = LessonSession(Course(), "raft-election", ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert (player.number + 1, player.attempt.score(sitting.lesson).points, player.changes) == (3, 1, [])
         player.advance()

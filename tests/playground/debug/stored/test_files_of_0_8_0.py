@@ -14,7 +14,7 @@ from playground.debug.travel.sharing import read_stored
 from playground.session.default_cluster import PRODUCTION, named_cluster
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
 FOLDER = Path(__file__).parents[3] / "released" / "828a549d"
 README = (FOLDER / "README.md").read_text("utf-8")
@@ -88,7 +88,7 @@ def test_the_progress_of_lessons_is_listed_as_it_was(reader, monkeypatch):
 def test_a_lesson_that_was_left_half_way_goes_on_at_its_page_with_its_points(name, monkeypatch):
     monkeypatch.setenv("XDG_DATA_HOME", str(Path("half-way").absolute()))
     then = released_progress("half-way")[name]
-    sitting = Sitting(Course(), name, ProgressStore())
+    sitting = LessonSession(Course(), name, ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert (player.number + 1, len(sitting.lesson.pages)) == (int(then["page"]), int(then["pages"]))
         assert player.attempt.score(sitting.lesson).points == int(then["points"])

@@ -14,7 +14,7 @@ from playground.debug.stored.comparing import compare
 from playground.debug.travel.sharing import read_stored
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 from playground.teaching.practice.progress import PracticeStore
 
 FOLDER = Path(__file__).parents[3] / "released" / "f579b7b6"
@@ -125,7 +125,7 @@ def test_the_progress_of_lessons_is_listed_as_it_was(learner, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "points"), [("retries", "5 of 8"), ("quorums-and-hints", "8 of 10")])
 def test_a_lesson_keeps_its_page_and_its_record_the_points(name, points):
-    sitting = Sitting(Course(), name, ProgressStore())
+    sitting = LessonSession(Course(), name, ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert player.number + 1 == 5
     assert f" {points} points; the record replays" in playground("grade", name, f"{name}.json").out
@@ -140,7 +140,7 @@ def test_a_hand_in_keeps_its_points():
 def test_a_lesson_that_was_left_half_way_goes_on_at_its_page_with_its_points(name, monkeypatch):
     monkeypatch.setenv("XDG_DATA_HOME", str(Path("half-way").absolute()))
     then = HALF_WAY[name]
-    sitting = Sitting(Course(), name, ProgressStore())
+    sitting = LessonSession(Course(), name, ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert (player.number + 1, len(sitting.lesson.pages)) == (int(then["page"]), int(then["pages"]))
         assert player.attempt.score(sitting.lesson).points == int(then["points"])

@@ -16,7 +16,7 @@ from playground.debug.stored.comparing import compare
 from playground.debug.travel.sharing import read_stored
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
 FOLDER = Path(__file__).parents[3] / "released" / "131a1471"
 README = (FOLDER / "README.md").read_text("utf-8")
@@ -81,7 +81,7 @@ def test_the_progress_of_lessons_is_listed_as_it_was(learner, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize("language", ["en", "zh"])
 def test_a_lesson_that_was_begun_in_chinese_keeps_its_page_in_both_languages(language):
-    sitting = Sitting(Course(language=language), "first-look", ProgressStore())
+    sitting = LessonSession(Course(language=language), "first-look", ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert player.number + 1 == 8
 
@@ -103,7 +103,7 @@ def test_the_report_of_a_grade_keeps_its_fields():
 def test_a_lesson_that_was_left_half_way_goes_on_at_its_page_with_its_points(name, monkeypatch):
     monkeypatch.setenv("XDG_DATA_HOME", str(Path("half-way").absolute()))
     then = HALF_WAY[name]
-    sitting = Sitting(Course(), name, ProgressStore())
+    sitting = LessonSession(Course(), name, ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert (player.number + 1, len(sitting.lesson.pages)) == (int(then["page"]), int(then["pages"]))
         assert player.attempt.score(sitting.lesson).points == int(then["points"])

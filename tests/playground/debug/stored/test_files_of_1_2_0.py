@@ -17,7 +17,7 @@ from playground.teaching.lessons import library
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.player import LessonPlayer
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
 FOLDER = Path(__file__).parents[3] / "released" / "0795f34c8"
 README = (FOLDER / "README.md").read_text("utf-8")
@@ -100,7 +100,7 @@ def test_the_progress_of_lessons_is_listed_as_it_was(learner, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "page"), [("keeper-tree", 10), ("modulo-and-ring", 7)])
 def test_an_unfinished_lesson_opens_on_its_page(name, page):
-    sitting = Sitting(Course(), name, ProgressStore())
+    sitting = LessonSession(Course(), name, ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert player.number + 1 == page
 
@@ -128,7 +128,7 @@ def test_the_new_lesson_editions_are_archived():
 def test_a_lesson_that_was_left_half_way_goes_on_at_its_page_with_its_points(name, monkeypatch):
     monkeypatch.setenv("XDG_DATA_HOME", str(Path("half-way").absolute()))
     then = HALF_WAY[name]
-    sitting = Sitting(Course(), name, ProgressStore())
+    sitting = LessonSession(Course(), name, ProgressStore())
     with closing(LessonPlayer(sitting.lesson, sitting.attempt)) as player:
         assert (player.number + 1, len(sitting.lesson.pages)) == (int(then["page"]), int(then["pages"]))
         assert player.attempt.score(sitting.lesson).points == int(then["points"])

@@ -19,7 +19,7 @@ from playground.debug.travel.sharing import read_stored
 from playground.io.errors import BadInput
 from playground.io.release import RELEASE_0BE8155, this_release
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.progress import LessonSession, ProgressStore
 
 RELEASED = Path(__file__).parents[3] / "released"
 DIGESTS = {
@@ -158,7 +158,7 @@ def test_progress_is_read_without_a_change_and_migrated_by_the_first_save(second
     old = progress.attempt("first-look")
     assert (old.releases, old.done, len(old.moves)) == ([RELEASE_0BE8155], True, 12)
     assert progress.path.read_bytes() == before
-    other = Sitting(Course("course"), "majority")
+    other = LessonSession(Course("course"), "majority")
     progress.save("other", other.lesson, other.attempt)
     assert (version_of(progress.path), progress.attempt("first-look")) == (2, old)
 
@@ -167,7 +167,7 @@ def test_progress_of_a_newer_release_is_left_alone(second):
     progress = ProgressStore()
     with closing(sqlite3.connect(progress.path)) as db:
         db.execute("PRAGMA user_version = 3")
-    before, other = progress.path.read_bytes(), Sitting(Course("course"), "majority")
+    before, other = progress.path.read_bytes(), LessonSession(Course("course"), "majority")
     with pytest.raises(BadInput, match="was saved by a newer playground"):
         progress.save("other", other.lesson, other.attempt)
     assert progress.path.read_bytes() == before

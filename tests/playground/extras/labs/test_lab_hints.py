@@ -14,8 +14,8 @@ from playground.extras.labs import grading
 from playground.extras.labs.hints import search_hint
 from playground.extras.labs.lab import Lab, PartSearch, find
 from playground.extras.labs.reports import lines
+from playground.search.failure_description import LATE_MESSAGE, FailureDescription, ToldStep
 from playground.search.own_nodes import search_node
-from playground.search.told import LATE_MESSAGE, Told, ToldStep
 from playground.session.own_code import NodeOptions, node_options
 
 BLAMES = {"restart": "loads again", "duplicate": "for the second time", "late": "acts on a message"}
@@ -99,7 +99,7 @@ def test_a_test_that_aims_at_another_mistake_still_names_the_rule(test, mistake,
 def test_a_late_message_is_blamed_only_if_it_is_of_an_earlier_term_and_has_an_effect(term, changes, is_blamed):
     sent = ToldStep(1, 100, "fire", "n1", "", term=1)
     got = ToldStep(2, 200, "deliver", "n0", "", "n1", sent_in=1, changes=changes, term=term, fault=LATE_MESSAGE)
-    told = Told("one-leader", "mine.py", ("n0", "n1"), {}, {}, (sent, got), (), "")
+    told = FailureDescription("one-leader", "mine.py", ("n0", "n1"), {}, {}, (sent, got), (), "")
     assert (BLAMES["late"] in search_hint(told, {})) == is_blamed
 
 

@@ -7,7 +7,7 @@ from helpers.broker import kafka_talk as kafka
 from helpers.dialing import Dial, cluster_of, warmed_up
 
 from nodes.observation import Watch
-from playground.extras.protocols.kafka.witness import KafkaWitness
+from playground.extras.protocols.kafka.observer import KafkaObserver
 from playground.extras.serving.experience import Experience
 from playground.runs.playing.real_clients import ClientReport
 
@@ -16,8 +16,8 @@ pytestmark = pytest.mark.slow
 SECOND = 1_000_000
 
 
-def watched() -> tuple[kafka.Brokers, KafkaWitness]:
-    brokers, witness = kafka.Brokers(), KafkaWitness("broker")
+def watched() -> tuple[kafka.Brokers, KafkaObserver]:
+    brokers, witness = kafka.Brokers(), KafkaObserver("broker")
     brokers.world.add_observer(Watch(witness.observe, "broker", ("app",)))
     return brokers, witness
 

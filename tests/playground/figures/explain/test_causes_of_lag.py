@@ -3,14 +3,14 @@
 import pytest
 from helpers.measured import figures_after, scenario_of
 
-from playground.status.servers import Absence
+from playground.status.servers import UnavailableNodes
 from playground.systems.broker.narration.lag import lag_in_words
 from playground.systems.broker.state.lag_causes import LagCause, LagReason
 
 
 @pytest.mark.parametrize("reason", LagReason)
 def test_each_reason_for_lag_has_a_clause_that_ends_with_its_timeout(reason):
-    cause = LagCause(reason, (Absence("down", ("n1",)),), client="c1", awaited=("c2",), timeout="t: 1 s")
+    cause = LagCause(reason, (UnavailableNodes("down", ("n1",)),), client="c1", awaited=("c2",), timeout="t: 1 s")
     assert lag_in_words(cause).endswith(" (t: 1 s)")
 
 

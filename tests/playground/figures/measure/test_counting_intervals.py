@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from playground.figures.measure.intervals import joined, within
 from playground.figures.measure.summary import is_further, longest_of, peak_of, present_outage
-from playground.status.stoppage import Lack, Stoppage, Work
+from playground.status.unavailability import MissingResource, Unavailability, Work
 
 BOTH_KINDS = log_of(sent=[False, True])
 
@@ -72,12 +72,12 @@ def test_the_peak_varies_if_fewer_shards_were_down_for_more_than_two_slow_reques
     [
         ({}, True),
         ({"until": 999 * MS}, False),
-        ({"lack": Lack.NOTHING}, False),
+        ({"lack": MissingResource.NOTHING}, False),
         ({"work": Work.READS}, True),
         ({"work": Work.WRITES}, False),
         ({"work": Work.WRITES, "has_fenced_leader": True}, True),
     ],
 )
 def test_a_stoppage_adds_to_the_outages_if_it_lasts_and_no_request_can_show_it(changes, is_new):
-    stoppage = Stoppage(Work.COMMITS, Lack.LEADER, "", until=1_000 * MS)
+    stoppage = Unavailability(Work.COMMITS, MissingResource.LEADER, "", until=1_000 * MS)
     assert is_further(replace(stoppage, **changes), log_of()) == is_new

@@ -11,7 +11,7 @@ from algorithms.machine import Failed, Ok
 from nodes.faults import Constant
 from playground.figures.measure.full_outages import FullOutages
 from playground.figures.measure.latencies import Latencies, Percentile, percentile, percentiles_of
-from playground.status.patience import patience_on
+from playground.status.slow_threshold import slow_threshold_for
 
 OK, FAILED = Ok(None), Failed("no leader")
 
@@ -76,7 +76,7 @@ def test_failed_requests_are_told_from_waiting_ones():
 
 
 def test_a_slow_network_gets_more_patience():
-    assert (patience_on(Constant(2 * MS)), patience_on(Constant(80 * MS))) == (100 * MS, 1_200 * MS)
+    assert (slow_threshold_for(Constant(2 * MS)), slow_threshold_for(Constant(80 * MS))) == (100 * MS, 1_200 * MS)
 
 
 @pytest.mark.parametrize(

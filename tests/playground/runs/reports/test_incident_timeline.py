@@ -15,7 +15,7 @@ from playground.debug.reports.page import chapter
 from playground.figures.measure.diagnosis import Diagnosis
 from playground.figures.measure.shard_outages import ShardOutages
 from playground.figures.words.outages import of_period
-from playground.figures.words.sentences import stoppage_words
+from playground.figures.words.sentences import format_unavailability
 from playground.runs.playing.leaving_out import played_without
 from playground.runs.playing.run import Run
 from playground.runs.reports import timeline
@@ -186,7 +186,9 @@ def test_a_cause_that_came_later_than_the_stoppage_has_its_own_time():
     _, result = script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
     (writes,) = result.figures["raft"].stayed_down
     assert (writes.since, writes.cause_since) == (SECOND, 3 * SECOND)
-    assert "from 1.0 s to the end of the run. Cause from 3.0 s: " in stoppage_words(writes, result.figures["raft"])
+    assert "from 1.0 s to the end of the run. Cause from 3.0 s: " in format_unavailability(
+        writes, result.figures["raft"]
+    )
 
 
 def test_a_cause_that_came_later_than_the_outage_has_its_own_time():

@@ -29,8 +29,8 @@ from playground.runs.scenarios.scenario import load
 from playground.session.events.catalogue import chapter_lines, common_lines, system_lines
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import command_words
-from playground.session.events.happening import Happening, Sort
 from playground.session.events.lines import event, text_lines
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.run_log import RunLog
 from playground.session.events.selection import Selection
 from playground.session.events.sentences import fault_sentence, in_all, is_routine, log_of, note_clause, sentence
@@ -43,7 +43,7 @@ VOTE = raft.VOTE.words(candidate="n3", term=1)
 
 def line(node, said, system="raft", sort=Sort.NOTE, rule=""):
     text, words = ("", said) if isinstance(said, Words) else (said, None)
-    return Happening(1, 0, sort, node, text, service=system, rule=rule, system=system, words=words)
+    return LogLine(1, 0, sort, node, text, service=system, rule=rule, system=system, words=words)
 
 
 def logged(*observations):

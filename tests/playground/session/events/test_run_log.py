@@ -14,8 +14,8 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.debug.event_report import first_violation, replayed, with_evidence
 from playground.session.events.explanation import explanation
 from playground.session.events.faults import directions
-from playground.session.events.happening import Happening, Sort
 from playground.session.events.lines import json_lines, text_lines
+from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.run_log import RunLog, together, violations
 from playground.session.events.selection import Selection, around
 from playground.session.session import Session
@@ -28,8 +28,8 @@ def turn(at: int, node: str, *effects: Record, event: Record | None = None) -> T
     return Turn(at, node, "raft", event or TimerFired("election"), effects)  # type: ignore[arg-type]
 
 
-def line(number: int, text: str, sort: Sort = Sort.NOTE, node: str = "n1", service: str = "raft") -> Happening:
-    return Happening(number, number * SECOND, sort, node, text, service=service)
+def line(number: int, text: str, sort: Sort = Sort.NOTE, node: str = "n1", service: str = "raft") -> LogLine:
+    return LogLine(number, number * SECOND, sort, node, text, service=service)
 
 
 def logged(*commands: str) -> RunLog:
@@ -123,9 +123,7 @@ def test_a_run_that_nobody_logged_is_logged_by_repeating_it() -> None:
 # ---------------------------------------------------------------- choosing
 
 
-def explained(
-    lines: list[Happening], at: int | None, sentence: str = "lost", limit: int = 20, **more: bool
-) -> list[int]:
+def explained(lines: list[LogLine], at: int | None, sentence: str = "lost", limit: int = 20, **more: bool) -> list[int]:
     finding = Finding(sentence, at * SECOND if at is not None else None, **more)
     return [each.number for each in explanation(lines, finding, "raft", limit)]
 
@@ -152,7 +150,7 @@ def test_of_all_commits_only_the_last_one_is_shown() -> None:
 
 def test_a_violation_that_begins_has_events_on_both_sides_but_none_of_the_final_checks() -> None:
     lines = [line(n, f"note {n}") for n in range(1, 9)]
-    lines[6] = Happening(7, 7 * SECOND, Sort.HEALED, "", "calm", "calm")
+    lines[6] = LogLine(7, 7 * SECOND, Sort.HEALED, "", "calm", "calm")
     assert explained(lines, 4, limit=4, lasting=True) == [3, 4, 5, 6]
     assert explained(lines, None, limit=2) == [5, 6]
 
@@ -219,6 +217,6 @@ def test_links_that_suffer_the_same_are_told_in_few_words() -> None:
 
 def test_the_first_line_that_cites_the_dissertation_says_whose_it_is() -> None:
     sources = ("Raft 5.2", "dissertation 9.6", "dissertation 6.2")
-    lines = [Happening(at, at, Sort.NOTE, "n1", f"says {at}", source) for at, source in enumerate(sources)]
+    lines = [LogLine(at, at, Sort.NOTE, "n1", f"says {at}", source) for at, source in enumerate(sources)]
     cited = [each.partition("[")[2] for each in text_lines(lines)]
     assert cited == ["Raft 5.2]", "Ongaro's dissertation 9.6]", "dissertation 6.2]"]

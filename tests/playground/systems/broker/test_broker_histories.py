@@ -28,7 +28,7 @@ from playground.checks.histories.history import Compound
 from playground.runs.scenarios.scenario import read_scenario
 from playground.session.session import Session
 from playground.session.workload import WorkloadSpec
-from playground.systems.broker.checks.reading import BrokerReading
+from playground.systems.broker.checks.translator import BrokerTranslator
 from playground.systems.broker.system import SYSTEM
 from playground.systems.broker.workload import BrokerOperations
 
@@ -54,7 +54,7 @@ HERE = Produced(FIRST, 3)
     ],
 )
 def test_how_a_call_appears_in_a_history(command: Record, call: object) -> None:
-    assert BrokerReading().call(command) == call
+    assert BrokerTranslator().call(command) == call
 
 
 @pytest.mark.parametrize(
@@ -74,7 +74,7 @@ def test_how_a_call_appears_in_a_history(command: Record, call: object) -> None:
     ],
 )
 def test_how_an_outcome_appears_in_a_history(command: Record, result: Record, outcome: object) -> None:
-    assert BrokerReading().outcome(command, result) == outcome
+    assert BrokerTranslator().outcome(command, result) == outcome
 
 
 def test_a_workload_produces_to_its_topic_with_its_acks() -> None:

@@ -14,7 +14,7 @@ from playground.runs.conditions.evaluation import evaluate, look_up
 from playground.session.language import parse_condition
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
-from playground.systems.keeper.checks.reading import KeeperReading
+from playground.systems.keeper.checks.translator import KeeperTranslator
 from playground.systems.keeper.checks.watcher import KeeperWatcher
 from playground.systems.keeper.lookup import servers
 from playground.systems.keeper.narration.report import KeeperFacts, KeeperLedger, section_of
@@ -186,7 +186,7 @@ def test_the_status_lists_each_running_server(keeper: Session) -> None:
 
 
 def test_histories_have_paths_and_resources_as_keys() -> None:
-    reading = KeeperReading()
+    reading = KeeperTranslator()
     assert reading.call(commands.SetData("/a", "1")) == ("set", "/a", "1")
     assert reading.call(commands.GetData("/a", True)) == ("get", "/a", None)
     assert reading.call(commands.Guarded("/l", "ledger", "x")) == ("guarded", "ledger", "x")

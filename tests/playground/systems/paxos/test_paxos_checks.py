@@ -15,7 +15,7 @@ from algorithms.paxos import acceptor, leader, machine, proposer, recovery
 from algorithms.paxos.machine import PaxosMachine, PaxosServer
 from algorithms.paxos.messages import Accept
 from algorithms.paxos.settings import PaxosSettings
-from algorithms.paxos.state import Leading, Preparation, Progress, State
+from algorithms.paxos.state import LeaderState, Preparation, Progress, State
 from algorithms.replicated import requests
 from algorithms.replicated.messages import ClientCommand
 from playground.checks.verdict import CheckResult
@@ -100,7 +100,7 @@ def test_an_acceptor_that_forgets_its_promise_in_a_crash_is_caught(monkeypatch: 
 def test_two_values_in_one_ballot_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     offer_lost_again = leader.offer_lost_again
 
-    def another(state: State, leading: Leading, name: str, progress: Progress, round: int) -> None:
+    def another(state: State, leading: LeaderState, name: str, progress: Progress, round: int) -> None:
         if progress.window.is_lost(round):
             leading.last_batch = None
             leading.values.update({slot: invented(slot) for slot in leading.values})
@@ -152,7 +152,7 @@ def test_forgetting_what_is_chosen_is_caught(monkeypatch: pytest.MonkeyPatch) ->
 def test_another_value_behind_a_choice_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     """A new leader that ignores the promises of phase 1 proposes its own value in a slot where another is chosen."""
 
-    def deaf(state: State, leading: Leading, preparation: Preparation) -> None:
+    def deaf(state: State, leading: LeaderState, preparation: Preparation) -> None:
         for slot in sorted(preparation.adopted):
             if slot == leading.next_slot:
                 proposer.assign(leading, invented(slot))

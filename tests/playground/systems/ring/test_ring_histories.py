@@ -17,7 +17,7 @@ from algorithms.ring.versions import Chunk, Manifest
 from playground.checks.histories.history import Compound, HistoryRecorder
 from playground.session.session import Session
 from playground.session.workload import NEXT, Workload, WorkloadSpec
-from playground.systems.ring.checks.reading import RingReading
+from playground.systems.ring.checks.translator import RingTranslator
 from playground.systems.ring.system import SYSTEM
 from playground.systems.ring.workload import RingOperations
 
@@ -39,7 +39,7 @@ MANIFEST = Manifest(5, "ab" * 32, (CHUNK,))
     ],
 )
 def test_each_command_is_an_operation_or_none(command: Record, call: object) -> None:
-    assert RingReading().call(command) == call
+    assert RingTranslator().call(command) == call
 
 
 @pytest.mark.parametrize(
@@ -55,11 +55,11 @@ def test_each_command_is_an_operation_or_none(command: Record, call: object) -> 
     ],
 )
 def test_each_end_is_an_outcome(result: Record, outcome: object) -> None:
-    assert RingReading().outcome(Read("x"), result) == outcome
+    assert RingTranslator().outcome(Read("x"), result) == outcome
 
 
 def test_what_clients_do_with_a_ring_is_recorded(ring: Session) -> None:
-    recorder = HistoryRecorder("ring", ("c1", "c2"), RingReading())
+    recorder = HistoryRecorder("ring", ("c1", "c2"), RingTranslator())
     ring.world.add_observer(recorder.observe)
     for line in ("put x 1", "get x", "delete x", "get x on c2", "add node n6"):
         ring.do(line)

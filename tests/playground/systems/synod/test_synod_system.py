@@ -16,7 +16,7 @@ from playground.runs.playing.run import Run, RunResult
 from playground.runs.scenarios.scenario import Scenario, read_scenario
 from playground.session.session import Session, replay
 from playground.session.spec import NetworkSpec, ServiceSpec, Spec, service_of
-from playground.systems.synod.checks.reading import SynodReading
+from playground.systems.synod.checks.translator import SynodTranslator
 from playground.systems.synod.report import SynodFacts, SynodLedger
 from playground.teaching.lessons import names as lessons
 
@@ -209,8 +209,8 @@ def test_a_history_tells_what_was_proposed_and_what_was_chosen() -> None:
     told = [(each.f, each.key, each.argument, each.outcome, each.result) for each in running.operations]
     assert told == [("propose", "decree", "red", "ok", "red"), ("learn", "decree", None, "ok", "red")]
     assert all(isinstance(each, Operation) for each in running.operations)
-    assert SynodReading().call(Propose("x")) == ("propose", "decree", "x")
-    assert SynodReading().outcome(Propose("x"), Ok("y")) == ("ok", "y")
+    assert SynodTranslator().call(Propose("x")) == ("propose", "decree", "x")
+    assert SynodTranslator().outcome(Propose("x"), Ok("y")) == ("ok", "y")
 
 
 def test_a_recording_gives_the_same_again() -> None:

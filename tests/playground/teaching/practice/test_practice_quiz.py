@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.systems.broker.practice.assignment import Owners
-from playground.systems.broker.practice.replication import Fate
+from playground.systems.broker.practice.replication import WriteOutcome
 from playground.teaching.lessons import names
 from playground.teaching.lessons.library import Course
-from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.progress import LessonSession
 from playground.teaching.practice import progress
 from playground.teaching.practice.answers import Digits, Number, OneOf, SomeOf, yes_or_no
 from playground.teaching.practice.case import Case, Kind, Table
@@ -41,12 +41,17 @@ GROUP = Owners(("c1", "c3"), {"A0": "c1", "A1": "c1", "B0": "c3"})
         (NODES, ["n3@67 n1@2", "n1 at 4 and n3 at 12", "nodes 1 and 3"], ["n1@3", "no one"], ["@3", "not n2"]),
         (Number("an index", 4, before=2), ["4"], ["unchanged", "it stays the same"], ["not the same"]),
         (Digits("terms", (1, 3), before=(1, 3)), ["Unchanged.", "no change", "it doesn't change"], [], ["same and 4"]),
-        (Fate(False, (5,)), ["not acknowledged, 5", "no offset 5"], ["acked, 5", "yes, no records"], ["not 5"]),
+        (WriteOutcome(False, (5,)), ["not acknowledged, 5", "no offset 5"], ["acked, 5", "yes, no records"], ["not 5"]),
         (KEYS, ["u a", "A and U", "au"], ["a f u"], ["b", "1"]),
         (Number("an index", 4), ["4", "index 4", "up to 4."], ["5"], ["four", "4 5", "9" * 5000]),
         (Digits("terms", (1, 1, 3)), ["1 1 3", "113", "[1, 1, 3]"], ["1 3 1", "1 1"], ["same", "-"]),
-        (Fate(True, (4, 5, 6)), ["yes 4 5 6", "Y, 6,5,4", "4-6 yes", "y4 to 6"], ["no 4-6", "yes 4 6"], ["yes", "4 5"]),
-        (Fate(False, ()), ["no none", "No, nothing"], ["yes none", "no 3"], ["no", "none", "no none 3"]),
+        (
+            WriteOutcome(True, (4, 5, 6)),
+            ["yes 4 5 6", "Y, 6,5,4", "4-6 yes", "y4 to 6"],
+            ["no 4-6", "yes 4 6"],
+            ["yes", "4 5"],
+        ),
+        (WriteOutcome(False, ()), ["no none", "No, nothing"], ["yes none", "no 3"], ["no", "none", "no none 3"]),
         (
             GROUP,
             [
@@ -155,7 +160,7 @@ def test_each_kind_names_lessons_that_exist():
     ],
 )
 def test_a_lesson_offers_practice_on_what_it_teaches_or_deepens(lesson, offered):
-    assert Sitting(Course(), lesson).practice == offered
+    assert LessonSession(Course(), lesson).practice == offered
 
 
 def test_a_line_that_is_no_answer_does_not_count(store):

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from algorithms.maelstrom.protocol import STATUS, encode
 from playground.checks.evidence import Remark
-from playground.extras.hosts.variables.reading import Reading
+from playground.extras.hosts.variables.reading import VariableSnapshot
 
 MOST_LOG_LINES = 15
 """How many of the lines that a guest logs are kept as its last words."""
@@ -68,7 +68,7 @@ def log_lines(text: str) -> tuple[str, ...]:
     return tuple(line[:LONGEST_LOG_LINE] for line in lines if line.strip())[-MOST_OF_A_TURN:]
 
 
-def status_lines(before: Reading, now: Reading) -> list[str]:
+def status_lines(before: VariableSnapshot, now: VariableSnapshot) -> list[str]:
     """The message to the service `status` that a server with these variables could have written, if there is news.
 
     A leader whose term grows has not won that term, so that is no news.

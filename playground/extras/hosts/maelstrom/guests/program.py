@@ -29,7 +29,7 @@ from playground.io.input_file import MB, written
 from playground.io.memory import memory_of
 from playground.io.run_limits import TooMuchMemory, memory_limit
 
-PATIENCE = 30.0
+START_TIMEOUT = 30.0
 """Real seconds in which a program must start."""
 RESTLESS = 5.0
 """Real seconds after which a program that has not become idle leaves lockstep."""
@@ -56,10 +56,10 @@ LOG_BYTES = 16_384
 class Command:
     """How the programs of a cluster are started, and what has been found out about them. Raises BadInput."""
 
-    def __init__(self, text: str, lockstep: bool, patience: float = PATIENCE) -> None:
+    def __init__(self, text: str, lockstep: bool, timeout: float = START_TIMEOUT) -> None:
         self.arguments = _arguments(text)
         self.lockstep = lockstep
-        self.patience = patience
+        self.timeout = timeout
 
 
 def _arguments(command: str) -> list[str]:
@@ -88,7 +88,7 @@ class Program(Guest):
 
     def __init__(self, command: Command) -> None:
         self._command = command
-        self._patience = command.patience
+        self._timeout = command.timeout
         self._process = process = _start(command.arguments)
         # It waits for the end of its input, so the program goes even if the playground is killed.
         warden = _start(["/bin/sh", "-c", f"read _; kill -9 -{process.pid}"])
@@ -177,7 +177,7 @@ class Program(Guest):
         if until_idle and not end and not self._await_idle():
             self._command.lockstep = False
         if end:  # The other servers will hang too, and need not be waited for as long.
-            self._command.patience = min(self._patience, 2.0)
+            self._command.timeout = min(self._timeout, 2.0)
         end = end or self._end()
         lines = [each for each in _whole_lines(self._written, bool(end)).split("\n") if each.strip()]
         return Output(tuple(lines), log_lines(_whole_lines(self._logged, bool(end))), end)
@@ -220,10 +220,10 @@ class Program(Guest):
 
     def _await_first_line(self) -> str:
         """Starting takes no virtual time. The line need not be `init_ok`, since a node may ask a service first."""
-        deadline = time.monotonic() + self._patience
+        deadline = time.monotonic() + self._timeout
         while not (self._has_spoken or self._has_line() or self._end()):
             if time.monotonic() > deadline:
-                return f"did not answer init within {self._patience:g} s; end each line and flush standard output"
+                return f"did not answer init within {self._timeout:g} s; end each line and flush standard output"
             self._exchange(QUIET)
         self._has_spoken = True
         return ""
@@ -244,7 +244,7 @@ class Program(Guest):
                 moved_at = now
             elif threads == before and now - moved_at >= quiet and not self._has_unread_input():
                 break
-            if now - began > min(self._patience, RESTLESS):
+            if now - began > min(self._timeout, RESTLESS):
                 return False
             before = threads
         return True

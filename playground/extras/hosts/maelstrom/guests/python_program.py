@@ -27,14 +27,14 @@ from algorithms.maelstrom.protocol import DISK, MALFORMED, OPERATOR, encode
 from algorithms.units import SECOND
 from playground.checks.evidence import Remark
 from playground.extras.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines, status_lines
-from playground.extras.hosts.maelstrom.guests.program import MOST_BYTES, PATIENCE, Command, Program
+from playground.extras.hosts.maelstrom.guests.program import MOST_BYTES, START_TIMEOUT, Command, Program
 from playground.extras.hosts.program import calls, disk
 from playground.extras.hosts.program.calls import COMPUTE_LIMIT, EPOCH, Launch, Piped
 from playground.extras.hosts.program.failures import exception_of, is_own_import_mistake
 from playground.extras.hosts.program.process import Process, Refused
 from playground.extras.hosts.program.tracebacks import Tracebacks
 from playground.extras.hosts.variables.names import AUTO, may_be_raft
-from playground.extras.hosts.variables.reading import Reading
+from playground.extras.hosts.variables.reading import VariableSnapshot
 from playground.io.environments import split_interpreter, use_environment
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
@@ -134,7 +134,7 @@ class PythonProgram:
     @cached_property
     def real_command(self) -> Command:
         """Raises BadInput."""
-        return Command(self._command, self._lockstep, max(PATIENCE, long_limit()))
+        return Command(self._command, self._lockstep, max(START_TIMEOUT, long_limit()))
 
     def guest(self) -> Guest:
         """A life in virtual time, for as long as that is possible."""
@@ -217,7 +217,7 @@ class SimulatedProgram(Guest):
         self._process: Process | None = None
         self._booted_at = self._now = 0
         self._tracebacks = Tracebacks()
-        self._reading = self._settled = Reading()
+        self._reading = self._settled = VariableSnapshot()
         """Its variables now, and when they were last not midway."""
         self._written = bytearray()
         """Standard output that is no whole line yet."""

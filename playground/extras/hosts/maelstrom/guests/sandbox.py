@@ -39,7 +39,7 @@ T = TypeVar("T")
 Life = Callable[[IO[bytes], IO[bytes]], None]
 """Confines its process, and then answers each line of input."""
 
-PATIENCE = 30.0
+TURN_TIMEOUT = 30.0
 """Real seconds of one turn. Processor time has its own limits; this one is for code that sleeps."""
 ALLOWANCE = 300.0
 """Real seconds of all turns together."""
@@ -64,8 +64,10 @@ class Sandbox:
     All limits on time are multiplied by `slack`, for a kind whose turn does the work of many.
     """
 
-    def __init__(self, code: Code, patience: float = PATIENCE, kind: type[Guest] = ClassGuest, slack: int = 1) -> None:
-        self.patience = slack * patience
+    def __init__(
+        self, code: Code, timeout: float = TURN_TIMEOUT, kind: type[Guest] = ClassGuest, slack: int = 1
+    ) -> None:
+        self.timeout = slack * timeout
         self.allowance = slack * ALLOWANCE
         self.seconds_left = self.allowance
         words = code.path, f"{kind.__module__}:{kind.__name__}", str(slack * SECONDS)
@@ -134,7 +136,7 @@ class _Pipes:
         self._input = process.stdin
         self._output = process.stdout
         self._thread = thread
-        self._timeout = PATIENCE
+        self._timeout = TURN_TIMEOUT
 
     def settimeout(self, seconds: float) -> None:
         self._timeout = seconds
@@ -194,16 +196,16 @@ class _Confined(Guest):
             self._connection.sendall(msgspec.json.encode(given) + b"\n")
             while not reply.endswith(b"\n") and len(reply) < LONGEST and (data := self._connection.recv(1 << 16)):
                 reply += data
-                if time.monotonic() - began > sandbox.patience:
+                if time.monotonic() - began > sandbox.timeout:
                     raise TimeoutError
             output = msgspec.json.decode(reply, type=Output)
         except TimeoutError:
-            output = Output(end=f"{NO_RETURN} {sandbox.patience:g} s")
+            output = Output(end=f"{NO_RETURN} {sandbox.timeout:g} s")
         except (OSError, *MALFORMED):
             output = Output(end="ended its process, or was ended for using too much processor time or memory")
         took = time.monotonic() - began
         # Each server of each test would hang just as long again.
-        has_hung = output.end and took >= min(sandbox.patience, 0.9 * TURN)
+        has_hung = output.end and took >= min(sandbox.timeout, 0.9 * TURN)
         sandbox.seconds_left -= sandbox.allowance / 3 if has_hung else took
         return output
 
@@ -211,10 +213,10 @@ class _Confined(Guest):
         """The time that a process takes to start is not the submission's."""
         self._has_reported = True
         with suppress(OSError):  # The turn then finds the connection closed.
-            self._connection.settimeout(PATIENCE)
+            self._connection.settimeout(TURN_TIMEOUT)
             if self._connection.recv(1) == UNFILTERED:
                 warn(NO_FILTER.format("WSL" if sys.platform == "win32" else "a container"))
-        self._connection.settimeout(self._sandbox.patience)
+        self._connection.settimeout(self._sandbox.timeout)
 
 
 # ---------------------------------------------------------------- in the child

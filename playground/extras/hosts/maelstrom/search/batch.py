@@ -48,7 +48,7 @@ from playground.extras.hosts.maelstrom.search.story import Story
 from playground.extras.hosts.program.process import Refused
 from playground.io.deadline import TimeIsUp, deadline, part_way
 from playground.io.run_limits import OVER_LIMIT, EndlessTurn, OverLimit
-from playground.search.told import Told
+from playground.search.failure_description import FailureDescription
 
 BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""
@@ -89,7 +89,7 @@ class Lead(Record, frozen=True):
     sentence: str
     setting: Setting
     moves: tuple[Move, ...]
-    told: Told
+    told: FailureDescription
     story: tuple[str, ...]
     unfolded: tuple[str, ...]
     is_stuck: bool
@@ -236,8 +236,8 @@ class Batch:
         is_leaderless = len(driver.names) > 2 and driver.leads(driver.names[0]) is None
         return is_watched and is_leaderless and bool(requests_of(settings))
 
-    def _progress(self, cluster: Cluster, patience: int = 0) -> Progress:
-        return Progress(cluster, self._experience, patience or self._plan.settle)
+    def _progress(self, cluster: Cluster, recovery_timeout: int = 0) -> Progress:
+        return Progress(cluster, self._experience, recovery_timeout or self._plan.settle)
 
     def _draw_setting(self) -> Setting:
         plan = self._plan
@@ -271,9 +271,9 @@ class Batch:
         task = self._task
         tally = self._tally
         is_stuck = isinstance(failing.broken, Stuck)
-        patience = min(SECOND + 2 * self._experience.slowest_recovery, self._plan.settle) if is_stuck else 0
+        recovery_timeout = min(SECOND + 2 * self._experience.slowest_recovery, self._plan.settle) if is_stuck else 0
         effort = task.shrinking - tally.shrinking
-        shrinker = Shrinker(failing, partial(self._repeat, patience=patience), effort)
+        shrinker = Shrinker(failing, partial(self._repeat, recovery_timeout=recovery_timeout), effort)
         try:
             with deadline(self._shrinking_ends):
                 shortest = shrinker.shrink()
@@ -289,12 +289,12 @@ class Batch:
         """The failure with its story; None if its steps do not fail again, as with a node that reads the real time."""
         keys = {step.request.key for step in failing.steps if step.request is not None}
         narrator = Narrator(requests_of(self._plan.settings), shows_keys=len(keys) > 1)
-        patience = self._plan.settle if isinstance(failing.broken, Stuck) else 0
-        cluster, broken = self._repeat(failing.setting, failing.steps, patience, narrator.observe)
+        recovery_timeout = self._plan.settle if isinstance(failing.broken, Stuck) else 0
+        cluster, broken = self._repeat(failing.setting, failing.steps, recovery_timeout, narrator.observe)
         if broken is None:
             return None
         if needs is None:
-            needs, plainer = self._needs(cluster, broken, patience)
+            needs, plainer = self._needs(cluster, broken, recovery_timeout)
             if plainer and (lead := self._told(failing._replace(steps=chosen(plainer.steps)), needs)):
                 return lead
         aftermath = Aftermath(cluster, narrator, broken)
@@ -309,11 +309,13 @@ class Batch:
             schedule, sentence, failing.setting, moves, told, folded, unfolded, is_stuck, self._is_hurried, needs
         )
 
-    def _needs(self, failed: Cluster, broken: Broken, patience: int) -> tuple[Needs | None, Cluster | None]:
+    def _needs(self, failed: Cluster, broken: Broken, recovery_timeout: int) -> tuple[Needs | None, Cluster | None]:
         """The faults that it needs, or None if there is no time to find out. Also a run that is better to show."""
 
         def attempt(faults: Tolerance, retake: Callable[[Cluster], None]) -> Cluster | None:
-            cluster, again = self._play(failed.setting, partial(self._and_recover, retake, patience), faults=faults)
+            cluster, again = self._play(
+                failed.setting, partial(self._and_recover, retake, recovery_timeout), faults=faults
+            )
             return cluster if again and (again.check, again.cause) == (broken.check, broken.cause) else None
 
         if self._task.shrinking and broken.finding.exception not in OVER_LIMIT:
@@ -324,15 +326,15 @@ class Batch:
         return None, None
 
     def _repeat(
-        self, setting: Setting, steps: list[Step], patience: int, onlooker: Onlooker | None = None
+        self, setting: Setting, steps: list[Step], recovery_timeout: int, onlooker: Onlooker | None = None
     ) -> tuple[Cluster, Broken | None]:
-        """Take the steps again. With `patience` (us), the cluster must recover afterwards."""
-        return self._play(setting, partial(self._and_recover, partial(repeat, steps=steps), patience), onlooker)
+        """Take the steps again. With `recovery_timeout` (us), the cluster must recover afterwards."""
+        return self._play(setting, partial(self._and_recover, partial(repeat, steps=steps), recovery_timeout), onlooker)
 
-    def _and_recover(self, drive: Callable[[Cluster], None], patience: int, cluster: Cluster) -> None:
+    def _and_recover(self, drive: Callable[[Cluster], None], recovery_timeout: int, cluster: Cluster) -> None:
         drive(cluster)
-        if patience:
-            self._progress(cluster, patience).recover()
+        if recovery_timeout:
+            self._progress(cluster, recovery_timeout).recover()
 
     def _play(
         self,

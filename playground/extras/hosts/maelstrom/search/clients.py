@@ -20,7 +20,7 @@ from playground.extras.hosts.maelstrom.retrying import Words, is_served, own_wor
 from playground.extras.hosts.maelstrom.rules.declared import declared_in
 from playground.extras.hosts.maelstrom.settings import SERVICES_NODE, Setup
 from playground.extras.hosts.maelstrom.shared import Shared
-from playground.extras.hosts.maelstrom.workloads import MaelstromReading, is_refusal, json_of, positions_after
+from playground.extras.hosts.maelstrom.workloads import MaelstromTranslator, is_refusal, json_of, positions_after
 
 NAMES = (*(f"c{number}" for number in range(1, 41)), SERVICES_NODE)
 READ = "read"
@@ -42,7 +42,7 @@ class Request(NamedTuple):
     value: int
     parts: tuple[tuple[str, int, int], ...] = ()
     """The kind, key and value of each step of a transaction."""
-    is_impatient: bool = False
+    may_give_up: bool = False
     """Whether a client that still waits for an answer may give up, and make this request instead."""
 
 
@@ -74,7 +74,7 @@ class Clients:
         self._shared = shared
         self._workload = setup.settings.workload
         self.callers: dict[str, Caller] = {}
-        self.history = HistoryRecorder(service, NAMES, MaelstromReading())
+        self.history = HistoryRecorder(service, NAMES, MaelstromTranslator())
         self._requests: list[tuple[Request, Call]] = []
         self._values: dict[Any, Any] = {}
         """By key: the value that was read or written last."""
@@ -128,14 +128,14 @@ class Clients:
         for caller in own:
             if caller.call is None and caller.may_hold_lock == releases:
                 return caller
-            if caller.call is not None and releases and request.is_impatient:  # It gives up its `acquire`.
+            if caller.call is not None and releases and request.may_give_up:  # It gives up its `acquire`.
                 return caller
         if releases:
             return None
         count = len(self.callers) - (SERVICES_NODE in self.callers)
         if NAMES[count] != SERVICES_NODE:  # There is a name left for a new client.
             return self.named(NAMES[count], server)
-        return own[0] if own and request.is_impatient else None
+        return own[0] if own and request.may_give_up else None
 
     def turn(self, caller: Caller, event: Event, now: int) -> list[Send]:
         """Give a client its turn. Returns what it sends."""

@@ -19,7 +19,7 @@ from playground.extras.hosts.maelstrom.search.values import changes
 from playground.extras.hosts.maelstrom.search.waiting import Standstill
 from playground.io.wording import listed
 from playground.runs.playing.result import LIVENESS
-from playground.search.told import Fact
+from playground.search.failure_description import Fact
 
 MOST_FACTS = 8
 

@@ -33,7 +33,7 @@ KEYS = {
     "txn-rw-register": (1, 2, 2, 3),
 }
 """How many keys a run may use."""
-PATIENCE = 8
+MAX_TICKS = 8
 """Some servers count ticks, and act only after several."""
 QUIET = 12
 """Hops after which an exchange is broken off."""
@@ -223,7 +223,7 @@ class Driver:
     def _provoke(self, node: str) -> bool:
         """Let timers run out until the server sends something. Returns False if it has none."""
         before = len(self.cluster.fresh)
-        for count in range(PATIENCE):
+        for count in range(MAX_TICKS):
             if len(self.cluster.fresh) > before or not self.time_out(node):
                 return count > 0
         return True
@@ -246,7 +246,7 @@ class Driver:
 
     def _tell_members(self, node: str) -> None:
         """Fire the server's timer `NEWS`. Its timers keep their order, so earlier ones may have to run out first."""
-        for _ in range(PATIENCE):
+        for _ in range(MAX_TICKS):
             if NEWS not in self.cluster.hosts[node].timers or self.cluster.fire(node, NEWS) or not self.time_out(node):
                 return
 

@@ -29,7 +29,7 @@ from playground.extras.hosts.maelstrom.search.steps import (
 from playground.extras.hosts.maelstrom.search.trace import MOST_OF_A_FAULT, Trace
 from playground.extras.hosts.maelstrom.server import NEWS
 from playground.io.wording import listed
-from playground.search.told import LATE_MESSAGE
+from playground.search.failure_description import LATE_MESSAGE
 
 ENOUGH = 22
 """Folding stops when the steps take so many lines."""

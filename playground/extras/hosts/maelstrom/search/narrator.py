@@ -15,7 +15,7 @@ from playground.extras.hosts.maelstrom.search.values import Writer
 from playground.extras.hosts.maelstrom.server import HANDSHAKE, OTHERS, WAKE
 from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
 from playground.extras.hosts.maelstrom.shared import MembersChanged
-from playground.search.told import Timers
+from playground.search.failure_description import Timers
 
 LENIENCE = 5_000
 """Microseconds by which a timer may be late without being called so."""

@@ -33,13 +33,13 @@ AGE = 600 * SECOND
 class Progress:
     """The calm part of one run. Its methods raise `Broken`.
 
-    `patience` is how long a request may take to succeed (us), besides the servers' own timers.
+    `recovery_timeout` is how long a request may take to succeed (us), besides the servers' own timers.
     """
 
-    def __init__(self, cluster: Cluster, experience: Experience, patience: int) -> None:
+    def __init__(self, cluster: Cluster, experience: Experience, recovery_timeout: int) -> None:
         self._cluster = cluster
         self._experience = experience
-        self._patience = patience
+        self._recovery_timeout = recovery_timeout
         self._clients = cluster.clients
         self._workload = cluster.plan.settings.workload
         self._rng = Random(0)
@@ -86,10 +86,10 @@ class Progress:
             raise Stuck(violation.check, Finding(violation.sentence, began, exception=violation.exception))
 
     def _deadline(self) -> int:
-        return self._cluster.now + self._patience + allowance(self._cluster.longest_timer)
+        return self._cluster.now + self._recovery_timeout + allowance(self._cluster.longest_timer)
 
     def _is_long(self, waited: int) -> bool:
-        return waited >= min(self._patience, SHORTEST_WAIT) + allowance(self._cluster.longest_timer)
+        return waited >= min(self._recovery_timeout, SHORTEST_WAIT) + allowance(self._cluster.longest_timer)
 
     def _demand_everything(self) -> bool:
         """Raise `Stuck` unless all `_demands` are served. Returns False if there are none, or it cannot tell."""
@@ -155,10 +155,10 @@ class Progress:
         self._turn += 1
         for count, (node, wait, rest) in enumerate(attempts(names, self._leader() or names[self._turn % len(names)])):
             if self._workload == "lock":
-                self._release_locks(is_impatient=count >= len(names))
+                self._release_locks(may_give_up=count >= len(names))
             elif self._workload == OWN and count >= len(names):  # It may be waiting for another request.
                 cluster.ask(node, Request(self._rng.choice((READ, WRITE)), key, self._clients.last_value + 1, (), True))
-            caller = cluster.ask(node, Request(kind, key, self._clients.last_value + 1, is_impatient=True))
+            caller = cluster.ask(node, Request(kind, key, self._clients.last_value + 1, may_give_up=True))
             self._pass(cluster.now + wait, lambda: caller is None or caller.call is None)  # noqa: B023
             if self._pass(cluster.now + rest, lambda: worked[kind, key] > before):
                 return True
@@ -171,14 +171,14 @@ class Progress:
         members = self._cluster.shared.members
         return next((name for name in members if hosts[name].server.status.role in LEADING), None)
 
-    def _release_locks(self, is_impatient: bool) -> None:
+    def _release_locks(self, may_give_up: bool) -> None:
         """Let each client release the lock that it may hold. One that gives up waiting cannot know, so it does too."""
         for caller in [*self._clients.callers.values()]:
             if caller.call and caller.call.request == "acquire" and self._cluster.plan.settings.waits_for_lock:
                 continue
-            releases = caller.may_hold_lock if caller.call is None else is_impatient
+            releases = caller.may_hold_lock if caller.call is None else may_give_up
             if releases:
-                self._cluster.ask(caller.server, Request(READ, 0, 0, is_impatient=is_impatient))
+                self._cluster.ask(caller.server, Request(READ, 0, 0, may_give_up=may_give_up))
                 self._pass(self._cluster.now, lambda: False)
 
     def _pass(self, until: int, is_done: Callable[[], bool]) -> bool:

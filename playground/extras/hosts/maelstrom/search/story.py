@@ -23,7 +23,7 @@ from playground.extras.hosts.maelstrom.search.trace import Trace, type_of
 from playground.extras.hosts.maelstrom.search.values import as_json, changes
 from playground.extras.hosts.program.tracebacks import BEGINNING as TRACEBACK
 from playground.extras.hosts.program.tracebacks import outside_libraries
-from playground.search.told import Told, ToldStep
+from playground.search.failure_description import FailureDescription, ToldStep
 
 
 class Story:
@@ -55,9 +55,9 @@ class Story:
             found += wrapped("  ", sentence.split(" "))
         return [*found, *(call if len(call) <= WIDTH else f"{call[: WIDTH - 1]}…" for call in conclusion.calls)]
 
-    def told(self) -> Told:
+    def told(self) -> FailureDescription:
         cluster = self._trace.cluster
-        return Told(
+        return FailureDescription(
             check=self._broken.check,
             node=cluster.plan.settings.node,
             servers=cluster.names,

@@ -35,7 +35,7 @@ from playground.extras.hosts.maelstrom.server import NEWS, WAKE
 from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
 from playground.io.wording import listed
 from playground.runs.playing.result import LIVENESS
-from playground.search.told import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED
+from playground.search.failure_description import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED
 from playground.session.language import write_duration
 
 NEEDED_AS = {
@@ -149,7 +149,7 @@ class Trace:
             entry.what = self.request(step)
             entry.sources = [step.client]
         else:
-            entry.what = self._happening(scene)
+            entry.what = self._describe_event(scene)
         if self._shows_time and step.kind in (FIRE, ASK, RESTART) and scene.to_itself is None:
             entry.mark = f"at {step.at / 1e6:.4g} s"
         if not self.may_need("loses"):
@@ -162,7 +162,7 @@ class Trace:
         }
         return entry
 
-    def _happening(self, scene: Scene) -> str:
+    def _describe_event(self, scene: Scene) -> str:
         step = scene.step
         if step.kind == RESTART:
             return f"loses power and RESTARTS ({_fate_of_saves(step)})" if step.loses_writes else "RESTARTS"

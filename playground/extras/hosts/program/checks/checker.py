@@ -1,7 +1,7 @@
 """Checks what the programs of one service promise.
 
 Whether something is lost or only late cannot be seen. So a promise about the future counts as broken only when the
-programs have had a world without faults for longer than their `patience`.
+programs have had a world without faults for longer than their `recovery_timeout`.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ from playground.session.language import write_duration
 
 INPUT_NAME = re.compile(r"record-[0-9]+")
 """A record of the `input` goes by this part of its value, or else by its whole value."""
-MOST_PATIENCES = 4
+MAX_RECOVERY_TIMEOUTS = 4
 """The settle phase lasts so many times the patience at most, and once more for each record left of the `input`."""
 MOST_PLACES = 3
 OF_LOST_RECORDS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
@@ -172,9 +172,9 @@ class PromiseChecker:
         return self
 
     @property
-    def patience(self) -> int:
+    def recovery_timeout(self) -> int:
         """Microseconds."""
-        return self._settings.patience or max(self._timeouts.patience, self._settings.lasting)
+        return self._settings.patience or max(self._timeouts.recovery_timeout, self._settings.lasting)
 
     @property
     def lasting(self) -> int:
@@ -190,11 +190,11 @@ class PromiseChecker:
         debts = (*self.unfinished(), *self.debts(now), *self.late_records(now))
         if not self._signs.latest and not debts and self._leaders.lost is None:
             return 0
-        patience = settings.patience or max(ClientTimeouts.MOST_PATIENCE, settings.lasting)
-        patiences = MOST_PATIENCES
+        recovery_timeout = settings.patience or max(ClientTimeouts.MAX_RECOVERY_TIMEOUT, settings.lasting)
+        timeouts = MAX_RECOVERY_TIMEOUTS
         if settings.input and settings.awaits_late_records:
-            patiences += len(self._requests) + len(self.records.waiting)
-        return patiences * patience + settings.run_time + settings.lasting
+            timeouts += len(self._requests) + len(self.records.waiting)
+        return timeouts * recovery_timeout + settings.run_time + settings.lasting
 
     def _view(self, node: str, field: str) -> str:
         return getattr(self._world.view(node, self._service), field, "") if node in self._world.nodes else ""
@@ -329,7 +329,9 @@ class PromiseChecker:
     def _is_backlog(self, record: str, now: int) -> bool:
         """Work on new records must not excuse for ever that an old one is missing."""
         report = self.records.waiting.get(record)
-        return report is not None and (report.at <= self._faults.changed_at or now - report.at > self.patience // 2)
+        return report is not None and (
+            report.at <= self._faults.changed_at or now - report.at > self.recovery_timeout // 2
+        )
 
     def _is_redone(self, record: str) -> bool:
         """Whether this is the first repeat of the record since the last fault.
@@ -368,7 +370,7 @@ class PromiseChecker:
             self._timeouts.add_own(life for _, life in self.lives.all)
         if self._settings.talking:
             self._listen(world.now)
-        since = world.now - self.patience
+        since = world.now - self.recovery_timeout
         if self._faults.changed_at >= since:
             return
         for sign, debt in self._signs_owed(since):
@@ -389,7 +391,7 @@ class PromiseChecker:
     def _report_stall(self, debt: Debt) -> None:
         dead = " and ".join(self._faults.dead)
         excuse = f"only {dead} was down" if dead else "no faults were active"
-        sentence = f"{debt.sentence}, although {excuse} for the last {write_duration(self.patience)}"
+        sentence = f"{debt.sentence}, although {excuse} for the last {write_duration(self.recovery_timeout)}"
         cause, is_deadlock = self._whereabouts(debt)
         self._findings.add(
             PROGRESS, sentence, debt.nodes, cause, leads=debt.leads, which=debt.which, is_deadlock=is_deadlock
@@ -473,7 +475,7 @@ class PromiseChecker:
         if not self._settings.awaits_late_records:
             return
         now = self._world.now
-        if now - healed_at <= self.patience:
+        if now - healed_at <= self.recovery_timeout:
             for request in self._requests.values():
                 if request.is_step or request.at <= healed_at:
                     yield f'"{brief(request.record)}" had not yet been acknowledged'
@@ -492,7 +494,7 @@ class PromiseChecker:
         yield from filter(None, [self._leader_owed()])
 
     def is_overdue(self, debt: Debt) -> bool:
-        return self._time_waited(debt) > self.patience
+        return self._time_waited(debt) > self.recovery_timeout
 
     def _time_waited(self, debt: Debt) -> int:
         """Return how long the debt has been open without any fault or progress (us)."""
@@ -512,7 +514,7 @@ class PromiseChecker:
         debts = [debt for debt in (*self.unfinished(), *self.debts(now), *stalls) if debt.check not in allowed]
         has_failed = any(self._findings.count(check) for check in self.names if check not in allowed)
         waited = max(map(self._time_waited, debts), default=0)
-        if has_failed or waited > self.patience * 2 // 3:
+        if has_failed or waited > self.recovery_timeout * 2 // 3:
             return Backlog.OVERDUE
         # A consumer that is killed after an early commit looks like any other until it has rejoined its group.
         has_lost_consumer = bool(self._faults.changed_at) and any(debt.check in OF_LOST_RECORDS for debt in debts)
@@ -521,7 +523,7 @@ class PromiseChecker:
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         late = Findings(world)
         for debt in filter(self.is_overdue, (*self.unfinished(), *self.debts(world.now))):
-            sentence = f"{debt.sentence} within {write_duration(self.patience)} of fault-free operation"
+            sentence = f"{debt.sentence} within {write_duration(self.recovery_timeout)} of fault-free operation"
             cause, is_deadlock = ("", False) if late.count(debt.check) else self._whereabouts(debt)
             if debt.check == DURABLE_OUTPUT and not is_deadlock:
                 cause = SYNC_FIRST

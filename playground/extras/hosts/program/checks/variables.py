@@ -15,7 +15,7 @@ from playground.checks.verdict import CheckResult
 from playground.extras.hosts.program.checks.settings import PromiseSettings
 from playground.extras.hosts.program.machine import ProgramMachine
 from playground.extras.hosts.program.packets import Data, Datagram
-from playground.extras.hosts.variables.reading import Reading
+from playground.extras.hosts.variables.reading import VariableSnapshot
 from playground.extras.hosts.variables.safety import GUARANTEES, OF_LOGS, ONE_VOTE, SAME_COMMITS, Logs, Step, Votes
 from playground.runs.chaos.program_lives import machine_on
 
@@ -34,8 +34,8 @@ class Steps:
     def __init__(self, world: World, take: Callable[[Step], object]) -> None:
         self._world = world
         self._take = take
-        self._latest: dict[str, Reading] = {}
-        self._settled: dict[tuple[str, int, int], Reading] = {}
+        self._latest: dict[str, VariableSnapshot] = {}
+        self._settled: dict[tuple[str, int, int], VariableSnapshot] = {}
         """By node, its life and the start of its program in that life."""
 
     def observe(self, seen: Observation) -> None:
@@ -50,7 +50,7 @@ class Steps:
             process = (node, self._world.node(node).life, machine.starts)
             sends = (effect for effect in seen.effects if type(effect) is Send)
             receivers = frozenset(send.target for send in sends if isinstance(send.message, Data | Datagram))
-            self._take(Step(seen.at, node, reading, self._settled.get(process, Reading()), receivers))
+            self._take(Step(seen.at, node, reading, self._settled.get(process, VariableSnapshot()), receivers))
             if not reading.is_midway:
                 self._settled[process] = reading
 

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 AROUND_A_TYPE = "(on|do|handle|handler|process|recv|receive|rpc|msg|message|request)"
 """The words that a handler's name has beside the type of its message."""
-PATIENCE = 120.0
+CPU_TIME_LIMIT = 120.0
 """Processor seconds between two prompts. Without any limit, a loop would outlive the playground."""
 
 _may_stop = False
@@ -44,7 +44,7 @@ def _debugger() -> Debugger:
 
         debugger = Alone(_ask, cache(is_own))
     SCHEDULER.on_resume = debugger.attach
-    setattr(SCHEDULER.line, "patience", PATIENCE)  # noqa: B010 - Only the child's end has it.
+    setattr(SCHEDULER.line, "cpu_time_limit", CPU_TIME_LIMIT)  # noqa: B010 - Only the child's end has it.
     return debugger
 
 

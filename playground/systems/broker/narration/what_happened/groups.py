@@ -95,7 +95,7 @@ class GroupNarrator:
         known.is_behind = not known.is_behind
         if known.is_behind:
             text = f'The group "{group.name}" is {counted(group.lag, "record")} behind.'
-            text += f" {group.hindrance(state.shard_leaders, state.names)}"
+            text += f" {group.why_blocked(state.shard_leaders, state.names)}"
             self._say(text.rstrip(), group.members, Health.DEGRADED)
         elif all(at >= state.ends[key][0] for key, at in group.positions.items()):  # Deletion lowers the lag too.
             how = f"nearly caught up: its lag is {group.lag}" if group.lag else "caught up"

@@ -121,14 +121,14 @@ class BrokerNarrator(Narrator):
     def _tell_decision(self, state: BrokerState, turn: Turn) -> None:
         if cites(turn, rules.FENCE) and turn.node == state.leader:
             controller = state.states[turn.node]
-            patience = self.settings.broker_session_timeout
+            timeout = self.settings.broker_session_timeout
             silent = [
                 name
                 for name, broker in sorted(state.image.brokers.items())
-                if broker.is_active and controller.now - controller.active.contact.get(name, controller.now) > patience
+                if broker.is_active and controller.now - controller.active.contact.get(name, controller.now) > timeout
             ]
             if silent:
-                why = f"no heartbeat for over {lasting(patience)}{state.servers.by_clock(turn.node)}"
+                why = f"no heartbeat for over {lasting(timeout)}{state.servers.by_clock(turn.node)}"
                 names = [name for name in silent if name != turn.node]
                 if turn.node in silent:
                     names.append("its own broker")

@@ -15,7 +15,7 @@ from playground.session.plugin.following import LONGEST_NAME, Trail, notes, show
 from playground.status.words import listed, they
 from playground.systems.keeper.lookup import carried
 from playground.systems.keeper.narration.fault_walkthrough.zab import ZabSteps
-from playground.systems.replicated.narration.fault_walkthrough import shortage
+from playground.systems.replicated.narration.fault_walkthrough import why_no_leader
 
 
 class KeeperReaction(ZabSteps):
@@ -139,7 +139,7 @@ class KeeperReaction(ZabSteps):
         if self._able_to_win():
             return "No leader has synchronised a quorum yet, so no write can be committed."
         reached = max(len(self.within_reach(voter.name, voter.voters)) for voter in voters)
-        return shortage(reached, voters[0].voters, "voters", len(voters[0].voters) // 2 + 1)
+        return why_no_leader(reached, voters[0].voters, "voters", len(voters[0].voters) // 2 + 1)
 
     def conclusion(self) -> str:
         leader = self._leader()

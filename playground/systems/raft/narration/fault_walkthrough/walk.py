@@ -17,7 +17,7 @@ from playground.status.words import listed, they
 from playground.systems.raft.narration.fault_walkthrough.election import ElectionSteps
 from playground.systems.raft.narration.fault_walkthrough.log_repair import RepairSteps
 from playground.systems.raft.narration.fault_walkthrough.servers import Servers
-from playground.systems.replicated.narration.fault_walkthrough import shortage
+from playground.systems.replicated.narration.fault_walkthrough import why_no_leader
 
 TOLD_AS_NOTED = (
     shared.TRANSFER, shared.TRANSFER_ABORTED, rules.TORN, rules.LEARNERS, rules.JOINT, rules.CHANGE_DONE,
@@ -114,7 +114,7 @@ class RaftReaction(Reaction):
         reached, voters = servers.widest_reach()
         if not voters:
             return "No server is running, so there can be no leader."
-        return shortage(reached, voters, "voters", len(voters) // 2 + 1) + claim
+        return why_no_leader(reached, voters, "voters", len(voters) // 2 + 1) + claim
 
     def before_outcome(self) -> str:
         """A leader that has not heard of its successor, or the end of a repair."""

@@ -10,7 +10,7 @@ from algorithms.ring import rules
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.expulsion import newly_expelled
 from algorithms.ring.messages import ChangeRequest, KeysFetched, Prepare, RingIs
-from algorithms.ring.range_transfer import Taking
+from algorithms.ring.range_transfer import UnitFetch
 from algorithms.ring.ranges import gains
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, names_of
@@ -140,7 +140,7 @@ class MoveSteps:
     def _tell_copy(self, state: State, target: str, message: KeysFetched) -> None:
         taker = self._trail.machine(target)
         exchange = taker.state.exchanges.get(message.exchange) if taker is not None and message.keys else None
-        if exchange is None or not isinstance(exchange.purpose, Taking):
+        if exchange is None or not isinstance(exchange.purpose, UnitFetch):
             return
         if self._trail.is_first("copy", exchange.purpose.epoch):
             names = [shown(key) for key in message.keys]

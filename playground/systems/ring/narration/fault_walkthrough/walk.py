@@ -98,7 +98,7 @@ class RingReaction(SparingReaction):
         state = Timeline.of(self.trail.world, self.trail.service).state()
         assert isinstance(state, RingState), "The service is a ring."
         settings = state.settings
-        if not state.present or state.shortage or not (settings.sloppy_quorum and settings.hinted_handoff):
+        if not state.present or state.missing_quorum or not (settings.sloppy_quorum and settings.hinted_handoff):
             return ""  # The outcome says which writes fail.
         if not state.needs_stand_ins:
             return ""

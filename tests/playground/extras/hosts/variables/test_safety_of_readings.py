@@ -5,7 +5,7 @@ import json
 import pytest
 
 from playground.extras.hosts.variables.names import COMMIT, LOG, ROLE, ROLE_WORD, TERM, VOTE
-from playground.extras.hosts.variables.reading import Reading
+from playground.extras.hosts.variables.reading import VariableSnapshot
 from playground.extras.hosts.variables.safety import Logs, Step, Votes
 from playground.extras.own_code.plan import Plan
 from playground.extras.own_code.programs.observations import ProgramObservations
@@ -24,9 +24,17 @@ def steps_of(history):
     for at, line in enumerate(history.split(",")):
         node, role, term, vote, log, commit, *marks = line.split()
         values = {ROLE_WORD: role, "term": int(term), "vote": vote, "log": [*log.strip("-")], "commit": int(commit)}
-        reading = Reading("it", MEANINGS, {name: json.dumps(values[name]) for name in values}, "midway" in marks)
+        reading = VariableSnapshot(
+            "it", MEANINGS, {name: json.dumps(values[name]) for name in values}, "midway" in marks
+        )
         receivers = frozenset(mark[1:] for mark in marks if mark.startswith(">"))
-        yield Step(at, node, reading, Reading() if "new" in marks else settled.get(node, Reading()), receivers)
+        yield Step(
+            at,
+            node,
+            reading,
+            VariableSnapshot() if "new" in marks else settled.get(node, VariableSnapshot()),
+            receivers,
+        )
         if not reading.is_midway:
             settled[node] = reading
 

@@ -7,7 +7,7 @@ import pytest
 
 from playground.extras.hosts.variables.names import read_hints
 from playground.extras.hosts.variables.reader import Reader, role_constants
-from playground.extras.hosts.variables.reading import Reading, are_same
+from playground.extras.hosts.variables.reading import VariableSnapshot, are_same
 
 
 @pytest.fixture
@@ -18,7 +18,7 @@ def read(monkeypatch, tmp_path):
         monkeypatch.setitem(sys.modules, "learner", module)
         exec(source, vars(module))
         reader = Reader(role_constants([module]), hints=read_hints(hints)).locate(module)
-        return Reading().after("", reader.names, reader.changes(module), False)
+        return VariableSnapshot().after("", reader.names, reader.changes(module), False)
 
     return reading_of
 
@@ -58,7 +58,7 @@ def test_the_variables_are_found(read, shape):
     ["role, term = 'leader', 1", "role, epoch, log, commit = 'leader', 1, [], 0", "term, vote, log = '', 1, []"],
 )
 def test_other_algorithms_are_not_taken_for_raft(read, source):
-    assert read(source) == Reading()
+    assert read(source) == VariableSnapshot()
 
 
 def test_the_user_can_name_variables_and_roles(read):

@@ -78,7 +78,7 @@ def test_the_settings_of_a_group_are_those_that_its_members_get(talk) -> None:
 
 
 def test_the_first_edition_still_refuses_the_protocol_and_cannot_describe_it() -> None:
-    calls = EDITIONS[editions.FIRST].calls
+    calls = EDITIONS[editions.PROTOCOL_1].calls
     assert ("set group.protocol=classic" in calls[68].refusal, 69 in calls) == (True, False)
 
 

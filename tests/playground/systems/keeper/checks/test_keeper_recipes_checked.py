@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
-from algorithms.keeper.client.state import Asker
+from algorithms.keeper.client.state import ReplyHandler
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.commands import Delete
 from algorithms.keeper.messages import DataIs, Reply
@@ -74,7 +74,7 @@ def test_a_refused_command_is_blamed_only_for_a_znode_that_the_client_had_then(
     checked = Checked()
     checked.do(*lines)
     client = client_of(checked.world, "c1", "keeper").state
-    client.requests.add(Delete(client.recipes["lock", "/l"].znode), Asker())  # As a faulty recipe would.
+    client.requests.add(Delete(client.recipes["lock", "/l"].znode), ReplyHandler())  # As a faulty recipe would.
     assert (FAILURES in checked.broken()) == is_blamed
 
 

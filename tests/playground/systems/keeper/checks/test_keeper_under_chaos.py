@@ -17,7 +17,7 @@ from algorithms.keeper.txns import CloseSessionTxn
 from algorithms.keeper.zab import machine
 from algorithms.keeper.zab.broadcast import _announce
 from algorithms.keeper.zab.history import deliver_up_to
-from algorithms.keeper.zab.state import Leading, State
+from algorithms.keeper.zab.state import LeaderState, State
 from algorithms.keeper.zxid import ZERO
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario, load
@@ -56,7 +56,7 @@ def test_a_fault_schedule_without_planted_bugs_passes(seed: int) -> None:
 def a_minority_is_enough(patch: pytest.MonkeyPatch) -> None:
     """A proposal is committed with one server less than a majority."""
 
-    def commit(state: State, leading: Leading) -> None:
+    def commit(state: State, leading: LeaderState) -> None:
         acked = leading.voters_acked(state.name, state.voters)
         reached = sorted([acked.get(name, ZERO) for name in state.voters])[(len(state.voters) - 1) // 2 + 1]
         if state.phase == "broadcast" and reached > state.last_committed:

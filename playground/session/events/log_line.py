@@ -33,7 +33,7 @@ class Sort(Enum):
 QUIET = (Sort.NOTE, Sort.CLIENT, Sort.COMMAND, Sort.COMMIT, Sort.LOST)
 
 
-class Happening(msgspec.Struct, frozen=True):
+class LogLine(msgspec.Struct, frozen=True):
     """A line of the event log. `number` counts from 1 over the whole run.
 
     `node` is empty, one name, or several names separated by spaces if the nodes said the same.
@@ -70,4 +70,4 @@ class Happening(msgspec.Struct, frozen=True):
         return self.sort not in QUIET
 
 
-word_text_lazily(Happening)
+word_text_lazily(LogLine)

@@ -12,7 +12,7 @@ from playground.session.language.table import FIGURES
 from playground.session.language.values import Group
 
 
-class Reading(NamedTuple):
+class EvaluatedStep(NamedTuple):
     """A `let`, a `show` or a condition that has held, at the true time `at` (us)."""
 
     line: Line

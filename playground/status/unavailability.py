@@ -19,7 +19,7 @@ class Work(StrEnum):
     TRANSACTIONS = "transactions"
 
 
-class Lack(StrEnum):
+class MissingResource(StrEnum):
     """What the servers would need to go on."""
 
     NOTHING = ""
@@ -32,11 +32,11 @@ class Lack(StrEnum):
     """As many as a request needs."""
 
 
-class Stoppage(Record, frozen=True):
+class Unavailability(Record, frozen=True, tag="Stoppage"):
     """One kind of work that has stopped for one `cause`, which is a clause."""
 
     work: Work
-    lack: Lack
+    lack: MissingResource
     cause: str
     shards: tuple[str, ...] = ()
     """The shards whose reads or writes have stopped. Figures name none if those are all."""

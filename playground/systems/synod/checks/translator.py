@@ -10,7 +10,7 @@ DECREE = "decree"
 """The only key."""
 
 
-class SynodReading(history.Reading):
+class SynodTranslator(history.OperationTranslator):
     """Reads requests. Both operations return the chosen value."""
 
     def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:

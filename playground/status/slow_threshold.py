@@ -5,24 +5,24 @@ from __future__ import annotations
 from nodes.draws import typical
 from nodes.faults import Latency
 
-PATIENCE = 100_000
+SLOW_THRESHOLD = 100_000
 """A request that takes this long is slow, on a network whose links take a few milliseconds."""
 
 HOPS = 15
 """On a slower network, it is one that takes as long as this many messages in a row."""
 
 LONG = 3
-"""Trouble that lasts so many times the patience is worth a sentence."""
+"""Trouble that lasts so many times the slow threshold is worth a sentence."""
 VERY_LONG = 10
-"""No retry explains a wait of so many times the patience."""
+"""No retry explains a wait of so many times the slow threshold."""
 
 PAUSE = 5
-"""So many times the patience: a wait of one request, or of the consumers, that is trouble of its own."""
+"""So many times the slow threshold: a wait of one request, or of the consumers, that is trouble of its own."""
 
 SILENCE = 1_000_000
 """A client that has had no open request for this long does not use the service."""
 
 
-def patience_on(latency: Latency) -> int:
+def slow_threshold_for(latency: Latency) -> int:
     """How long a request may take on links with this latency before it is slow."""
-    return max(PATIENCE, HOPS * typical(latency))
+    return max(SLOW_THRESHOLD, HOPS * typical(latency))

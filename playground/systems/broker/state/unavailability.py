@@ -14,7 +14,7 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import counted
 from playground.status.cause_words import in_words
 from playground.status.causes import Reason, common_cause
-from playground.status.stoppage import Lack, Stoppage, Work
+from playground.status.unavailability import MissingResource, Unavailability, Work
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import why_down, why_no_broker
@@ -39,13 +39,20 @@ class AllPartitions(PartitionState):
         """None count, since a fenced leader loses each client that asks another broker for metadata."""
         return {}
 
-    def stoppages(self) -> list[Stoppage]:
+    def unavailabilities(self) -> list[Unavailability]:
         shards = tuple(write_partition(key) for key in sorted(self.image.partitions) if key.topic not in INTERNAL)
         if cause := why_no_broker(self):
             return [
-                Stoppage(Work.WRITES, Lack.LEADER, in_words(cause), shards=shards, shard_count=len(shards), why=cause)
+                Unavailability(
+                    Work.WRITES,
+                    MissingResource.LEADER,
+                    in_words(cause),
+                    shards=shards,
+                    shard_count=len(shards),
+                    why=cause,
+                )
             ]
-        alike: dict[Stoppage, list[PartitionRecord]] = {}
+        alike: dict[Unavailability, list[PartitionRecord]] = {}
         for key in sorted(self.stuck):
             record = self.image.partitions[key]
             for work, group in self._stopped_by(record):
@@ -81,40 +88,44 @@ class AllPartitions(PartitionState):
             if client and (producer := transactional_id(client.session)):
                 yield partition_of(newest, TRANSACTION, producer), Work.TRANSACTIONS, ""
 
-    def _outline(self, record: PartitionRecord, work: Work, group: str) -> Stoppage:
+    def _outline(self, record: PartitionRecord, work: Work, group: str) -> Unavailability:
         """What partitions must have in common to be told together."""
         if not self._is_blocked(record):
-            lack = Lack.REPLICAS
+            lack = MissingResource.REPLICAS
         elif not self.can_fail_over:
             voters = len(self.voters)
-            return Stoppage(work, Lack.MAJORITY, "", group=group, replicas=voters, needed=voters // 2 + 1)
+            return Unavailability(
+                work, MissingResource.MAJORITY, "", group=group, replicas=voters, needed=voters // 2 + 1
+            )
         elif not record.leader:
-            lack = Lack.LEADER
+            lack = MissingResource.LEADER
         else:
-            return Stoppage(work, Lack.NOTHING, "", group=group)
-        return Stoppage(work, lack, "", group=group, replicas=len(record.replicas), needed=self.needed(record))
+            return Unavailability(work, MissingResource.NOTHING, "", group=group)
+        return Unavailability(work, lack, "", group=group, replicas=len(record.replicas), needed=self.needed(record))
 
-    def _filled_in(self, outline: Stoppage, records: Sequence[PartitionRecord], shard_count: int) -> Stoppage:
+    def _filled_in(
+        self, outline: Unavailability, records: Sequence[PartitionRecord], shard_count: int
+    ) -> Unavailability:
         cause = common_cause(why_down(self, record) for record in records)
         design = _design(outline) if outline.lack else ""
         is_said = cause.reason is Reason.NO_CONTROLLER or (
             cause.reason is Reason.NO_REPLICA and outline.work not in FACTORS
         )
         words = f"{in_words(cause)}; {design}" if design and not is_said else in_words(cause)
-        stoppage = replace(outline, cause=words, design=design, why=cause)
+        unavailability = replace(outline, cause=words, design=design, why=cause)
         if outline.work in FACTORS:
-            return stoppage
+            return unavailability
         shards = tuple(write_partition(record.partition) for record in records)
         leaderless = [record.partition for record in records if not record.leader]
         is_served = bool(leaderless) and not PartitionState(self.timeline).zombies.keys().isdisjoint(leaderless)
-        return replace(stoppage, shards=shards, shard_count=shard_count, has_fenced_leader=is_served)
+        return replace(unavailability, shards=shards, shard_count=shard_count, has_fenced_leader=is_served)
 
 
-def _design(stoppage: Stoppage) -> str:
+def _design(unavailability: Unavailability) -> str:
     """The numbers that decide how many faults the work survives."""
-    if stoppage.lack is Lack.MAJORITY:
-        return f"the cluster has {counted(stoppage.replicas, 'controller')}"
-    factor = f"{FACTORS.get(stoppage.work, 'the replication factor')} is {stoppage.replicas}"
-    if stoppage.lack is Lack.LEADER:
+    if unavailability.lack is MissingResource.MAJORITY:
+        return f"the cluster has {counted(unavailability.replicas, 'controller')}"
+    factor = f"{FACTORS.get(unavailability.work, 'the replication factor')} is {unavailability.replicas}"
+    if unavailability.lack is MissingResource.LEADER:
         return factor
-    return f"{factor} and min.insync.replicas requires {stoppage.needed}"
+    return f"{factor} and min.insync.replicas requires {unavailability.needed}"

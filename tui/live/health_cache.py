@@ -19,7 +19,7 @@ TICK = 10_000
 """The last digit of the header's clock (us). Waits grow without any turn, so a reading ends when that digit changes."""
 
 
-class Reading:
+class ServiceHealth:
     """How one service is doing. Each part is worked out when it is first asked for."""
 
     def __init__(self, watched: ServiceMonitor, world: World) -> None:
@@ -39,13 +39,13 @@ class Reading:
         return self._watched.measurement.history(self._world.now)
 
 
-class Readings:
+class HealthCache:
     """Give it every observation of the world."""
 
     def __init__(self, monitor: Monitor, world: World) -> None:
         self._monitor = monitor
         self._world = world
-        self._kept: dict[str, Reading] = {}
+        self._kept: dict[str, ServiceHealth] = {}
         self._kept_for: tuple[int, ...] = ()
 
     def observe(self, seen: Observation) -> None:
@@ -58,12 +58,12 @@ class Readings:
     def forget(self) -> None:
         self._kept.clear()
 
-    def of(self, service: str) -> Reading:
+    def of(self, service: str) -> ServiceHealth:
         """A reading since which nothing has happened in the service."""
         moment = self._world.now // TICK, self._monitor.told, self._monitor.episode.acted_at
         if moment != self._kept_for:
             self._kept_for = moment
             self.forget()
         if service not in self._kept:
-            self._kept[service] = Reading(self._monitor.services[service], self._world)
+            self._kept[service] = ServiceHealth(self._monitor.services[service], self._world)
         return self._kept[service]

@@ -15,7 +15,7 @@ from algorithms.ring.versions import Chunk, Manifest, Value
 from playground.checks.histories import history
 
 
-class RingReading(history.Reading):
+class RingTranslator(history.OperationTranslator):
     """The result of a get is the list of the siblings' values, which is empty if nothing was found."""
 
     def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:

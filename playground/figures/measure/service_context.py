@@ -1,4 +1,4 @@
-"""The servers as the second witness of an outage: what they could do while requests went unserved."""
+"""The server-side evidence for an outage: what they could do while requests went unserved."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import NamedTuple, Protocol
 
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis
 from playground.figures.measure.intervals import Part
-from playground.status.patience import PAUSE
+from playground.status.slow_threshold import PAUSE
 from playground.status.state import WHOLE
 
 SEVERAL = 3
@@ -17,15 +17,15 @@ MANY = 10
 
 
 class Queues(Protocol):
-    """What a witness asks a `LoadMeter`."""
+    """The part of a `LoadMeter` that a `ServiceContext` reads."""
 
     def congested(self, time: range) -> list[str]: ...
 
 
-class Witness(NamedTuple):
-    """What is known of a service besides its requests. A request that takes `patience` (us) is slow."""
+class ServiceContext(NamedTuple):
+    """What is known of a service besides its requests. A request that takes `slow_threshold` (us) is slow."""
 
-    patience: int
+    slow_threshold: int
     is_sharded: bool
     diagnoses: Diagnoses
     clients_take_turns: bool = False
@@ -87,7 +87,7 @@ class Witness(NamedTuple):
 
     def have_changed(self, time: range) -> bool:
         """Whether a server went missing, came back or took the lead, in this time or just before it."""
-        first, *later = self._during(range(time.start - PAUSE * self.patience, time.stop))
+        first, *later = self._during(range(time.start - PAUSE * self.slow_threshold, time.stop))
         return any((it.present, it.contacts) != (first.present, first.contacts) for it in later)
 
     def fails_a_share(self, time: range, clients: Collection[str]) -> bool:
@@ -101,5 +101,5 @@ class Witness(NamedTuple):
         return [diagnosis for _, diagnosis in self.diagnoses.between(time.start, time.stop)]
 
     def timeout_of(self, clients: Collection[str]) -> ClientTimeout:
-        """The wait of several clients ends with that of the least patient."""
+        """The wait of several clients ends at the shortest of their timeouts."""
         return min((self.timeouts[name] for name in clients if name in self.timeouts), default=ClientTimeout(0, ""))

@@ -10,7 +10,7 @@ from algorithms.units import MS
 from playground.session.language import write_duration
 from playground.session.plugin.faults import write_list
 from playground.status.words import lasting
-from tui.systems.questions import FaultKind, Question, Situation
+from tui.systems.what_if import FaultKind, Question, Situation
 
 USUAL_TIMEOUT = 150 * MS
 LONG_TIMEOUT = 500 * MS

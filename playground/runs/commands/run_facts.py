@@ -10,13 +10,13 @@ from msgspec.structs import asdict
 
 from playground.figures.record import ServiceFigures
 from playground.io.errors import BadInput
-from playground.runs.commands.given_commands import Given, given_commands
+from playground.runs.commands.given_commands import GivenCommand, given_commands
 from playground.session.language import Command, parse
 from playground.session.language.names import words_in
 from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.values import Ask, OnLinks, OnMessage, OnNodes, OnPoint, Partition, SetLoad, names_in
 from playground.session.language.wire import is_wire_line
-from playground.session.plugin.assumptions import STARTS, Circumstances, Hit
+from playground.session.plugin.assumptions import STARTS, Hit, ServiceFacts
 from playground.session.plugin.production import Production, values_of
 from playground.session.plugin.spelling import CLIENT
 from playground.session.real_names import read_setting
@@ -24,10 +24,10 @@ from playground.session.recording import Intervention
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.variation import asked_by
 from playground.session.zones import zone_names
-from playground.status.stoppage import Lack
+from playground.status.unavailability import MissingResource
 
 
-class Played:
+class ProductionRun:
     """A run of `production` up to its last step at `end` (us). `settings` are those that the user has given."""
 
     def __init__(self, spec: Spec, settings: Sequence[str], commands: Sequence[Intervention], end: int) -> None:
@@ -48,9 +48,9 @@ class Played:
                 case OnNodes(kind, nodes) if kind in STARTS:  # It may be a repair, or the end of a `for`.
                     self.hits.append(Hit(kind, *self._by_role(names_in(nodes)), since=command.at, until=command.at))
 
-    def circumstances(self, service: ServiceSpec, part: Production, figures: ServiceFigures | None) -> Circumstances:
+    def circumstances(self, service: ServiceSpec, part: Production, figures: ServiceFigures | None) -> ServiceFacts:
         """What of it concerns this service."""
-        return Circumstances(
+        return ServiceFacts(
             settings=service.settings,
             client=service.client,
             rules=self.spec.rules,
@@ -81,7 +81,7 @@ class Played:
                     stated |= dict.fromkeys(reading.fields, value)
         return stated
 
-    def _hit_of(self, fault: Given) -> Hit:
+    def _hit_of(self, fault: GivenCommand) -> Hit:
         command = parse(fault.recorded.text)
         if isinstance(command, OnPoint):
             command = command.fault
@@ -135,8 +135,8 @@ def _kind_of(command: Command) -> str:
     return ""
 
 
-def _lacks(figures: ServiceFigures) -> Iterator[Lack]:
-    for stoppage in (*figures.stayed_down, *figures.came_back):
-        yield stoppage.lack
-        if stoppage.why and stoppage.why.lacks_controller:
-            yield Lack.MAJORITY
+def _lacks(figures: ServiceFigures) -> Iterator[MissingResource]:
+    for unavailability in (*figures.stayed_down, *figures.came_back):
+        yield unavailability.lack
+        if unavailability.why and unavailability.why.lacks_controller:
+            yield MissingResource.MAJORITY

@@ -25,7 +25,7 @@ from playground.checks.model import Atom, arguments, changes, end_of, expected, 
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem
 
-PATIENCE = 20_000
+MIN_SEARCH_BUDGET = 20_000
 """The least number of configurations that an attempt to remove operations may take."""
 
 STEPS = 1_000_000
@@ -41,7 +41,7 @@ MOST_GUESSED = 100_000
 """The most operations in all these attempts together."""
 
 
-class Witness(Record, frozen=True):
+class Counterexample(Record, frozen=True, tag="Witness"):
     """Operations of one key that have no legal order. `last`, the last to return, is the one that cannot be placed.
 
     `prefix` counts the key's operations up to that return, and `ends` is its position in the history. `minimal` is
@@ -69,17 +69,17 @@ class Witness(Record, frozen=True):
 
 def shortest(
     operations: list[Operation], ends: int, visited: int, expired: Callable[[], bool], initial: Atom
-) -> Witness:
-    """The witness for the history of one key whose prefix up to the position `ends` is illegal.
+) -> Counterexample:
+    """Return the counterexample for the history of one key whose prefix up to the position `ends` is illegal.
 
     `visited` is the number of configurations that the search took to find that out.
     """
     prefix, last = _prefix(operations, ends)
-    shrinking = _Shrinking(prefix, last, PATIENCE + 2 * visited, expired, initial)
+    shrinking = _Shrinking(prefix, last, MIN_SEARCH_BUDGET + 2 * visited, expired, initial)
     shrinking.run()
     kept = tuple(shrinking.kept)
     possible = _possible(shrinking.kept, last, initial)
-    return Witness(last.key, kept, last, len(prefix), ends, possible, shrinking.sure, shrinking.since)
+    return Counterexample(last.key, kept, last, len(prefix), ends, possible, shrinking.sure, shrinking.since)
 
 
 def refuted(operations: list[Operation], ends: int, steps: int, expired: Callable[[], bool], initial: Atom) -> bool:
@@ -88,7 +88,7 @@ def refuted(operations: list[Operation], ends: int, steps: int, expired: Callabl
     A search that is stuck at a violation tries every order of all that came before, which may take for ever.
     """
     prefix, last = _prefix(operations, ends)
-    shrinking = _Shrinking(prefix, last, PATIENCE, expired, initial)
+    shrinking = _Shrinking(prefix, last, MIN_SEARCH_BUDGET, expired, initial)
     shrinking.left = steps
     shrinking.narrow()
     return shrinking.kept is not prefix
@@ -122,17 +122,22 @@ class _Shrinking:
     """Tries small sets of operations first, then removes operations from what is left.
 
     Without `last` the history is legal, so `last` stays, and with it all operations whose effects it may have seen.
-    `patience` is the number of configurations that one attempt may take.
+    `search_budget` is the number of configurations that one attempt may take.
     """
 
     def __init__(
-        self, operations: list[Operation], last: Operation, patience: int, expired: Callable[[], bool], initial: Atom
+        self,
+        operations: list[Operation],
+        last: Operation,
+        search_budget: int,
+        expired: Callable[[], bool],
+        initial: Atom,
     ) -> None:
         self.initial = initial
         self.since = 0
         self.kept = operations
         self.last = last
-        self.patience = patience
+        self.search_budget = search_budget
         self.expired = expired
         self.left = STEPS
         self.appends = any(operation.f == "append" for operation in operations)
@@ -163,7 +168,7 @@ class _Shrinking:
 
     def _illegal(self, operations: list[Operation]) -> bool:
         search = Search(Problem(operations, initial=self.initial), self.expired)
-        self.sure = search.run(min(self.patience, self.left)) is not None and self.sure
+        self.sure = search.run(min(self.search_budget, self.left)) is not None and self.sure
         self.left -= search.visited
         return search.legal is False
 
@@ -302,5 +307,5 @@ def _possible(operations: list[Operation], last: Operation, initial: Atom) -> tu
     """The values that the key may have had while `last` ran, if only `operations` were done."""
     problem = Problem(operations, tell_all_apart=True, initial=initial)
     search = Search(problem, never)
-    search.run(PATIENCE)
+    search.run(MIN_SEARCH_BUDGET)
     return tuple(sorted({value_text(state) for number, state in search.reached() if problem.at(number) > last.began}))

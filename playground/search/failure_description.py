@@ -63,7 +63,7 @@ class Fact(Struct, frozen=True):
     node: str
 
 
-class Told(Struct, frozen=True):
+class FailureDescription(Struct, frozen=True):
     """`node` is the user's file or command. `conclusion` is the last sentence, and `calls` the traceback below it."""
 
     check: str

@@ -19,14 +19,14 @@ from nodes.observation import Crashed, Injected, Observation
 from nodes.world import World
 from playground.runs.commands.add_and_remove_nodes import removed_nodes, removes_node
 from playground.runs.commands.no_effect import ends_partition, why_clock_is_unread, why_void
-from playground.runs.commands.standing_faults import Standing, StandingFaults
+from playground.runs.commands.standing_faults import StandingFault, StandingFaults
 from playground.session.language import Ask, Command, parse, write
 from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.validity import REMOVE_NODE
 from playground.session.language.values import Choice, HealAll, Named, OnLinks, OnNodes, Partition, Some, names_in
 from playground.session.load import busy_clients
 from playground.session.session import Session
-from playground.status.servers import hindrance
+from playground.status.servers import degradation
 from playground.status.words import listed, they
 
 MOST_NAMED = 12
@@ -40,7 +40,7 @@ ASSUMED = "assumed"
 UNTESTED = "untested"
 
 
-class Trouble(StrEnum):
+class NodeProblem(StrEnum):
     """A fault of a node that healing the network does not end. Its value is a clause without its subject."""
 
     DOWN = "is still down"
@@ -53,10 +53,10 @@ class Trouble(StrEnum):
     DRIFT = "still has a drifting clock"
 
 
-BY_HINDRANCE = {"disk full": Trouble.FULL_DISK, "slow": Trouble.SLOW, "slow disk": Trouble.SLOW_DISK}
+BY_DEGRADATION = {"disk full": NodeProblem.FULL_DISK, "slow": NodeProblem.SLOW, "slow disk": NodeProblem.SLOW_DISK}
 
 
-class Shortfall(Record, frozen=True):
+class StepWarning(Record, frozen=True, tag="Shortfall"):
     """What a step in this `line` has left undone `at` this instant (us). The line is 0 if no one step is concerned."""
 
     line: int
@@ -85,22 +85,22 @@ class Shortfall(Record, frozen=True):
         return f"{self.place}{self.text}.{f' To {self.purpose}: {self.remedy}' if self.remedy else ''}"
 
 
-def trouble_of(node: Node) -> Trouble | None:
+def trouble_of(node: Node) -> NodeProblem | None:
     """The gravest trouble of a node, if it has any."""
     if not node.up:
-        return Trouble.DOWN
+        return NodeProblem.DOWN
     if node.paused:
-        return Trouble.PAUSED
-    if trouble := BY_HINDRANCE.get(hindrance(node)):
+        return NodeProblem.PAUSED
+    if trouble := BY_DEGRADATION.get(degradation(node)):
         return trouble
     if len(node.machines) < len(node.factories):
-        return Trouble.STOPPED_SERVICE
+        return NodeProblem.STOPPED_SERVICE
     if node.disk.lying:
-        return Trouble.LYING_DISK
-    return Trouble.DRIFT if node.clock.ppm else None
+        return NodeProblem.LYING_DISK
+    return NodeProblem.DRIFT if node.clock.ppm else None
 
 
-class Strikes:
+class FaultEffects:
     """What the faults of one command did. Selectors choose their nodes late, so each is seen as it strikes."""
 
     def __init__(self, session: Session) -> None:
@@ -123,41 +123,41 @@ class Strikes:
             self.crashes.append(seen)
 
 
-class Shortfalls:
+class StepWarnings:
     """Carry out each command inside `watching`, and add it to the `standing` faults there."""
 
     def __init__(self, session: Session, standing: StandingFaults) -> None:
         self.session = session
         self.standing = standing
-        self._found: dict[tuple[int, str], Shortfall] = {}
+        self._found: dict[tuple[int, str], StepWarning] = {}
         """By line and kind, so that a loop is told of once."""
-        self._unmet: list[Standing] = []
+        self._unmet: list[StandingFault] = []
         """The faults of links that no packet has met yet."""
         self._has_met: set[int] = set()
         """The lines of which some fault of links has met a packet."""
         self._removed: set[str] = set()
         """The nodes that were to be removed from all services."""
-        self._healed: tuple[int, int, dict[str, Trouble]] = (0, 0, {})
+        self._healed: tuple[int, int, dict[str, NodeProblem]] = (0, 0, {})
         """The line and the instant of the last `heal`, and by node the trouble that it left."""
 
     @classmethod
-    def after(cls, session: Session) -> Shortfalls:
+    def after(cls, session: Session) -> StepWarnings:
         """For the next command in a session that has kept no account."""
         found = cls(session, StandingFaults.of(session))
         found._unmet = list(filter(_awaits_packets, found.standing))
         return found
 
     def note(self, line: int, kind: str, text: str, purpose: str = "", remedy: str = "") -> None:
-        self._found.setdefault((line, kind), Shortfall(line, self.session.world.now, kind, text, purpose, remedy))
+        self._found.setdefault((line, kind), StepWarning(line, self.session.world.now, kind, text, purpose, remedy))
 
     @contextmanager
-    def watching(self, line: int) -> Iterator[Strikes]:
+    def watching(self, line: int) -> Iterator[FaultEffects]:
         """Examine the command that is carried out inside, which stands in this line."""
         session = self.session
         session.run_until(session.world.now)
         count = len(session.interventions)
         self.look()
-        strikes = Strikes(session)
+        strikes = FaultEffects(session)
         session.world.add_observer(strikes.observe)
         try:
             yield strikes
@@ -170,7 +170,7 @@ class Shortfalls:
             elif removes_node(parse(given.typed or given.text)):
                 self._removed.update(names_in(nodes_of(command.request)))
 
-    def _examine(self, command: Command, line: int, strikes: Strikes) -> None:
+    def _examine(self, command: Command, line: int, strikes: FaultEffects) -> None:
         world = self.session.world
         if isinstance(command, HealAll):
             left = {name: trouble for name, node in world.nodes.items() if (trouble := trouble_of(node))}
@@ -221,7 +221,7 @@ class Shortfalls:
         self._has_met |= {fault.line for fault in met}
         self._unmet = [fault for fault in self._unmet if fault not in met]
 
-    def so_far(self, with_standing: bool = False) -> list[Shortfall]:
+    def so_far(self, with_standing: bool = False) -> list[StepWarning]:
         """In the order of their lines. A fault that is in force may yet meet a packet, unless this is the end."""
         self.look()
         idle = (fault for fault in self._unmet if with_standing or not fault.parts)
@@ -233,34 +233,32 @@ class Shortfalls:
         ]
         return sorted((*found, *untouched.values(), *self._left_by_heal()), key=lambda warning: warning.line)
 
-    def _left_by_heal(self) -> Iterator[Shortfall]:
+    def _left_by_heal(self) -> Iterator[StepWarning]:
         """A trouble that a later command has ended was left on purpose."""
         line, at, troubles = self._healed
         left = {
-            name: degradation
-            for name, degradation in troubles.items()
-            if trouble_of(self.session.world.node(name)) is degradation
+            name: problem for name, problem in troubles.items() if trouble_of(self.session.world.node(name)) is problem
         }
-        down = [name for name, trouble in left.items() if trouble is Trouble.DOWN]
-        others = [f"{name} {trouble}" for name, trouble in left.items() if trouble is not Trouble.DOWN]
+        down = [name for name, trouble in left.items() if trouble is NodeProblem.DOWN]
+        others = [f"{name} {trouble}" for name, trouble in left.items() if trouble is not NodeProblem.DOWN]
         clauses = [f"{they(down, 'is', 'are', MOST_NAMED)} still down", *others] if down else others
         way = (f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
         if left:
             text = f"heal restores only network links: {listed(clauses, MOST_NAMED)}"
-            yield Shortfall(line, at, "left by heal", text, *(("clear all faults", "calm") if others else way))
+            yield StepWarning(line, at, "left by heal", text, *(("clear all faults", "calm") if others else way))
 
-    def at_last_step(self) -> list[Shortfall]:
+    def at_last_step(self) -> list[StepWarning]:
         """All of `so_far`, and the changes of members that are incomplete."""
         session = self.session
         now = self.session.world.now
         blocked = ((name, text) for name in session.timelines for text in session.state(name).blocked_moves())
-        moves = (Shortfall(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
+        moves = (StepWarning(0, now, "blocked move", f"{name}, at the last step: {text}") for name, text in blocked)
         outside = list(_left_outside(session))
         return [*self.so_far(with_standing=True), *moves, *self._kept(outside), *outside]
 
-    def _kept(self, outside: Sequence[Shortfall]) -> Iterator[Shortfall]:
+    def _kept(self, outside: Sequence[StepWarning]) -> Iterator[StepWarning]:
         """What the removed nodes still are. A service gets one advice, which its remark in `outside` may have."""
-        by_text: dict[str, Shortfall] = {}
+        by_text: dict[str, StepWarning] = {}
         for node in _really_removed(self.session):
             if node in self._removed:
                 by_text.update((remark.text, remark) for remark in kept_by(self.session, node))
@@ -286,7 +284,7 @@ def _really_removed(session: Session) -> list[str]:
     return [node for node in removed_nodes(session) if not is_declined.get(node)]
 
 
-def _left_outside(session: Session) -> Iterator[Shortfall]:
+def _left_outside(session: Session) -> Iterator[StepWarning]:
     """What the added nodes have not become to each service. Its remedy also takes the removed nodes out."""
     removed = _really_removed(session)
     others = (*session.spec.nodes, *session.spec.clients, *removed)
@@ -298,29 +296,29 @@ def _left_outside(session: Session) -> Iterator[Shortfall]:
         if text:
             kind = ASSUMED if session.spec.production else NOT_ADDED
             purpose = 'change that, add this after the last "add node"'
-            yield Shortfall(0, now, kind, text, purpose, remedy, topic="no-vote", service=service.name, nodes=added)
+            yield StepWarning(0, now, kind, text, purpose, remedy, topic="no-vote", service=service.name, nodes=added)
 
 
-def kept_by(session: Session, node: str) -> Iterator[Shortfall]:
+def kept_by(session: Session, node: str) -> Iterator[StepWarning]:
     """What a node still is to the services from which `remove node` cannot take it."""
     removed = _really_removed(session)
     for service in session.spec.services:
         farewell = session.system(service.name).inspection.farewell(session.world, service.name, node, removed)
         if farewell is None:
             continue
-        remark = Shortfall(0, session.world.now, NOT_REMOVED, "", service=service.name, nodes=(node,))
+        remark = StepWarning(0, session.world.now, NOT_REMOVED, "", service=service.name, nodes=(node,))
         if farewell.remains:
             yield replace(remark, text=farewell.remains, purpose="change that", remedy=farewell.remedy)
         if farewell.fixed_role:
             yield replace(remark, text=farewell.fixed_role)
 
 
-def _awaits_packets(standing: Standing) -> bool:
+def _awaits_packets(standing: StandingFault) -> bool:
     """Another latency keeps a link on the fast path, where no packet is counted."""
     return isinstance(standing.command, OnLinks) and standing.command.fault != "delay"
 
 
-def _has_met(standing: Standing, world: World) -> bool:
+def _has_met(standing: StandingFault, world: World) -> bool:
     for _, (source, target, *kind) in standing.parts:
         link = world.network.link(source, target)
         if (link.kinds.get(kind[0], link) if kind else link).met_at >= standing.at:
@@ -328,11 +326,11 @@ def _has_met(standing: Standing, world: World) -> bool:
     return False
 
 
-def _untouched(standing: Standing) -> Shortfall:
+def _untouched(standing: StandingFault) -> StepWarning:
     command = standing.command
     assert isinstance(command, OnLinks), "Only faults of links await packets."
     why = f"no {command.message or 'packet'} was sent on those links while the fault was active"
-    return Shortfall(standing.line, standing.at, "untouched", f'"{_brief(command)}" affected no traffic: {why}')
+    return StepWarning(standing.line, standing.at, "untouched", f'"{_brief(command)}" affected no traffic: {why}')
 
 
 def _brief(command: Command) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import Struct
 
-from playground.session.events.happening import Happening, Sort
+from playground.session.events.log_line import LogLine, Sort
 
 SORTS = {
     Sort.ELECTION: "an election is held",
@@ -23,10 +23,10 @@ SORTS = {
 }
 
 
-class Happenings(Struct, frozen=True):
+class LogExcerpt(Struct, frozen=True):
     """The latest lines that match `filter`, of `service` or of all. `total` counts all lines of the run."""
 
-    lines: tuple[Happening, ...] = ()
+    lines: tuple[LogLine, ...] = ()
     total: int = 0
     filter: str = ""
     service: str = ""

@@ -7,19 +7,22 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.status.holdings import Holders, Shortage
+from playground.status.holdings import Holders, UnderReplication
 
-MOST_SHORTAGES = 100
+MAX_PERIODS = 100
 
 
-class Shortages:
-    """A count reads all data. So a routine `look` examines a few items, and counts when a shortage begins or ends."""
+class UnderReplicationTracker:
+    """Tracks the periods in which a service is under-replicated.
+
+    A count reads all data, so a routine `look` examines a few items, and counts only when a period starts or ends.
+    """
 
     def __init__(self, source: Holders) -> None:
         self._source = source
-        self._ended: deque[Shortage] = deque(maxlen=MOST_SHORTAGES)
+        self._ended: deque[UnderReplication] = deque(maxlen=MAX_PERIODS)
         self.longest_ended = 0
-        self._open: Shortage | None = None
+        self._open: UnderReplication | None = None
         self._items: list[str] = []
         self._missed_since: dict[str, int] = {}
         """By node whose copies lacked at the last count."""
@@ -38,23 +41,23 @@ class Shortages:
         self._items = list(dict.fromkeys(item for item, _ in lacking))
         self._missed_since = {node: self._missed_since.get(node, now) for _, node in lacking}
         if lacking and (self._open is None or len(self._items) > self._open.count):
-            self._open = self._shortage(lacking, now)
+            self._open = self._period(lacking, now)
         elif self._open is not None and not lacking:
             self._ended.append(replace(self._open, until=now, is_open=False))
             self.longest_ended = max(self.longest_ended, now - self._open.since)
             self._open = None
 
-    def all(self, now: int) -> tuple[Shortage, ...]:
+    def all(self, now: int) -> tuple[UnderReplication, ...]:
         """In order, with the one that goes on."""
         if self._open is None:
             return tuple(self._ended)
         lacking = list(self._source.lacking())
-        last = self._shortage(lacking, now) if lacking else replace(self._open, until=now, is_open=False)
+        last = self._period(lacking, now) if lacking else replace(self._open, until=now, is_open=False)
         return *self._ended, last
 
-    def _shortage(self, lacking: Sequence[tuple[str, str]], now: int) -> Shortage:
+    def _period(self, lacking: Sequence[tuple[str, str]], now: int) -> UnderReplication:
         since = self._open.since if self._open else now
-        return Shortage(
+        return UnderReplication(
             kind=self._source.data,
             since=since,
             until=now,

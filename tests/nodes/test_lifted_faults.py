@@ -161,7 +161,7 @@ def test_a_short_delay_runs_out():
 
 def test_in_the_first_edition_the_queue_keeps_its_speed():
     world, taken = sending(ONE_A_SECOND, count=2)
-    world.ends_remnants = False
+    world.replans_lifted_faults = False
     world.inject(Heal())
     world.run_until(LONG)
     assert taken == [(1_001 * MS, 0), (2_001 * MS, 1)]

@@ -22,7 +22,7 @@ from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.checks.histories import history
 
 
-class BrokerReading(history.Reading):
+class BrokerTranslator(history.OperationTranslator):
     """Implements `history.Reading`. Records are listed as `topic/partition@offset`."""
 
     def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:

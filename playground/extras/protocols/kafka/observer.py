@@ -39,7 +39,7 @@ def _client_of(connection: str) -> str:
     return connection.rpartition("-")[0]
 
 
-class KafkaWitness:
+class KafkaObserver:
     """Observes the gateways of one service."""
 
     def __init__(self, service: str) -> None:

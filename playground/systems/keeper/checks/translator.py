@@ -14,7 +14,7 @@ QUIET = (commands.AddAuth, commands.Reconnect, commands.CloseSession)
 """Commands that are not in histories, because they operate on no znode."""
 
 
-class KeeperReading(history.Reading):
+class KeeperTranslator(history.OperationTranslator):
     """Implements `history.Reading`. A key is a path or the name of a resource."""
 
     def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:

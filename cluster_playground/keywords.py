@@ -10,12 +10,14 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 def old_keywords(**new_names: str) -> Callable[[F], F]:
-    """A decorator. With `old_keywords(climate="drawn")`, a call with `climate=...` passes `drawn`."""
+    """Return a decorator. With `old_keywords(climate="drawn")`, a call with `climate=...` passes `drawn`."""
 
     def decorate(function: F) -> F:
         @wraps(function)
         def call(*arguments: Any, **keywords: Any) -> Any:
-            return function(*arguments, **{new_names.get(name, name): value for name, value in keywords.items()})
+            if keywords:
+                keywords = {new_names.get(name, name): value for name, value in keywords.items()}
+            return function(*arguments, **keywords)
 
         vars(call)["new_keywords"] = new_names  # The signature shows only the new ones.
         return cast(F, call)

@@ -9,7 +9,7 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.units import SECOND
 from playground.session.language import write_duration
 from playground.status.words import lasting
-from tui.systems.questions import STOPPED_PARTITIONS, FaultKind, Question, Situation
+from tui.systems.what_if import STOPPED_PARTITIONS, FaultKind, Question, Situation
 
 LONG_SESSION = 2 * SECOND
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from algorithms.machine import counted
 from algorithms.ring.settings import RingSettings
-from tui.systems.questions import FULLEST, MOVED_COPIES, Count, FaultKind, Question, Situation
+from tui.systems.what_if import FULLEST, MOVED_COPIES, Count, FaultKind, Question, Situation
 
 MANY_TOKENS = 128
 
