@@ -31,7 +31,7 @@ def rank(key: str) -> int:
     return crc32(key.encode()) + 1
 
 
-def listed(request: ListKeys, keys: Iterable[str]) -> KeysListed:
+def page_of_keys(request: ListKeys, keys: Iterable[str]) -> KeysListed:
     """A page of `keys`. Those of equal rank are on the same one, even if that makes it longer."""
     rest = sorted((place, key) for key in keys if (place := rank(key)) > request.after)
     last = rest[: request.count][-1][0] if rest else 0

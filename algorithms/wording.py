@@ -44,14 +44,14 @@ def value_names(template: str) -> list[str]:
     return [match["name"] for match in _SIGN.finditer(template) if match["name"]]
 
 
-def listed(names: Sequence[str]) -> str:
+def join_with_and(names: Sequence[str]) -> str:
     """`n1, n2 and n3`."""
     return f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else "".join(names)
 
 
 def _shown(value: object, spec: str) -> str:
     if type(value) is tuple:
-        return listed([str(item) for item in value]) or "nothing"
+        return join_with_and([str(item) for item in value]) or "nothing"
     if isinstance(value, Enum):
         return str(value.value)
     return format(value, "" if isinstance(value, str) else spec)

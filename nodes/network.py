@@ -7,7 +7,6 @@ two histories can be compared. A message whose type says `has_own_channel` does 
 
 from __future__ import annotations
 
-import math
 from collections import deque
 from itertools import permutations
 from typing import NamedTuple, assert_never
@@ -416,7 +415,7 @@ class Link:
     def _time(self, rng: RandomStream) -> int:
         """A latency for the next packet."""
         if self._mean:
-            return self._floor - int(math.log(1.0 - rng.random()) * self._mean)
+            return self._floor + int(rng.exponential() * self._mean)
         return self._floor + rng.below(self._span) if self._span else self._floor
 
     def _leaves(self, at: int, message: Record, number: int) -> int | None:

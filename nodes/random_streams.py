@@ -9,6 +9,7 @@ from __future__ import annotations
 import sys
 from array import array
 from hashlib import blake2b
+from math import log
 
 MULTIPLIER = 6364136223846793005
 INCREMENT = 1442695040888963407
@@ -41,6 +42,10 @@ class RandomStream:
         """A number in [0, 1)."""
         self.state = state = (self.state * MULTIPLIER + INCREMENT) & MASK
         return (state >> 11) * 2.0**-53
+
+    def exponential(self) -> float:
+        """Draw from the exponential distribution with a mean of 1, by inverting its distribution function."""
+        return -log(1.0 - self.random())  # `random()` can be 0 but never 1, so the logarithm is defined.
 
     def below(self, limit: int) -> int:
         """A whole number in [0, `limit`). The limit must be below 2^53."""

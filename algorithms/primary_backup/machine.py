@@ -12,7 +12,7 @@ from collections import deque
 from typing import NamedTuple
 
 from algorithms import kv
-from algorithms.listing import ListKeys, listed
+from algorithms.listing import ListKeys, page_of_keys
 from algorithms.machine import (
     Answer,
     Asked,
@@ -109,7 +109,7 @@ class PrimaryBackupMachine(Explaining):
                 self._client_request(source, request)
             case ListKeys():
                 self.effects.append(
-                    Send(source, listed(message, (pair.key for pair in self.state.contents.store.pairs)))
+                    Send(source, page_of_keys(message, (pair.key for pair in self.state.contents.store.pairs)))
                 )
             case _:
                 raise AssertionError(f"{source} sent {message}, which is for another system")

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, ClassVar, Literal, Protocol, TypeVar
 
 from algorithms import kv
-from algorithms.listing import ListKeys, listed
+from algorithms.listing import ListKeys, page_of_keys
 from algorithms.machine import (
     Answer,
     Append,
@@ -340,7 +340,7 @@ class Server(Explaining, ABC):
 def _list_keys(server: Server, source: str, message: Record) -> None:
     """The one message that concerns only the store, whatever replicates it."""
     assert isinstance(message, ListKeys), f"{source} sent {server.name} {message}"
-    server.effects.append(Send(source, listed(message, server.store)))
+    server.effects.append(Send(source, page_of_keys(message, server.store)))
 
 
 class LogMachine(WallClock, ABC):

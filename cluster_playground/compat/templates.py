@@ -24,7 +24,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 
 Pair = tuple[str, str]
 Phrase = Pair | tuple[str, str, str]
@@ -162,7 +162,7 @@ class Sentences:
                 if _NAMES.fullmatch(example):
                     names = value.replace(",", " ").split()
                     is_one = len(names) == 1
-                    return listed(names) or "nothing"
+                    return join_with_and(names) or "nothing"
                 is_one = value == "1"
                 return self.phrase(value, subject, plural) if " " in example else value
             if sign[0] == "(s)":

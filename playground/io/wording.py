@@ -12,7 +12,6 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from algorithms.wording import listed as listed
 from playground.io.escaping import brief
 
 LONGEST = 60
@@ -23,7 +22,7 @@ CONTEXT = 12
 _MISSING = object()
 
 
-def value_words(value: object) -> str:
+def format_value(value: object) -> str:
     """Texts, lists and maps as in JSON. A record is its type and those fields that do not have their default."""
     match value:
         case None:
@@ -35,15 +34,15 @@ def value_words(value: object) -> str:
         case bytes() | bytearray():
             text = value.decode(errors="replace")
             is_text = "\ufffd" not in text and "".join(text.split()).isprintable()
-            return value_words(text) if is_text else f"0x{value.hex()}"
+            return format_value(text) if is_text else f"0x{value.hex()}"
         case Mapping():
-            return "{" + ", ".join(f"{value_words(key)}: {value_words(item)}" for key, item in value.items()) + "}"
+            return "{" + ", ".join(f"{format_value(key)}: {format_value(item)}" for key, item in value.items()) + "}"
     if type(value).__str__ is not object.__str__:
         return str(value)
     if isinstance(value, set | frozenset):
-        return f"[{', '.join(sorted(map(value_words, value)))}]"
+        return f"[{', '.join(sorted(map(format_value, value)))}]"
     if isinstance(value, tuple | list) and not hasattr(value, "_fields"):
-        return f"[{', '.join(map(value_words, value))}]"
+        return f"[{', '.join(map(format_value, value))}]"
     if (wrapped := json_text(value)) is not None:
         return wrapped
     fields = field_words(value)
@@ -59,7 +58,7 @@ def json_text(value: object) -> str | None:
 
 def field_words(record: object) -> str:
     """`term 3, leader "n1"`."""
-    return ", ".join(f"{spaced(name)} {value_words(value)}" for name, value in stated_fields(record).items())
+    return ", ".join(f"{spaced(name)} {format_value(value)}" for name, value in stated_fields(record).items())
 
 
 def spaced(name: str) -> str:
@@ -100,8 +99,8 @@ class Difference(NamedTuple):
 def difference(one: object, other: object) -> Difference:
     """Where two unequal values differ first. Of long texts, the part around the first unequal character is shown."""
     path, one, other = _first_unequal(one, other)
-    first = value_words(one)
-    second = value_words(other)
+    first = format_value(one)
+    second = format_value(other)
     unequal = (place for place, (a, b) in enumerate(zip(first, second, strict=False)) if a != b)
     skipped = next(unequal, min(len(first), len(second))) - CONTEXT
     if max(len(first), len(second)) > LONGEST and skipped > len("..."):
@@ -122,7 +121,7 @@ def disagreement(first: str, one: object, second: str, other: object) -> str:
         if word is not None and here & there:
             if here[word] < there[word]:
                 first, second, here, there = second, first, there, here
-            part = brief(value_words(word), LONGEST)
+            part = brief(format_value(word), LONGEST)
             if there[word]:
                 return f"{opening}. Both values are lists, and {first}'s has the item {part} more often"
             return f"{opening}. Both values are lists, and only {first}'s has the item {part}"

@@ -112,7 +112,7 @@ def programs_of(spec: Spec) -> list[str]:
     ]
 
 
-def listed(programs: Sequence[str]) -> str:
+def describe_programs(programs: Sequence[str]) -> str:
     """The end of a sentence that says what is started. Nothing is shortened, or a long line could hide its end."""
     lines = ", ".join(f'"{visible(program)}"' for program in programs)
     return f"the program{'s' if len(programs) > 1 else ''} {lines} with your privileges, outside the sandbox"

@@ -46,11 +46,19 @@ def in_tenths(microseconds: int) -> str:
     return f"{max(0.1, microseconds / 1e6):,.1f} s"
 
 
-def as_sentence(phrase: str) -> str:
-    """The phrase with a capital and a full stop. A name such as n1 keeps its small letter."""
-    first_word = phrase.partition(" ")[0].rstrip(":,;")
-    if first_word.isalpha():
-        phrase = phrase[0].upper() + phrase[1:]
+def as_sentence(phrase: str, names: Sequence[str] | None = None) -> str:
+    """Capitalize a phrase and end it with a full stop. A name at its start keeps its spelling.
+
+    `names` lists the names. Without it, any word that is not purely alphabetic counts as one, such as n1.
+    """
+    first_word = phrase.partition(" ")[0]
+    if names is None:
+        starts_with_name = not first_word.rstrip(":,;").isalpha()
+    else:
+        bare_word = first_word.removesuffix("'s").rstrip(",")
+        starts_with_name = bare_word.replace("=", "_") in names
+    if not starts_with_name:
+        phrase = phrase[:1].upper() + phrase[1:]
     return f"{phrase.removesuffix('.')}."
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.runs.narration.console import before_result
 from playground.session.events.sentences import in_all
 from playground.session.language.requests import done as no_value
@@ -33,7 +33,7 @@ def _result(request: Record, outcome: Record) -> str:
         case Ok(0) if row is not None and row.answer is no_value:
             return "ok"
         case Ok(value):
-            return value_words(value)
+            return format_value(value)
         case Failed(reason):
             return f"failed, {in_all(reason)}"
         case Unknown(reason):

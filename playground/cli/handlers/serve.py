@@ -36,7 +36,7 @@ from playground.io.input_file import MB, RECORDING
 from playground.io.output_file import Output, outputs
 from playground.io.signals import handled, interrupts_noted
 from playground.io.terminal import can_show_screen, say, say_json, tell
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.playing.evidence import refuse_gaps
 from playground.runs.playing.run import Run
@@ -250,7 +250,7 @@ def _in_words(done: Done, how: str, value: object) -> str:
     if how != "ok":
         return f"{how}, {value}"
     if value is not None:
-        return value_words(value)
+        return format_value(value)
     return "null" if done.text.partition(": ")[2].startswith("get ") else "ok"
 
 

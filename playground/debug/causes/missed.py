@@ -19,7 +19,7 @@ from playground.debug.causes.absence import MissingMessages, fates, stopped_by
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.roles import DOWN
 from playground.io.escaping import brief
-from playground.io.wording import fields_of, json_text, listed, value_words
+from playground.io.wording import fields_of, format_value, json_text, listed
 from playground.session.plugin.registry import system_of
 
 READS = ("get", "read")
@@ -95,7 +95,7 @@ def _value(write: Operation) -> Any:
 
 def _written(write: Operation) -> str:
     key = f" to {brief(str(write.key))}" if write.key != "" else ""
-    return f"{brief(value_words(_value(write)))}{key}"
+    return f"{brief(format_value(_value(write)))}{key}"
 
 
 def _is_missed(write: Operation, read: Operation) -> bool:

@@ -6,7 +6,7 @@ import msgspec
 
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.io.escaping import brief
-from playground.io.wording import field_words, json_text, spaced, stated_fields, value_words
+from playground.io.wording import field_words, format_value, json_text, spaced, stated_fields
 from playground.session.language.requests import request_of
 
 LONGEST = 80
@@ -24,7 +24,7 @@ def outcome_words(outcome: Record) -> str:
     """An outcome in words, such as `ok`, `ok, with 5` or `failed: no leader`."""
     match outcome:
         case Ok(value):
-            words = "ok" if value is None else f"ok, with {value_words(value)}"
+            words = "ok" if value is None else f"ok, with {format_value(value)}"
         case Failed(reason):
             words = f"failed: {reason}"
         case Unknown(reason):
@@ -38,7 +38,7 @@ def outcome_words(outcome: Record) -> str:
 
 def contents_words(message: Record) -> str:
     """What a message says. Of a packet with bytes only those are shown, and not its header."""
-    payloads = [value_words(value) for value in stated_fields(message).values() if isinstance(value, bytes)]
+    payloads = [format_value(value) for value in stated_fields(message).values() if isinstance(value, bytes)]
     return brief(json_text(message) or ", ".join(payloads) or field_words(message), LONGEST_MESSAGE)
 
 
@@ -47,7 +47,7 @@ def _phrase(record: Record) -> str:
     fields = stated_fields(record)
     first = record.__struct_fields__[:1]
     told = (
-        value_words(value) if name in first else f"{spaced(name)} {value_words(value)}"
+        format_value(value) if name in first else f"{spaced(name)} {format_value(value)}"
         for name, value in fields.items()
     )
     return f"{spaced(type(record).__name__)} {', '.join(told)}".rstrip()

@@ -56,7 +56,7 @@ from playground.debug.causes.summary import (
 from playground.io.amounts import duration
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.wording import difference, listed, value_words
+from playground.io.wording import difference, format_value, listed
 from playground.runs.conditions.evaluation import calls_in, evaluate, look_up, tell
 from playground.runs.conditions.impossible import impossible
 from playground.runs.narration.captions.commands import sentence
@@ -510,7 +510,7 @@ def _tried(probe: Probe, session: Session) -> object:
 
 
 def _told(value: object) -> str:
-    return brief(value if isinstance(value, str) else value_words(value), 120)
+    return brief(value if isinstance(value, str) else format_value(value), 120)
 
 
 def _asks(subject: str, session: Session, service: str) -> tuple[str, Probe]:

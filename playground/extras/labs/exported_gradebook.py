@@ -21,7 +21,7 @@ from dataclasses import dataclass
 
 from algorithms.machine import counted
 from playground.extras.labs.gradebook import ERROR, Row
-from playground.extras.labs.submissions import Submission, listed
+from playground.extras.labs.submissions import Submission, first_names
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.input_file import MB, read_text
@@ -71,7 +71,7 @@ class Export:
         else:
             places = [self._rows_of(submission, layout) for submission in submissions]
         if not any(places):
-            examples = listed([brief(submission.student) for submission in submissions])
+            examples = first_names([brief(submission.student) for submission in submissions])
             raise BadInput(f"{visible(self.path)} has none of {examples}; export it from the same assignment")
         owners: dict[int, Submission] = {}
         for submission, rows in zip(submissions, places, strict=True):

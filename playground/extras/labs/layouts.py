@@ -23,10 +23,10 @@ from playground.extras.labs.submissions import (
     Submission,
     defines_a_node,
     ending_for,
+    first_names,
     imports,
     is_markdown_hand_in,
     is_python,
-    listed,
     may_hold_code,
     original_name,
 )
@@ -109,7 +109,7 @@ def read_class(files: Sequence[File], download: str, wanted: str, layout: str | 
         top.refuse_splits(named, others, chosen)
         _refuse_merges(files, others, wanted, chosen)
     if left_out := [brief(name) for name in top.entries if name not in named | others and name != METADATA]:
-        warn(f"skipped files that belong to no submission: {listed(left_out)}")
+        warn(f"skipped files that belong to no submission: {first_names(left_out)}")
     submissions = _collected(files, named | others, wanted)
     if not submissions:
         kind = "Python" if is_python(wanted) else "text"

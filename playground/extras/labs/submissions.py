@@ -94,7 +94,7 @@ def _source(file: File) -> bytes:
     return b""
 
 
-def listed(names: Sequence[str]) -> str:
+def first_names(names: Sequence[str]) -> str:
     more = f" and {len(names) - MOST_LISTED} more" if len(names) > MOST_LISTED else ""
     return ", ".join(names[:MOST_LISTED]) + more
 
@@ -136,7 +136,7 @@ def hand_in_of(submission: Submission, wanted: str) -> File:
     if not found:
         problem = "no .txt, .md, .json or .py hand-in found"
         if others := [file.shown for file in submission.files if file.open or file.flaw]:
-            raise BadInput(f"{problem}; the submission contains {listed(others)}")
+            raise BadInput(f"{problem}; the submission contains {first_names(others)}")
         raise Missing(problem)
     named = [file for file in found if Path(wanted).stem.casefold() in file.name.casefold()]
     return _latest(submission, named or found)
@@ -191,7 +191,7 @@ def _under_another_name(files: Sequence[File], wanted: str) -> list[File]:
     found = [file for file in python if not NO_SOLUTION.fullmatch(original_name(file.name))]
     found = found or list(filter(defines_a_node, python))
     if not found:
-        handed_in = listed([file.shown for file in files if file.open])
+        handed_in = first_names([file.shown for file in files if file.open])
         raise Missing(f"there is no {wanted}" + (f", only {handed_in}" if handed_in else ""))
     if nodes := list(filter(defines_a_node, found))[:MOST_LISTED]:
         # A file that imports a node may extend it, or merely run it.
@@ -200,7 +200,7 @@ def _under_another_name(files: Sequence[File], wanted: str) -> list[File]:
     if len(found) <= MOST_LISTED:
         found = [file for file in found if not any(imports(user, file.name) for user in found)] or found
     if len({original_name(file.name) for file in found}) > 1:
-        raise BadInput(f"{wanted} not found; ambiguous candidates: {listed([file.shown for file in found])}")
+        raise BadInput(f"{wanted} not found; ambiguous candidates: {first_names([file.shown for file in found])}")
     return found
 
 

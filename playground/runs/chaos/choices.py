@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from typing import TypeVar
 
@@ -32,7 +31,7 @@ class Choices:
 
     def exponential(self, mean: int) -> int:
         """The time until the next of independent events, which therefore come in bursts."""
-        return 1 + int(-math.log(1.0 - self.rng.random()) * mean)
+        return 1 + int(self.rng.exponential() * mean)
 
     def any(self, among: Sequence[T]) -> T:
         return among[int(self.rng.random() * len(among))]

@@ -18,12 +18,11 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
 from playground.runs.reports.contrasts import client_by_system, failures_by_fault
-from playground.runs.reports.on_screen.ending import as_sentence
 from playground.runs.reports.sentences import tally, verdict_line
 from playground.status.backlog import LONG_UNREAD
 from playground.status.faults import together
 from playground.status.slow_threshold import SLOW_THRESHOLD
-from playground.status.words import lasting, they
+from playground.status.words import as_sentence, lasting, they
 from playground.status.words import listed as few_listed
 
 

@@ -73,7 +73,7 @@ from playground.session.editions import FAULT_EDITION, FAULTS_1, PRODUCTION_EDIT
 from playground.session.language import Ask, write_step
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
-from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
+from playground.session.own_code import OPTIONS, describe_programs, hosting, is_hosted, programs_of
 from playground.session.plugin.catalogue import INTRODUCTIONS, OWN_CODE, other_names, system_called
 from playground.session.real_names import conflicts_in
 from playground.session.real_tables import translate_products, translate_table
@@ -349,7 +349,7 @@ def _from_file(path: str, settings: Sequence[str]) -> Scenario:
     """Read a user's file, and tell the user of any code that it will run."""
     scenario = read_file(read_text(path), path, settings)
     if programs := programs_of(scenario.spec):
-        inform(f"{visible(path)} starts {listed(programs)}")
+        inform(f"{visible(path)} starts {describe_programs(programs)}")
 
     folder = str(Path(path).absolute().parent)
     if OPTIONS.get().node and is_hosted(scenario.spec):
@@ -363,7 +363,7 @@ def _from_standard_input(settings: Sequence[str]) -> Scenario:
     source = read_standard_input()
     scenario = read_file(source, "stdin", settings)
     if programs := programs_of(scenario.spec):
-        inform(f"stdin starts {listed(programs)}")
+        inform(f"stdin starts {describe_programs(programs)}")
 
     path = "-"
     if is_script(source, path):

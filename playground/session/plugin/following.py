@@ -17,7 +17,7 @@ from algorithms.machine import Append, Erase, Note, Record, Rule, Save, Send, Tr
 from nodes.observation import Turn
 from nodes.world import World
 from playground.io.escaping import brief
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.session.plugin.followed import Remark, Step, Tone
 from playground.session.workload import Workload
 from playground.status.words import listed
@@ -381,4 +381,4 @@ def said(note: Note, nodes: Sequence[str]) -> str:
 def shown(value: object) -> str:
     """A key or a value in a sentence: short, printable, and without quotes."""
     is_plain = isinstance(value, str) and value.isprintable() and value.strip()
-    return brief(str(value) if is_plain else value_words(value), LONGEST_NAME)
+    return brief(str(value) if is_plain else format_value(value), LONGEST_NAME)

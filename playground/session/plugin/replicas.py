@@ -132,7 +132,7 @@ class KeyObserver(ABC):
                 request.quorum = self._quorums.get((turn.event.source, turn.event.message), ())
 
 
-def value_words(value: kv.Value) -> str:
+def unquoted_value(value: kv.Value) -> str:
     """A value without quotes, safe to print."""
     return "nothing" if value is None else visible(kv.text_of(value))
 

@@ -12,9 +12,9 @@ from importlib import import_module
 from typing import Any, NamedTuple
 
 from algorithms.machine import Record, counted, type_name
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.io.escaping import brief, visible
-from playground.io.wording import fields_of, stated_fields, value_words
+from playground.io.wording import fields_of, format_value, stated_fields
 
 LONGEST_VALUE = 21
 LONGEST_PHRASE = 72
@@ -135,10 +135,10 @@ def _field_list(fields: Mapping[str, object], depth: int = 0) -> str:
 
 
 def _field(value: object, depth: int) -> str:
-    """As `value_words`, but it reads only the beginning of a large or deeply nested value."""
+    """As `format_value`, but it reads only the beginning of a large or deeply nested value."""
     match value:
         case str() | bytes():
-            return value_words(value[:LONGEST_FIELD])
+            return format_value(value[:LONGEST_FIELD])
         case _ if depth > MOST_ITEMS:
             return "..."
         case tuple() | list():
@@ -149,7 +149,7 @@ def _field(value: object, depth: int) -> str:
         case Record() if type(value).__str__ is object.__str__ and (fields := stated_fields(value)):
             return f"{type(value).__name__} ({_field_list(fields, depth + 1)})"
         case _:
-            return value_words(value)
+            return format_value(value)
 
 
 def is_named_response(message: Record | None) -> bool:
@@ -173,7 +173,7 @@ def literal(value: object) -> str:
     """A user's value. A text has quotation marks, or it would be read as a part of the sentence."""
     if isinstance(value, str) and PADDED.fullmatch(value):
         value = value.rstrip(".")
-    return shown(value_words(value))
+    return shown(format_value(value))
 
 
 def few(items: Iterable[str], noun: str, most: int = 2) -> str:
@@ -181,7 +181,7 @@ def few(items: Iterable[str], noun: str, most: int = 2) -> str:
     found = list(items)
     if not found:
         return f"no {noun}s"
-    return listed([shown(item) for item in found]) if len(found) <= most else counted(len(found), noun)
+    return join_with_and([shown(item) for item in found]) if len(found) <= most else counted(len(found), noun)
 
 
 def numbered(first: int, count: int, noun: str, plural: str = "") -> str:

@@ -9,7 +9,7 @@ import os
 from collections.abc import Callable, Iterable, Iterator
 
 from playground.io.errors import BadInput
-from playground.session.own_code import RUN_PROGRAMS, listed, programs_of
+from playground.session.own_code import RUN_PROGRAMS, describe_programs, programs_of
 from playground.teaching.lessons.lesson import Demonstration, Lesson, Setup
 
 _allowed: set[str] = set()
@@ -20,7 +20,7 @@ def ask_about_programs(lesson: Lesson, ask: Callable[[str], bool]) -> None:
     """Before a lesson is played, ask once about all programs that it can start. Raises BadInput without consent."""
     if not (programs := _not_allowed(_setups(lesson))):
         return
-    sentence = f"the lesson {lesson.name} starts {listed(programs)}"
+    sentence = f"the lesson {lesson.name} starts {describe_programs(programs)}"
     if not ask(sentence):
         raise _refusal(sentence)
     _allowed.update(programs)
@@ -29,7 +29,7 @@ def ask_about_programs(lesson: Lesson, ask: Callable[[str], bool]) -> None:
 def must_be_allowed(setup: Setup) -> None:
     """Raise BadInput if the cluster has a program that nobody has allowed. Every cluster of a lesson passes here."""
     if programs := _not_allowed([setup]):
-        raise _refusal(f"the lesson starts {listed(programs)}")
+        raise _refusal(f"the lesson starts {describe_programs(programs)}")
 
 
 def _setups(lesson: Lesson) -> Iterator[Setup]:

@@ -9,7 +9,7 @@ from contextlib import closing, suppress
 
 import msgspec
 
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.debug.stored.corrections import corrected_since
 from playground.io.amounts import read_whole
 from playground.io.errors import ANOTHER_RUN, BadInput
@@ -93,7 +93,7 @@ class Grade(msgspec.Struct, frozen=True):
         if self.edition and (self.edition.release != VERSION or self.also_fits):
             lines.append(f"Graded under the lesson of release {self.edition.release} (edition {self.edition.hash}).")
         if self.also_fits:
-            others = listed([edition.release for edition in self.also_fits])
+            others = join_with_and([edition.release for edition in self.also_fits])
             lines.append(f"The file also fits the lesson from {others}; use --edition RELEASE to choose.")
         lines += [f"Ignored {error}" for error in self.ignored or ()]
         for item in self.items:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple, Protocol
 
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 
@@ -150,7 +150,7 @@ class SomeOf(NamedTuple):
 
     @property
     def text(self) -> str:
-        return listed(sorted(self.right)) or "none"
+        return join_with_and(sorted(self.right)) or "none"
 
     def is_right(self, typed: str) -> bool:
         spare = (self.noun, self.noun.removesuffix("s"), "of", "them")
@@ -163,7 +163,7 @@ class SomeOf(NamedTuple):
             words = list(words[0])  # 135 for n1, n3 and n5.
         meant = {name_meant(word, self.names) for word in words}
         if not meant or None in meant:
-            raise no_answer(typed, f"some of {listed(self.names)}, or none")
+            raise no_answer(typed, f"some of {join_with_and(self.names)}, or none")
         return meant == set(self.right)
 
 

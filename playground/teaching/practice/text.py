@@ -7,7 +7,7 @@ from textwrap import fill
 from typing import assert_never
 
 from algorithms.machine import counted
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.teaching.practice.case import Case, CirclePicture, Kind, LogPicture, Picture, Point, Table
 from playground.teaching.practice.progress import Standing
 
@@ -62,7 +62,7 @@ def question_text(case: Case) -> str:
 
 def where_taught(kind: Kind) -> str:
     """A sentence that names the kind's lessons; empty if it has none."""
-    return f"Taught in {listed(kind.lessons)}." if kind.lessons else ""
+    return f"Taught in {join_with_and(kind.lessons)}." if kind.lessons else ""
 
 
 def explanation(case: Case) -> tuple[str, str]:

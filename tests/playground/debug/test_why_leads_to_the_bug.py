@@ -21,7 +21,7 @@ from playground.debug.causes.sentences import contents_words
 from playground.debug.travel.comparison import divergence
 from playground.debug.violations import choose
 from playground.io.errors import BadInput, NothingFails
-from playground.io.wording import difference, value_words
+from playground.io.wording import difference, format_value
 from playground.runs.playing.evidence import run_scenario as run
 from playground.runs.playing.run import Run, played
 from playground.runs.scenarios.scenario import Expectations, load, read_scenario
@@ -271,7 +271,7 @@ class Parcel(Record, frozen=True):
     ],
 )
 def test_a_value_is_told_without_pythons_notation(value, words):
-    assert value_words(value) == words
+    assert format_value(value) == words
 
 
 def test_of_a_packet_with_bytes_only_those_are_shown():

@@ -54,10 +54,10 @@ def _slots(first: int, last: int) -> str:
 
 
 def _value(values: tuple[log.Value, ...]) -> str:
-    return f": {value_words(values[0])}" if len(values) == 1 else ""
+    return f": {format_slot_value(values[0])}" if len(values) == 1 else ""
 
 
-def value_words(value: log.Value) -> str:
+def format_slot_value(value: log.Value) -> str:
     match value:
         case ClientCommand(command=command):
             return words(command)

@@ -24,7 +24,7 @@ LONGEST = 24
 """The most characters of one value."""
 
 
-def value_words(value: Value) -> str:
+def value_as_typed(value: Value) -> str:
     """The value as it is typed, shortened if it is long."""
     match value := unpadded(value):
         case Chunk(sha256, size):
@@ -47,7 +47,7 @@ def command_words(command: RingCommand) -> str:
         case Read(key):
             return f"get {key}"
         case Write(key, value):
-            return f"put {key} {value_words(value)}"
+            return f"put {key} {value_as_typed(value)}"
         case Delete(key):
             return f"delete {key}"
         case AddNode(node, weight):
@@ -66,7 +66,7 @@ def command_words(command: RingCommand) -> str:
 
 def sibling_words(versions: Versions) -> tuple[str, ...]:
     """The values of the siblings, in the order of their dots."""
-    return tuple("deleted" if sibling.deleted else value_words(sibling.value) for sibling in versions.siblings)
+    return tuple("deleted" if sibling.deleted else value_as_typed(sibling.value) for sibling in versions.siblings)
 
 
 def result_words(outcome: Record) -> str:
@@ -75,8 +75,8 @@ def result_words(outcome: Record) -> str:
         case Found(()):
             return "nothing found"
         case Found((value,)):
-            return f"found {value_words(value)}"
+            return f"found {value_as_typed(value)}"
         case Found(values):
-            return f"found {counted(len(values), 'sibling')}: {' | '.join(map(value_words, values))}"
+            return f"found {counted(len(values), 'sibling')}: {' | '.join(map(value_as_typed, values))}"
         case _:
             return ""

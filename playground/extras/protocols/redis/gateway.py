@@ -22,7 +22,7 @@ from msgspec.structs import replace
 from algorithms import kv
 from algorithms.binary import as_bytes, as_text
 from algorithms.client import Client
-from algorithms.listing import KeysListed, ListKeys, listed, rank
+from algorithms.listing import KeysListed, ListKeys, page_of_keys, rank
 from algorithms.machine import (
     Answer,
     Asked,
@@ -371,7 +371,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
             self.reply(connection, slot, encoded(_refusal(why), connection.protocol))
             return
         known = dict.fromkeys(key for keys in answers.values() for key in keys)
-        page = listed(ListKeys(number, listing.cursor, listing.size), known).keys
+        page = page_of_keys(ListKeys(number, listing.cursor, listing.size), known).keys
         cursor = rank(page[-1]) if len(page) >= listing.size else 0
         matching = [key for key in map(as_bytes, page) if matches(listing.pattern, key)]
         self._advance(Job(connection, slot, listing.plan(matching, cursor)))

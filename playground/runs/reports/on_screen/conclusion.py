@@ -27,12 +27,13 @@ from playground.runs.reports.layout import (
     timeline_lines,
     wrapped,
 )
-from playground.runs.reports.on_screen.ending import Cell, Ending, as_sentence
+from playground.runs.reports.on_screen.ending import Cell, Ending
 from playground.runs.reports.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
 from playground.runs.reports.timeline import timeline_of_run
 from playground.runs.steps.line import Claim
 from playground.runs.steps.show import GAP, ReportBlock, WalkBlock
 from playground.session.plugin.followed import Tone
+from playground.status.words import as_sentence
 
 LATE = "This includes the final checks, which clear all faults and send more requests off screen."
 STYLES: dict[Tone, str] = {"plain": "", "good": "green", "waiting": "yellow", "bad": "red"}

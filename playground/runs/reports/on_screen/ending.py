@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -76,9 +76,3 @@ class Ending(NamedTuple):
         """The ending of a run in which the user has acted. The scenario's words and time to recover need not hold."""
         expect = replace(self.scenario.expect, settle=LONGER * self.scenario.expect.settle, because="")
         return self._replace(is_as_written=False, scenario=replace(self.scenario, expect=expect))
-
-
-def as_sentence(clause: str, names: Sequence[str]) -> str:
-    """The clause with a capital and a full stop. One of these `names` keeps its spelling at the beginning."""
-    is_a_name = clause.partition(" ")[0].removesuffix("'s").rstrip(",").replace("=", "_") in names
-    return f"{clause[:1] if is_a_name else clause[:1].upper()}{clause[1:].rstrip('.')}."

@@ -24,7 +24,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append, Note, Received, Started, TimerFired, Trim
 from nodes.observation import Turn
 from playground.checks.findings import Findings
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.session.events.sentences import note_clause
 from playground.systems.broker.checks.power_losses import PowerLosses
 from playground.systems.broker.lookup import Log as Log
@@ -431,7 +431,7 @@ def cause(turn: Turn, partition: TopicPartition) -> str:
 def words(batch: RecordBatch) -> str:
     """The batch's first values, its producer if it is transactional, and its leader epoch."""
     values = (
-        record.value if isinstance(record.value, str) else value_words(record.value) for record in batch.records[:2]
+        record.value if isinstance(record.value, str) else format_value(record.value) for record in batch.records[:2]
     )
     what = batch.control or " ".join(values)
     who = f" of producer {batch.producer_id}, epoch {batch.producer_epoch}," if batch.is_transactional else ""

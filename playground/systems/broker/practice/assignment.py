@@ -13,7 +13,7 @@ from typing import NamedTuple
 from algorithms.broker.groups.assignors import TopicCount, assign
 from algorithms.broker.messages.group import JoinedMember, Subscription
 from algorithms.machine import counted
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.teaching.practice.answers import NONE, name_meant, no_answer, words_in
 from playground.teaching.practice.case import Case, Kind, Table
 from playground.teaching.practice.draws import Draws
@@ -52,7 +52,7 @@ class Owners(NamedTuple):
         known = [name for name in names if name is not None]
         pairs = self._pairs(known)
         if None in names or sorted(partition for partition, _ in pairs) != sorted(self.right):
-            raise no_answer(typed, f"one consumer for each of {listed([*self.right])}")
+            raise no_answer(typed, f"one consumer for each of {join_with_and([*self.right])}")
         return dict(pairs) == self.right
 
     def _pairs(self, names: list[str]) -> list[tuple[str, str]]:
@@ -103,11 +103,11 @@ def _assignment(draws: Draws, pitfall: str) -> Case | None:
         for assignment in assign(group.assignor, members, topics)
     }
     owners = sorted((partition, name) for name, partitions in shares.items() for partition in partitions)
-    counts = listed([f"{entry.topic} has {counted(entry.partitions, 'partition')}" for entry in topics])
+    counts = join_with_and([f"{entry.topic} has {counted(entry.partitions, 'partition')}" for entry in topics])
     return Case(
         picture=Table(
             ("consumer", "subscribes to"),
-            tuple((name, listed(topic_names)) for name, topic_names in subscriptions.items()),
+            tuple((name, join_with_and(topic_names)) for name, topic_names in subscriptions.items()),
         ),
         given=(
             f"A Kafka consumer group with the {CLASSES[group.assignor]}. The members' ids sort as shown, and there "
@@ -115,7 +115,7 @@ def _assignment(draws: Draws, pitfall: str) -> Case | None:
         ),
         question="Which consumer gets which partition?",
         answer=Owners(tuple(subscriptions), dict(owners)),
-        reason="; ".join(f"{name} gets {listed(share) or 'nothing'}" for name, share in shares.items()) + ".",
+        reason="; ".join(f"{name} gets {join_with_and(share) or 'nothing'}" for name, share in shares.items()) + ".",
         rule=RULES[group.assignor],
         source=f"Kafka's {CLASSES[group.assignor]}",
     )

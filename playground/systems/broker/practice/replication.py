@@ -8,7 +8,7 @@ from typing import NamedTuple
 from algorithms.broker import rules
 from algorithms.broker.errors import Error
 from algorithms.broker.replication.produce import ALL
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.systems.broker.practice.partition import Partition
 from playground.teaching.practice.answers import NONE, REJECT, Number, no_answer, words_in, yes_or_no
 from playground.teaching.practice.case import Case, Kind
@@ -92,7 +92,7 @@ class WriteOutcome(NamedTuple):
 
     @property
     def text(self) -> str:
-        return f"{'yes' if self.is_acknowledged else 'no'}, {listed([*map(str, self.lost)]) or 'none'}"
+        return f"{'yes' if self.is_acknowledged else 'no'}, {join_with_and([*map(str, self.lost)]) or 'none'}"
 
     def is_right(self, typed: str) -> bool:
         """`5-7` and `5 to 7` are three offsets."""
@@ -185,7 +185,7 @@ def _what_the_producer_hears(partition: Partition, error: Error | None, offset: 
     leader = partition.leader
     if error is None:
         lacking = [name for name in partition.in_sync if partition.end(name) <= offset]
-        return f"{leader} appends offset {offset}, and waits for {listed(lacking)}."
+        return f"{leader} appends offset {offset}, and waits for {join_with_and(lacking)}."
     if error is Error.NONE:
         return f"{leader} appends offset {offset}, and acknowledges it."
     return f"{leader} answers {error.name}."

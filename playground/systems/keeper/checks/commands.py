@@ -32,7 +32,7 @@ from algorithms.keeper.txns import CloseSessionTxn, CreateSessionTxn, ErrorTxn, 
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
 from playground.checks.findings import Findings
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.systems.keeper.checks.names import FAILURES, FIFO, ONCE, SYNCS
 from playground.systems.keeper.checks.sequence import Sequence
 
@@ -110,10 +110,10 @@ class CommandRules:
         command = self.begun(client.name, asker.request_id)
         if type(asker) is Operation:
             if command.write is not None:
-                what = f"sends {value_words(operation)} again, though the first copy may have taken effect"
+                what = f"sends {format_value(operation)} again, though the first copy may have taken effect"
                 self._broken(name, what, ERRORS)
             elif command.number < self._last_sent.get(name, 0):
-                self._findings.add(FIFO, f"{name} sent {value_words(operation)} after a later command", (name,))
+                self._findings.add(FIFO, f"{name} sent {format_value(operation)} after a later command", (name,))
             self._last_sent[name] = command.number
         if isinstance(operation, Write):
             command.write = operation
@@ -133,7 +133,7 @@ class CommandRules:
             return
         if command.done_at:
             what = f"one command of {command.client} took effect at {zxid_of(command.done_at)}"
-            again = f"and again at {zxid_of(zxid)}, as {value_words(command.write)}"
+            again = f"and again at {zxid_of(zxid)}, as {format_value(command.write)}"
             self._findings.add(ONCE, f"{what}, {again}", (command.client,))
         command.done_at = zxid
         self._must_not_have_failed(command)
@@ -146,16 +146,16 @@ class CommandRules:
             if command.write is None and isinstance(asked, Write):
                 return  # It must not be sent later either.
             if command.xid > self._replied.get(client, 0) and isinstance(asked, Write):
-                what = f"reports that {value_words(asked)} has failed, though it was sent and no server has refused it"
+                what = f"reports that {format_value(asked)} has failed, though it was sent and no server has refused it"
                 self._broken(client, what, ERRORS)
         elif type(outcome) is Ok and command.write is not None and not command.done_at:
-            what = f"{client} was told that {value_words(asked)} had succeeded, but it has not taken effect"
+            what = f"{client} was told that {format_value(asked)} had succeeded, but it has not taken effect"
             self._findings.add(ONCE, what, (client,))
         del self._commands[client][request_id]
 
     def _must_not_have_failed(self, command: Command) -> None:
         if command.failure is not None and command.done_at:
-            what = f"{command.client} was told that its command had failed, but {value_words(command.write)}"
+            what = f"{command.client} was told that its command had failed, but {format_value(command.write)}"
             sentence = f"{what} took effect at {zxid_of(command.done_at)}"
             self._findings.add(FAILURES, sentence, (command.client,), command.failure.reason)
 

@@ -26,7 +26,7 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.invariants import sent
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.systems.keeper.checks.names import ELECTIONS, FENCING, GUARDED, LOCKS
 from playground.systems.keeper.checks.sequence import Sequence
 from playground.systems.keeper.lookup import client_of
@@ -225,10 +225,10 @@ class LockRules:
     def _accepted(self, server: str, request: WriteResource) -> None:
         self.guarded += 1
         newest = self._newest.get(request.name)
-        words = f"{value_words(request.value)} from {_client(request)}"
+        words = f"{format_value(request.value)} from {_client(request)}"
         if newest is not None and request.token < newest.token:
             sentence = (
-                f"the resource {value_words(request.name)} accepted {words} with the fencing "
+                f"the resource {format_value(request.name)} accepted {words} with the fencing "
                 f"token {zxid_of(request.token)}, although it had accepted {newest.words} with the newer token "
                 f"{zxid_of(newest.token)}: an update is lost"
             )
@@ -243,7 +243,7 @@ class LockRules:
         for name, newest in self._newest.items():
             held = on_disk.get(name, Held(name, "", 0))
             if newest.server == server and held.token < newest.token and not newest.is_acknowledged:
-                self._newest[name] = Accepted(held.token, held.value, value_words(held.value), server)
+                self._newest[name] = Accepted(held.token, held.value, format_value(held.value), server)
 
 
 def _client(request: WriteResource) -> str:
@@ -285,20 +285,20 @@ class ResourceRules:
                 values[name] = request.value
                 self._stored[name, saved[-1].value] = None
             if request in recent:
-                self._add(turn, name, f"decided twice on the write of {value_words(request.value)}")
+                self._add(turn, name, f"decided twice on the write of {format_value(request.value)}")
             elif answer.rejected and request.token >= self._tokens.get(name, 0):
                 self._add(turn, name, f"rejected the token {zxid_of(request.token)}, though it had seen no newer one")
             elif saved[-1].value != values.get(name, saved[-1].value):
-                self._add(turn, name, f"stored {value_words(saved[-1].value)} instead of {value_words(values[name])}")
+                self._add(turn, name, f"stored {format_value(saved[-1].value)} instead of {format_value(values[name])}")
             recent.append(request)
             self._tokens[name] = max(request.token, self._tokens.get(name, 0))
         elif type(request) is ReadResource and answer is not None and answer.value != values.get(name, answer.value):
-            self._add(turn, name, f"returned {value_words(answer.value)} instead of {value_words(values[name])}")
+            self._add(turn, name, f"returned {format_value(answer.value)} instead of {format_value(values[name])}")
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
         if type(command) is Guarded and type(outcome) is Ok and (command.name, command.value) not in self._stored:
-            what = f"{client} was told that the resource {value_words(command.name)} had accepted"
-            self._findings.add(GUARDED, f"{what} {value_words(command.value)}, but it was never stored", (client,))
+            what = f"{client} was told that the resource {format_value(command.name)} had accepted"
+            self._findings.add(GUARDED, f"{what} {format_value(command.value)}, but it was never stored", (client,))
 
     def _add(self, turn: Turn, name: str, what: str) -> None:
-        self._findings.add(GUARDED, f"the resource {value_words(name)} {what}", (turn.node,))
+        self._findings.add(GUARDED, f"the resource {format_value(name)} {what}", (turn.node,))

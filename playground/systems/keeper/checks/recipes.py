@@ -21,7 +21,7 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
 from nodes.world import World
 from playground.checks.findings import Findings
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.systems.keeper.checks.contact import Contacts
 from playground.systems.keeper.checks.names import BARRIERS, MOVES_ON, QUEUES
 from playground.systems.keeper.checks.sequence import Sequence
@@ -180,7 +180,7 @@ class RecipeRules:
             if item in taken:
                 taken.remove(item)
             else:
-                what = f"{client} got {value_words(outcome.value)} from the queue {path}, but had not removed it"
+                what = f"{client} got {format_value(outcome.value)} from the queue {path}, but had not removed it"
                 self._findings.add(QUEUES, what, (client,), "another client may have the same item")
         elif isinstance(outcome, Failed) and self._dequeuing[client, path]:
             pass  # The client's first request is still open; only this one was refused.
@@ -188,7 +188,7 @@ class RecipeRules:
             if len(mine) > self._perhaps.get((client, path), 0):
                 what = f"{client} failed to take an item from {path}, but had removed"
                 self._findings.add(
-                    QUEUES, f"{what} {value_words(mine[-1].partition(' ')[2])}", (client,), outcome.reason
+                    QUEUES, f"{what} {format_value(mine[-1].partition(' ')[2])}", (client,), outcome.reason
                 )
         else:
             self._perhaps[client, path] = self._perhaps.get((client, path), 0) + 1

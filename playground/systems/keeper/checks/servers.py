@@ -18,7 +18,7 @@ from nodes.faults import WipeDisk
 from nodes.observation import Booted, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.systems.keeper.checks.logs import LogRules
 from playground.systems.keeper.checks.missing_events import EventOrigins
 from playground.systems.keeper.checks.names import DURABLE, EPHEMERALS, EQUAL, LEADERS, TOTAL_ORDER, ZXIDS
@@ -107,7 +107,7 @@ class ServerRules:
             first = self._proposed.setdefault(record.zxid.number, record.txn)  # type: ignore[arg-type]
             if first is not record.txn and first != record.txn:
                 what = (
-                    f"{node} logged {value_words(record.txn)} as {record.zxid}, which was {value_words(first)} before"
+                    f"{node} logged {format_value(record.txn)} as {record.zxid}, which was {format_value(first)} before"
                 )
                 self._findings.add(ZXIDS, what, (node,))
             log.append((index, record))
@@ -173,9 +173,8 @@ class ServerRules:
             return
         there = sequence.txns[place]
         if there is not txn and there != txn:
-            what = (
-                f"{node} delivered {value_words(txn)} as {transaction.zxid}, but others delivered {value_words(there)}"
-            )
+            others = format_value(there)
+            what = f"{node} delivered {format_value(txn)} as {transaction.zxid}, but others delivered {others}"
             self._findings.add(TOTAL_ORDER, what, (node,))
         previous = sequence.order[place - 1] if place else sequence.floor
         if previous != before:

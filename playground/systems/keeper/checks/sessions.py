@@ -56,7 +56,7 @@ from algorithms.machine import Asked, Invoke, Ok, Record, Send, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.findings import Findings
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.systems.keeper.checks.names import ACKNOWLEDGED, FIFO, LINEARIZABLE, MONOTONE, READ_ONLY, READS
 from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion, name_hash
 from playground.systems.keeper.lookup import client_of
@@ -184,7 +184,7 @@ class SessionRules:
         mine = txn is not None and (txn.session_id, txn.xid) == (known.session_id, request.xid)
         if not mine or (txn is not None and isinstance(txn.body, ErrorTxn)):
             what = f"request {request.xid} of {client} succeeded at {reply.zxid}"
-            there = f"that transaction is {value_words(txn.body)}" if txn else "there is no such transaction"
+            there = f"that transaction is {format_value(txn.body)}" if txn else "there is no such transaction"
             self._findings.add(ACKNOWLEDGED, f"{what}, but {there}", (client,))
             return
         results = reply.result.results if isinstance(reply.result, MultiResult) else (reply.result,)
@@ -196,7 +196,7 @@ class SessionRules:
                 if len(operations) == 1 and (held is None or held.stat != result.stat):
                     self._findings.add(
                         READS,
-                        f"{client} got {value_words(result)} at {reply.zxid}, but the tree had {value_words(held)}",
+                        f"{client} got {format_value(result)} at {reply.zxid}, but the tree had {format_value(held)}",
                         (client,),
                     )
 
@@ -227,7 +227,7 @@ class SessionRules:
                 wrong = False
         if wrong:
             what = f"{client} got {reply.error.name} for {operation.path} at {reply.zxid}"
-            there = f"had {value_words(held.stat)}" if held is not None else "did not have it"
+            there = f"had {format_value(held.stat)}" if held is not None else "did not have it"
             self._findings.add(READS, f"{what}, but the tree {there}", (client,))
 
     # ------------------------------------------------------------ reads
@@ -265,11 +265,11 @@ class SessionRules:
 def _difference(result: Record, held: ZnodeVersion) -> str:
     match result:
         case DataIs(data, stat) if data != held.data or stat != held.stat:
-            return f"it held {value_words(held.data)} in version {held.stat.version}"
+            return f"it held {format_value(held.data)} in version {held.stat.version}"
         case AclIs(acl, _) if acl not in (held.acl, without_passwords(held.acl)):
-            return f"its ACL was {value_words(held.acl)}"
+            return f"its ACL was {format_value(held.acl)}"
         case ChildrenAre(_, stat) | AclIs(_, stat) | StatIs(stat) if stat != held.stat:
-            return f"its stat was {value_words(held.stat)}"
+            return f"its stat was {format_value(held.stat)}"
         case _:
             return ""
 
@@ -277,7 +277,7 @@ def _difference(result: Record, held: ZnodeVersion) -> str:
 def _described(reply: Reply) -> str:
     match reply.result:
         case DataIs(data, stat):
-            return f"{value_words(data)} in version {stat.version}"
+            return f"{format_value(data)} in version {stat.version}"
         case ChildrenAre(children, _):
             return " ".join(children) or "childless"
         case NumberIs(number):

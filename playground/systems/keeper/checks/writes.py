@@ -13,7 +13,7 @@ from algorithms.keeper.tree.acl import Credentials
 from algorithms.keeper.txns import CloseSessionTxn, CreateSessionTxn, DeleteTxn, ErrorTxn, Txn
 from algorithms.keeper.zxid import zxid_of
 from playground.checks.findings import Findings
-from playground.io.wording import difference, value_words
+from playground.io.wording import difference, format_value
 from playground.systems.keeper.checks.names import WRITES
 from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion
 from playground.systems.keeper.checks.specification import Draft, is_unused
@@ -48,7 +48,7 @@ class WriteRules:
         elif (request := self._requests.pop((txn.session_id, txn.xid), None)) is not None:
             client, operation, credentials = request
             if wrong := self._answers(zxid, txn, operation, credentials):
-                what = f"{client} asked for {value_words(operation)}, but the transaction {zxid_of(zxid)} {wrong}"
+                what = f"{client} asked for {format_value(operation)}, but the transaction {zxid_of(zxid)} {wrong}"
                 self._findings.add(WRITES, what, (client,))
         elif type(body) is DeleteTxn and not txn.session_id:
             znode = self._sequence.held(body.path, zxid - 1)

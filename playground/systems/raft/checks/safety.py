@@ -21,7 +21,7 @@ from algorithms.raft.state import State
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.io.wording import value_words
+from playground.io.wording import format_value
 from playground.systems.raft.checks.durability import holders, lacking, votes_for
 from playground.systems.raft.checks.removals import is_being_removed
 from playground.systems.raft.checks.results import Rule, Violation
@@ -268,7 +268,7 @@ class RaftInvariants:
         others = [server.name for server in self._watched.values() if server.state.log.term_at(index) == entry.term]
         nodes = [name, *(other for other in others if other != name)]
         if known[1] != entry:
-            what = f"{value_words(known[1].payload)} in one log and {value_words(entry.payload)} in the other"
+            what = f"{format_value(known[1].payload)} in one log and {format_value(entry.payload)} in the other"
         else:
             what = f"after an entry of term {known[0]} in one log and of term {before} in the other"
         self._tell(Rule.LOG_MATCHING, nodes, f"The entry {index} of term {entry.term} is {what} ({name}'s).")

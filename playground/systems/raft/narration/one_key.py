@@ -10,7 +10,7 @@ from algorithms.raft.messages import AppendEntries
 from algorithms.raft.state import State
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.session.plugin.replicas import Fact, KeyObserver, value_words
+from playground.session.plugin.replicas import Fact, KeyObserver, unquoted_value
 from playground.systems.replicated.lookup import log_state, log_states
 
 
@@ -32,15 +32,15 @@ class RaftKey(KeyObserver):
     def written(self, command: Record) -> str | None:
         match command:
             case kv.Put(value=value) | kv.CompareAndSet(new=value):
-                return value_words(value)
+                return unquoted_value(value)
             case kv.Append(value=ending):
-                return f"…{value_words(ending)}"
+                return f"…{unquoted_value(ending)}"
             case _:
                 return None
 
     def found(self, outcome: Record) -> str:
         assert isinstance(outcome, Ok), "A successful read of Raft is ok."
-        return value_words(outcome.value)
+        return unquoted_value(outcome.value)
 
     def take_send(self, turn: Turn, send: Send) -> None:
         super().take_send(turn, send)
@@ -72,7 +72,9 @@ class RaftKey(KeyObserver):
         value = state.store.apply(kv.Get(self.key))
         furthest = max(states.values(), key=lambda state: state.commit_index)
         is_newest = kv.same(value, furthest.store.apply(kv.Get(self.key)))
-        stored = Fact(f"{value_words(self.key)}={value_words(value)}", "good" if is_newest else "plain", is_value=True)
+        stored = Fact(
+            f"{unquoted_value(self.key)}={unquoted_value(value)}", "good" if is_newest else "plain", is_value=True
+        )
         payloads = (state.log.entry(index).payload for index in range(state.commit_index + 1, state.log.last_index + 1))
         writes = (self.written(it.command) for it in payloads if isinstance(it, ClientCommand) and self.concerns(it))
         waiting = [Fact(f"{write} waits in its log", "waiting") for write in writes if write is not None]

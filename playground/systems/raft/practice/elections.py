@@ -7,7 +7,7 @@ from typing import NamedTuple
 from algorithms.raft import rules
 from algorithms.raft.messages import RequestVote, RequestVoteResponse
 from algorithms.raft.state import State
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.systems.raft.practice.history import MAJORITY, PLAIN_RAFT, SERVERS, History
 from playground.teaching.practice.answers import REJECT, SomeOf, yes_or_no
 from playground.teaching.practice.bench import Packet
@@ -154,7 +154,7 @@ def _winners(draws: Draws, pitfall: str) -> Case | None:
         given=f"{PLAIN_RAFT} There is no leader now, and a server that is down stays down.",
         question="Which servers could win the next election, by being the first to campaign in a new term?",
         answer=SomeOf("servers", SERVERS, winners),
-        reason=f"It takes {MAJORITY} votes of all {len(SERVERS)}. Counting their own, {listed(tallies)}.",
+        reason=f"It takes {MAJORITY} votes of all {len(SERVERS)}. Counting their own, {join_with_and(tallies)}.",
         rule=(
             "A candidate gets the vote of each server whose log is not more up to date: "
             "the last term counts first, and then the length."

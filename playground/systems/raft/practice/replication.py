@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from algorithms.raft import rules
 from algorithms.raft.messages import AppendEntries
 from algorithms.raft.state import State
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.systems.raft.practice.history import MAJORITY, PLAIN_RAFT, SERVERS, History
 from playground.teaching.practice.answers import Digits, Number
 from playground.teaching.practice.bench import Packet, among
@@ -117,7 +117,9 @@ def _append_case(history: History, packet: Packet, pitfall: str) -> Case:
 def _entries(message: AppendEntries) -> str:
     terms = [str(entry.term) for entry in message.entries]
     return (
-        f"one entry, of term {terms[0]}" if len(terms) == 1 else f"{len(terms)} entries, of the terms {listed(terms)}"
+        f"one entry, of term {terms[0]}"
+        if len(terms) == 1
+        else f"{len(terms)} entries, of the terms {join_with_and(terms)}"
     )
 
 

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from algorithms.machine import counted
 from algorithms.ring.versions import Versions
 from algorithms.units import SECOND
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
@@ -93,7 +93,7 @@ def clocks_in_words(clocks: Mapping[str, int]) -> str:
     for client, error in clocks.items():
         time = f"{abs(error) / SECOND:,.3f}".rstrip("0").removesuffix(".")
         clauses.append(f"{client}'s clock is {time} s {'ahead' if error > 0 else 'behind'}")
-    return listed(clauses)
+    return join_with_and(clauses)
 
 
 class Findings:

@@ -8,7 +8,7 @@ from algorithms.placement.ring import Member
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Chunk, Manifest, Value, Version
 from algorithms.units import SECOND
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.checks.model import value_text
 
 LONGEST = 40
@@ -22,7 +22,7 @@ def moment(at: int) -> str:
 
 def names(nodes: Iterable[str]) -> str:
     """`n1, n2 and n3`, or `nobody` for an empty list."""
-    return listed(list(nodes)) or "nobody"
+    return join_with_and(list(nodes)) or "nobody"
 
 
 def value(what: Value) -> str:

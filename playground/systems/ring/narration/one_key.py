@@ -13,7 +13,7 @@ from algorithms.ring.messages import RingResponse, WriteRequest
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import NOTHING, Dot, Version, Versions, covers, join
 from nodes.observation import Turn
-from playground.session.plugin.replicas import DELETED, Fact, KeyObserver, time_of_day, value_words
+from playground.session.plugin.replicas import DELETED, Fact, KeyObserver, time_of_day, unquoted_value
 from playground.systems.ring.checks.translator import plain
 from playground.systems.ring.lookup import newest, store_of
 
@@ -34,11 +34,11 @@ class RingKey(KeyObserver):
     def written(self, command: Record) -> str | None:
         if isinstance(command, Read):
             return None
-        return value_words(plain(command.value)) if isinstance(command, Write) else DELETED
+        return unquoted_value(plain(command.value)) if isinstance(command, Write) else DELETED
 
     def found(self, outcome: Record) -> str:
         assert isinstance(outcome, Found), "A successful read of the ring has found values."
-        return " and ".join(value_words(plain(value)) for value in outcome.values or (None,))
+        return " and ".join(unquoted_value(plain(value)) for value in outcome.values or (None,))
 
     def take_send(self, turn: Turn, send: Send) -> None:
         super().take_send(turn, send)
@@ -62,7 +62,7 @@ class RingKey(KeyObserver):
         winners = self._all_versions().siblings
         facts = []
         for version in held.siblings:
-            text = f"{value_words(self.key)}={_value(version)}"
+            text = f"{unquoted_value(self.key)}={_value(version)}"
             facts.append(Fact(text, "good" if version in winners else "plain", is_value=True))
             facts += map(Fact, self._details(version))
         if not facts:
@@ -114,7 +114,7 @@ class RingKey(KeyObserver):
 
 
 def _value(version: Version) -> str:
-    return DELETED if version.deleted else value_words(plain(version.value))
+    return DELETED if version.deleted else unquoted_value(plain(version.value))
 
 
 KEY_OBSERVER = RingKey

@@ -13,7 +13,7 @@ from algorithms.ring.commands import AddNode, RemoveNode
 from algorithms.ring.messages import ChangeRequest
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import position_of
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.systems.ring.practice.cluster import Cluster, holders, node_names, started, write_of
 from playground.teaching.practice.answers import SomeOf
 from playground.teaching.practice.case import POSITIONS, Case, CirclePicture, Kind, Point
@@ -114,7 +114,7 @@ def _replicas(draws: Draws, pitfall: str) -> Case | None:
         given=f"A ring as in Dynamo, with all nodes up. {CLOCKWISE} {_copies(copies)}",
         question=f"Which nodes hold the key {key.name}?",
         answer=SomeOf("nodes", nodes, owners),
-        reason=f"Clockwise from {key.position} come {listed(_stops(way, owners))}.",
+        reason=f"Clockwise from {key.position} come {join_with_and(_stops(way, owners))}.",
         rule="A key lies on the first N different nodes clockwise from it. After 99 comes 0.",
         source="Dynamo 4.3",
     )
@@ -217,7 +217,7 @@ def _routes(moves: dict[str, tuple[str, str]]) -> str:
     clauses = []
     for giver, taker in dict.fromkeys(moves.values()):
         keys = sorted(key for key, route in moves.items() if route == (giver, taker))
-        clauses.append(f"{taker} takes {listed(keys)} in place of {giver}")
+        clauses.append(f"{taker} takes {join_with_and(keys)} in place of {giver}")
     return "; ".join(clauses)
 
 

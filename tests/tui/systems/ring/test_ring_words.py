@@ -35,7 +35,7 @@ from tui.drawing.glyphs import Kind
 from tui.drawing.words import size_words
 from tui.systems.ring.display import DISPLAY
 from tui.systems.ring.messages import KINDS
-from tui.systems.ring.words import command_words, result_words, sibling_words, value_words
+from tui.systems.ring.words import command_words, result_words, sibling_words, value_as_typed
 
 NONE = VectorClock()
 TWO = Versions(NONE, (Version(Dot("n1.1", 1), "a", 0), Version(Dot("n2.1", 1), None, 0, deleted=True)))
@@ -91,12 +91,12 @@ def test_sizes_have_two_digits_and_a_unit() -> None:
 
 def test_values_are_shown_as_they_are_typed() -> None:
     chunk = Chunk("abcdef0123456789", 64_000)
-    assert value_words("a") == '"a"'
-    assert value_words(41) == "41"
-    assert value_words(None) == "null"
-    assert value_words("x" * 100) == f'"{"x" * 24}…" (100 B)'
-    assert value_words(chunk) == "chunk abcdef01 of 64 kB"
-    assert value_words(Manifest(64_000, "ff", (chunk,))) == "file of 64 kB in 1 chunk"
+    assert value_as_typed("a") == '"a"'
+    assert value_as_typed(41) == "41"
+    assert value_as_typed(None) == "null"
+    assert value_as_typed("x" * 100) == f'"{"x" * 24}…" (100 B)'
+    assert value_as_typed(chunk) == "chunk abcdef01 of 64 kB"
+    assert value_as_typed(Manifest(64_000, "ff", (chunk,))) == "file of 64 kB in 1 chunk"
 
 
 def test_a_tombstone_is_recognizable() -> None:

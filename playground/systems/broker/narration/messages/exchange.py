@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import Request, Response
 from algorithms.broker.topics import TopicPartition
-from algorithms.wording import listed
+from algorithms.wording import join_with_and
 from playground.io.wording import stated_fields
 from playground.session.plugin.speech import Flag, Saying, Text, few, holds, worded
 from playground.systems.broker.narration.record_copies import named
@@ -39,7 +39,7 @@ SHORT_REFUSALS = {Error.REBALANCE_IN_PROGRESS: "join again", Error.UNKNOWN_MEMBE
 def places(partitions: Iterable[TopicPartition], most: int = 1) -> str:
     """`orders/0`, or `3 partitions` for more than `most`. A name is not cut, because its number comes last."""
     names = [named(partition) for partition in partitions]
-    return listed(names) if 0 < len(names) <= most else few(names, "partition", 0)
+    return join_with_and(names) if 0 < len(names) <= most else few(names, "partition", 0)
 
 
 def request(phrase: Text, asks: Flag = True, routine: Flag = False, short: Text = "") -> Saying:

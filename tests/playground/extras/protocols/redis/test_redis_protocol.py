@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.binary import NULL, as_bytes, as_text
-from algorithms.listing import ListKeys, listed, rank
+from algorithms.listing import ListKeys, page_of_keys, rank
 from playground.debug.travel.sharing import as_scenario
 from playground.extras.protocols.redis.patterns import matches
 from playground.extras.protocols.redis.resp import RequestReader
@@ -136,6 +136,6 @@ def test_any_bytes_survive_as_a_text_that_can_be_encoded(data: bytes) -> None:
 @given(st.sets(st.text() | st.sampled_from(["plumless", "buckeroo"])), st.integers(1, 3))
 def test_pages_list_every_key_once_even_those_of_equal_rank(keys: set[str], size: int) -> None:
     found: list[str] = []
-    while page := listed(ListKeys(1, rank(found[-1]) if found else 0, size), keys).keys:
+    while page := page_of_keys(ListKeys(1, rank(found[-1]) if found else 0, size), keys).keys:
         found += page
     assert sorted(found) == sorted(keys)
