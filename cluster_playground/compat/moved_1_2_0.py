@@ -69,6 +69,7 @@ OF_1_2_0 = {
     "playground.io.fresh:PATIENCE": ":CPU_TIME_LIMIT",
     "playground.io.input_file:PATIENCE": ":PIPE_TIMEOUT",
     "playground.io.keywords": "cluster_playground.keywords",
+    "playground.io.wording:listed": ":join_with_and",
     "playground.io.wording:value_words": ":format_value",
     "playground.runs.advice.meaning": "playground.runs.advice.closest_commands",
     "playground.runs.chaos.injector:Lasting": ":ActiveFault",

@@ -17,7 +17,7 @@ from playground.checks.linearizability import check_linearizable
 from playground.checks.model import value_text
 from playground.checks.search import never
 from playground.io.escaping import visible, visible_sentence
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 LINEARIZABLE = "linearizable"
 ONE_COPY = "the clients' results could all have come from a single copy of the data (Herlihy and Wing 1990)"
@@ -88,7 +88,7 @@ class Finding(Record, frozen=True):
         """The finding in one line for people; programs get `str`. It lists the nodes only if the sentence has none."""
         named = any(node in self.sentence for node in self.nodes)
         when = f"at {self.at / 1e6:.3f} s" if self.at is not None else ""
-        where = f"on {listed(self.nodes)}" if self.nodes and not named else ""
+        where = f"on {join_with_and(self.nodes)}" if self.nodes and not named else ""
         opening = " ".join(filter(None, (when, where)))
         cause = f"; cause: {self.cause}" if self.cause else ""
         return f"{opening}{', ' if opening else ''}{self.sentence}{cause}"

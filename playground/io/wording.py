@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from algorithms.wording import join_with_and as join_with_and
 from playground.io.escaping import brief
 
 LONGEST = 60

@@ -150,7 +150,8 @@ class ElectionState(ServiceState):
         for group, needed in self.quorums:
             absent = [f"{name} is {self.servers.trouble(name)}" for name in group if name in missing]
             if len(group) - len(absent) < needed and not self.eligible:
-                return f"{wording.listed(absent)}, but an election needs {needed} of the voters ({', '.join(group)})"
+                problems = wording.join_with_and(absent)
+                return f"{problems}, but an election needs {needed} of the voters ({', '.join(group)})"
         return ""
 
     @cached_property

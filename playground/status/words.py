@@ -11,10 +11,10 @@ MOST_NAMES = 4
 
 def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
     """`n1`, `n1 and n2`, `n1, n2 and n3`; of more than `most` names, `n1, n2, n3 and 4 more` if that is shorter."""
-    whole = wording.listed(names)
+    whole = wording.join_with_and(names)
     if len(names) <= most:
         return whole
-    return min(whole, wording.listed([*names[: most - 1], f"{len(names) - most + 1} more"]), key=len)
+    return min(whole, wording.join_with_and([*names[: most - 1], f"{len(names) - most + 1} more"]), key=len)
 
 
 def they(names: Sequence[str], one: str, several: str, most: int = MOST_NAMES) -> str:

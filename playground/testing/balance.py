@@ -12,7 +12,7 @@ from algorithms.units import SECOND
 from playground.figures.balance import BalanceMeter
 from playground.figures.measure.moves import added_up, by_holding, net_hand_overs
 from playground.io.errors import BadInput
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.checking.checked_session import CheckedSession
 from playground.status import holdings
 from playground.status.holdings import Held, Holding
@@ -127,7 +127,7 @@ def _held(kind: str) -> Held:
     try:
         return Held(kind)
     except ValueError:
-        raise BadInput(f'nodes hold no "{kind}"; the kinds are {listed(list(Held))}') from None
+        raise BadInput(f'nodes hold no "{kind}"; the kinds are {join_with_and(list(Held))}') from None
 
 
 def _choices(present: Sequence[Holding]) -> str:

@@ -12,7 +12,7 @@ from algorithms.machine import counted
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.language import write_step
 from playground.session.plugin.faults import write_list
@@ -89,7 +89,7 @@ class Form:
         if len(clauses) == 1:
             ((field, value),) = self._changed.items()
             values = (str(field.value_in(self.before)), str(value))
-        return Question(listed(clauses), self.changes, values)
+        return Question(join_with_and(clauses), self.changes, values)
 
     @property
     def _changed(self) -> dict[Field, Value]:

@@ -26,7 +26,7 @@ from playground.io.errors import BUG, BadInput
 from playground.io.output_file import Output
 from playground.io.ranges import COMPARED_SEEDS
 from playground.io.terminal import say, say_json, tell
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.playing.run import refuse_unknown_checks
 from playground.runs.playing.shortcuts import needs_invariants
 from playground.runs.reports.terminal import MARKS, width_of_tables
@@ -224,7 +224,9 @@ class Comparison:
         notes = [*(self._shortcuts() if table.verbose else ()), *self._assumed()]
         if self._left_out:
             notes.insert(
-                0, f"Not simulated: {listed(self._left_out)} (same in all configurations). Use -v to run everything."
+                0,
+                f"Not simulated: {join_with_and(self._left_out)} (same in all configurations). "
+                "Use -v to run everything.",
             )
         if len(table.seeds) == 1 and not table.has_one_design:
             notes.insert(0, "Only one seed was run, so the differences may be due to chance.")

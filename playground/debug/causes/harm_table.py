@@ -21,7 +21,7 @@ from playground.debug.causes.harm import (
 )
 from playground.figures.words.labels import measure_of, written
 from playground.figures.words.outages import instant
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.reports.figure_table import table_lines
 from playground.runs.reports.layout import wrapped
 from playground.status.words import lasting
@@ -129,7 +129,7 @@ class HarmTable:
             what = "the loss of data" if harm.since is None else f"the outage from {instant(harm.since)}"
             gone, _ = self._needed(harm)
             if len(gone) > 1:
-                yield f"{harm.service}: {what} needs {listed([LETTERS[place] for place in gone])} together."
+                yield f"{harm.service}: {what} needs {join_with_and([LETTERS[place] for place in gone])} together."
             elif self._needs_no_single_fault(harm):
                 yield f"{harm.service}: no single {self._noun} explains {what}."
 
@@ -140,7 +140,7 @@ class HarmTable:
                 more = f" and {counted(len(later), 'later command')}" if later else ""
                 yield f'Without {name}, "{shorten(first.text, 60)}"{more} could not be carried out.'
             if failed := [check for check in trial.failed_checks if check not in self._actual.failed_checks]:
-                yield f"Without {name}, {listed(failed)} {'fail' if failed[1:] else 'fails'}."
+                yield f"Without {name}, {join_with_and(failed)} {'fail' if failed[1:] else 'fails'}."
 
     def _legend(self) -> Iterator[str]:
         needs = [self._needed(harm) for harm in self._harms]

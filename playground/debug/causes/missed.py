@@ -19,7 +19,7 @@ from playground.debug.causes.absence import MissingMessages, fates, stopped_by
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.roles import DOWN
 from playground.io.escaping import brief
-from playground.io.wording import fields_of, format_value, json_text, listed
+from playground.io.wording import fields_of, format_value, join_with_and, json_text
 from playground.session.plugin.registry import system_of
 
 READS = ("get", "read")
@@ -144,7 +144,7 @@ def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answ
     if server in holders:
         yield from _after_receiving(graph, holders[server], answer)
         return
-    reached = listed(sorted(holders))
+    reached = join_with_and(sorted(holders))
     said = f"The write of {_written(write)} reaches only {reached} before {server} answers the read."
     yield MissingMessages(f"it had reached only {reached} when {server} answered", taken[-1], said=said)
     coming = [flight for flight in passed_on if flight.target == server]

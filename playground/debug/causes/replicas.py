@@ -13,7 +13,7 @@ from typing import NamedTuple
 from nodes.world import World
 from playground.checks.verdict import Finding
 from playground.debug.causes.graph import Graph, Point
-from playground.io.wording import difference, listed
+from playground.io.wording import difference, join_with_and
 
 LATER = 500_000
 """The other replicas have this long after the finding to reach the same entries (us)."""
@@ -54,7 +54,7 @@ def diverged(graph: Graph, finding: Finding, service: str) -> Diverged | None:
     place, own, theirs = difference(first.store, others[0].store)
     node = first.point.node
     what = f"key {place}" if place[:1].isdigit() else place or "its store"
-    text = f"{node} diverged at entry {first.entry}: {what} is {own} there, and {theirs} on {listed(agreeing)}"
+    text = f"{node} diverged at entry {first.entry}: {what} is {own} there, and {theirs} on {join_with_and(agreeing)}"
     turns = (point for point in graph.between(first.point.at, first.point.at) if point.turn == first.point.turn)
     point = next(turns, None)
     return None if point is None else Diverged(point, text)

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from algorithms.machine import Answer, Asked, Note, Received, TimerFired
 from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.sentences import outcome_words
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.narration.captions.commands import caption
 from playground.runs.narration.story.actions import action_lines
 from playground.session.events.log_line import Sort
@@ -159,7 +159,7 @@ def passing_words(point: Point) -> str:
     for flight in point.sent:
         if flight.target != point.node:
             targets.setdefault(flight.kind, {})[flight.target] = None
-    sends = listed([f"{kind} to {listed(list(names))}" for kind, names in targets.items()])
+    sends = join_with_and([f"{kind} to {join_with_and(list(names))}" for kind, names in targets.items()])
     if point.turn is not None and isinstance(point.turn.event, Asked):
         sends = ""
     subject = " it" if point.timer else ""

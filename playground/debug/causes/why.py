@@ -56,7 +56,7 @@ from playground.debug.causes.summary import (
 from playground.io.amounts import duration
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.wording import difference, format_value, listed
+from playground.io.wording import difference, format_value, join_with_and
 from playground.runs.conditions.evaluation import calls_in, evaluate, look_up, tell
 from playground.runs.conditions.impossible import impossible
 from playground.runs.narration.captions.commands import sentence
@@ -203,10 +203,10 @@ def _reliances(graph: Graph, point: Point, reasons: list[Reason], faults: list[P
         if not is_answer and any(setting.received in reason.flights for reason in reasons):
             continue
         shown = fields[:3]
-        text = f"it relied on {listed([str(field) for field in shown])}, set by: {setting}"
+        text = f"it relied on {join_with_and([str(field) for field in shown])}, set by: {setting}"
         reason = note_aside(graph, setting, text, decisive_notes(setting, about=peer), weight)
         if not reason.said and is_answer and not _is_from_a_client(graph, setting):
-            said = f"{trigger_words(setting)}, and records {listed([_field_words(field) for field in shown])}."
+            said = f"{trigger_words(setting)}, and records {join_with_and([_field_words(field) for field in shown])}."
             reason = reason._replace(said=said)
         reasons.append(reason)
         origin = setter(setting)[0] if setting.timer and setting.notes else None

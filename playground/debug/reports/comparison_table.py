@@ -18,7 +18,7 @@ from playground.figures.words.labels import MEASURES, measure_of
 from playground.figures.words.load import lasting_overload
 from playground.figures.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.reports.holdings_table import by_hand_words
 from playground.runs.reports.layout import assumption_lines
@@ -79,7 +79,7 @@ class ComparisonTable:
             yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)
             yield f"  repeat: {repeat}"
         for repeat, figures in self.worst_runs().items() if self.verbose and len(self.seeds) > 1 else ():
-            yield from wrap(f"the worst {listed(figures)}:", width, subsequent_indent="  ")
+            yield from wrap(f"the worst {join_with_and(figures)}:", width, subsequent_indent="  ")
             yield f"  {repeat}"
 
     # ------------------------------------------------------------ below the table
@@ -121,7 +121,7 @@ class ComparisonTable:
                 services.setdefault((row.figure, words), []).append(row.service)
         having = Counter(row.figure for row in self.all_rows)
         parts = [
-            words if len(own) == having[figure] else f"{words} in {listed(own)}"
+            words if len(own) == having[figure] else f"{words} in {join_with_and(own)}"
             for (figure, words), own in services.items()
         ]
         opening = "In every run" if self.has_one_design else "In all configurations"
@@ -165,7 +165,7 @@ class ComparisonTable:
             if len(full) == len(self.columns) > 1:
                 yield sentence
             elif full and row.service in with_balance:
-                yield _under(listed(full), sentence)
+                yield _under(join_with_and(full), sentence)
 
     def _tokens(self) -> Iterator[str]:
         """Where a ring's tokens have come from, if the table has its balance."""
@@ -173,7 +173,9 @@ class ComparisonTable:
             runs = self._median_runs(row)
             rings = [(heading, own.spread) for heading, own in runs if own.spread and not has_full_copies(own)]
             if by_hand := [heading for heading, shares in rings if shares.placed_by_hand]:
-                yield by_hand_words(row.service, "" if len(by_hand) == len(rings) else f" with {listed(by_hand)}")
+                yield by_hand_words(
+                    row.service, "" if len(by_hand) == len(rings) else f" with {join_with_and(by_hand)}"
+                )
             if any(shares.range_imbalance for _, shares in rings):
                 yield f"All seeds use the same token layout. To try another, change {row.service}.hash."
 
@@ -216,7 +218,7 @@ class ComparisonTable:
             excused = finding.checks if finding.is_accepted else ()
             checks.setdefault((finding.service, finding.explanation), {}).update(dict.fromkeys(excused))
         for (service, explanation), excused_checks in checks.items():
-            allowed = f", so {listed(list(excused_checks))} may fail" if excused_checks else ""
+            allowed = f", so {join_with_and(list(excused_checks))} may fail" if excused_checks else ""
             yield f"expected ({service}): {explanation}{allowed}."
 
     def assumptions(self) -> list[StepWarning]:

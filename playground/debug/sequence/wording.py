@@ -21,7 +21,7 @@ from playground.debug.sequence.rows import (
     speech_of,
 )
 from playground.io.escaping import visible
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.session.events.sentences import in_all, log_of, note_clause, subject
 from playground.status.words import lasting
 
@@ -134,7 +134,7 @@ def details_of(row: Row) -> Iterator[str]:
         yield " ".join(map(_way_of, troubled_first))
     elif isinstance(row, Marks) and not row.marks[0].is_remark:
         point = row.point
-        sources = listed(list(dict.fromkeys(note.source for note in point.notes if note.source)))
+        sources = join_with_and(list(dict.fromkeys(note.source for note in point.notes if note.source)))
         what = f"{point.node}: {point.trigger}" if point.turn else point.command
         yield visible(f"{point.at / 1e6:.6f} s  {what}" + (f"  [{sources}]" if sources else ""))
     elif isinstance(row, Fold):

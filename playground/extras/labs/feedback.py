@@ -19,7 +19,7 @@ from algorithms.machine import counted
 from algorithms.units import MS
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.conditions.evaluation import named
 from playground.runs.conditions.inquiry import Inquiry, tell
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS
@@ -125,7 +125,7 @@ def _comments(source: str) -> dict[int, dict[str, str]]:
 
 def _with_names(texts: dict[str, str], running: Run) -> dict[str, str]:
     for name, nodes in named(dict(running.script.names)).items():
-        texts = {key: text.replace(f"{{{name}}}", listed(nodes)) for key, text in texts.items()}
+        texts = {key: text.replace(f"{{{name}}}", join_with_and(nodes)) for key, text in texts.items()}
     return {key: visible(text) for key, text in texts.items()}
 
 
@@ -176,9 +176,11 @@ def _why_nobody_leads(test: Scenario, begin: int, end: int) -> str:
     sentences = []
     if idle:
         reach, have = ("reaches", "has") if len(idle) == 1 else ("reach", "have")
-        sentences.append(f"{listed(idle)} {reach} a majority, but {have} not stood for {(end - begin) / 1e6:g} s.")
+        sentences.append(
+            f"{join_with_and(idle)} {reach} a majority, but {have} not stood for {(end - begin) / 1e6:g} s."
+        )
     tried = [f"{node} in {counted(len(campaigns[node]), 'term')}" for node in able if campaigns[node]]
-    return " ".join(sentences + ([f"These stood, and did not win: {listed(tried)}."] if tried else []))
+    return " ".join(sentences + ([f"These stood, and did not win: {join_with_and(tried)}."] if tried else []))
 
 
 def _with_a_majority(inquiry: Inquiry, servers: Sequence[str]) -> Iterator[str]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.search.failure_description import (
     DUPLICATE,
     LATE_MESSAGE,
@@ -41,7 +41,7 @@ def _about_restarts(steps: Sequence[ToldStep], what_must_survive: str) -> Iterat
     restarts = [f"{step.node} restarts in step {step.number}" for step in steps if step.fault == RESTARTED]
     losses = [f"{step.node} loses a save in step {step.number}" for step in steps if step.fault == POWER_LOSS]
     if restarts or losses:
-        yield f"{listed([*restarts, *losses])}."
+        yield f"{join_with_and([*restarts, *losses])}."
         yield AFTER_A_RESTART
         yield what_must_survive
     if losses:

@@ -18,7 +18,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.notices import warn
 from playground.io.processes import spread
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 CORRECT = "correct"
 WRONG = "wrong"
@@ -62,7 +62,7 @@ def solutions_in(folder: Path, lab: Lab, part: str | None) -> list[Solution]:
     if folder.resolve().is_relative_to(lab.folder.resolve()):
         warn(f"{where} is inside the lab's folder, which students need to grade their work; keep it beside the lab")
     if untried := [name for name in parts if not any(own.part == name and not own.is_correct for own in found)]:
-        warn(f"there is no wrong solution for {listed(untried)}, so nothing shows what the tests there catch")
+        warn(f"there is no wrong solution for {join_with_and(untried)}, so nothing shows what the tests there catch")
     return found
 
 

@@ -15,7 +15,7 @@ from playground.extras.hosts.program.checks.variables import CUT_SHORT
 from playground.extras.hosts.program.no_crash import NO_CRASH
 from playground.extras.hosts.variables.safety import OF_LOGS
 from playground.extras.own_code.preparation import Experiment
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.chaos.profiles import profile_of
 from playground.session.own_code import is_hosted
 
@@ -99,7 +99,7 @@ def in_words(keys: list[str], evidence: Evidence) -> str:
     phrases = list(dict.fromkeys(words[key] for key in keys))
     # Negations go last, because "no crashes and progress" would read as "no progress".
     phrases.sort(key=lambda phrase: phrase.startswith("no "))
-    properties = listed(phrases or ["no failures"])
+    properties = join_with_and(phrases or ["no failures"])
     if OF_DATA.keys() & keys:
         return properties
     has_seen_data = any(part.times and part.kind in OF_DATA for part in evidence.seen)

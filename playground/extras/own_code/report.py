@@ -25,7 +25,7 @@ from playground.extras.own_code.sweep import Found
 from playground.extras.serving.remedies import remedy_for
 from playground.io.escaping import as_argument, visible
 from playground.io.run_limits import OVER_LIMIT, TooManyMessages
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.search.own_nodes import Counterexample, can_search
 from playground.search.sweeps.progress import span
 from playground.session.own_code import RUN_PROGRAMS
@@ -235,7 +235,7 @@ def _tried(examination: Examination) -> str:
         parts.append(f"{counted(examination.searched.steps, 'step')} of schedule search")
     if seeds := examination.sweep.tried:
         parts.append(f"{counted(seeds, 'seed')} ({span(examination.sweep.outcomes.virtual_time / SECOND)} simulated)")
-    return listed(parts)
+    return join_with_and(parts)
 
 
 def _real_time_lines(examination: Examination) -> Iterator[str]:

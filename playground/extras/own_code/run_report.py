@@ -22,7 +22,7 @@ from playground.extras.own_code.programs.transcript import Printed
 from playground.extras.own_code.sweep import SeedSweep, has_deadline
 from playground.io.amounts import duration
 from playground.io.escaping import brief, visible
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.search.causes import OF_CONSENSUS
 from playground.search.shrinking.edits import command_of
 from playground.session.language import write
@@ -144,7 +144,7 @@ def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:
         return
     if forgetful := [node for node in failure.background.forgetful if node in failure.restarted]:
         options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)
-        yield Row(f"The program writes no files, so {listed(forgetful)} lost all state on restart.")
+        yield Row(f"The program writes no files, so {join_with_and(forgetful)} lost all state on restart.")
         yield Row(f"If it is not meant to survive a restart, add {options}.", "faint")
 
 

@@ -32,7 +32,7 @@ from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.escaping import brief
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of
 from playground.search.own_nodes import Searched, can_search, search_node
@@ -141,7 +141,7 @@ class Examination:
             return self
         added = (choice for choice in self._wider.plan.choices if choice not in self.experiment.plan.choices)
         news = (f"{choice.reason}, so {choice.what}" for choice in added if not choice.narrows)
-        tell(f"A later run showed that {listed([*news])}. Restarting the search.")
+        tell(f"A later run showed that {join_with_and([*news])}. Restarting the search.")
         self._begin(self._wider._replace(opening=self.experiment.opening), self.limits.after(self._progress.elapsed))
         return self.run()
 

@@ -35,7 +35,7 @@ from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
 from playground.io.errors import BadInput, RunFailed
 from playground.io.processes import Workers, processes
 from playground.io.run_limits import EndlessTurn
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.chaos.profiles import PEERS
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
@@ -123,7 +123,7 @@ class SeedSweep:
         never = [name for name, runs in self.outcomes.sometimes.items() if not runs]
         if not never:
             return self.outcomes.evidence
-        fact = f"{listed(never)} {'were' if never[1:] else 'was'} never true in any run"
+        fact = f"{join_with_and(never)} {'were' if never[1:] else 'was'} never true in any run"
         doubt = Remark(NEVER_TRUE, fact, "check that the programs reach that point, or try more seeds")
         return self.outcomes.evidence.plus(Evidence(doubts=(doubt,)))
 

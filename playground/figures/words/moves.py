@@ -110,7 +110,7 @@ def moved_sentence(services: Iterable[ServiceFigures]) -> str:
             parts.append(f"{whole.moved:,} of {figures.title}'s {counted(whole.total, 'replica')}")
         else:
             parts.append(f"{share} of {figures.title}'s replicas")
-    text = f"{wording.listed(parts)} moved." if parts else ""
+    text = f"{wording.join_with_and(parts)} moved." if parts else ""
     return text[:1].upper() + text[1:]
 
 
@@ -229,7 +229,7 @@ def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
     elif changed:
         items = {taker.new: [handover.item for handover in changed if handover.new == taker.new] for taker in changed}
         clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]
-        text = ", and ".join(clauses) if len(clauses) < FEW else wording.listed(clauses)
+        text = ", and ".join(clauses) if len(clauses) < FEW else wording.join_with_and(clauses)
         yield f"By {instant(move.until)}, {text}."
     elif move.gained:
         first_leaders = {handover.item: handover.old for handover in net_hand_overs(move)}
@@ -319,7 +319,7 @@ def _expiry(moves: Sequence[Move]) -> str:
     lost = _lost([handover.belongings for handover in expired if handover.belongings])
     if len(expired) == 1:
         return f"The session of {expired[0].old} expires at {at}{lost and ', which removes '}{lost}."
-    clients = wording.listed(sorted({handover.old for handover in expired}))
+    clients = wording.join_with_and(sorted({handover.old for handover in expired}))
     return f"{len(expired):,} sessions of {clients} expire, the first at {at}{lost and ', which removes '}{lost}."
 
 
@@ -334,7 +334,7 @@ def _lost(belongings: Sequence[Belongings]) -> str:
         ("the ephemeral znode", "the ephemeral znodes"): ephemerals,
     }
     parts = [f"{many if len(own) > 1 else one} {listed(sorted(own))}" for (one, many), own in kinds.items() if own]
-    return wording.listed(parts) if parts else ""
+    return wording.join_with_and(parts) if parts else ""
 
 
 def _locks(moves: Sequence[Move], time: range) -> Iterator[str]:

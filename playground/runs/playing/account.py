@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Failed, Unknown
 from algorithms.units import SECOND
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
 from playground.runs.commands.given_commands import GivenCommand
 from playground.runs.conditions.evaluation import calls_in
@@ -185,7 +185,7 @@ def _readings(script: Script) -> Iterator[tuple[int, Moment]]:
     shown = {(it.at, it.place, it.line.step.what) for it in script.readings if isinstance(it.line.step, Show)}
     said_at: dict[str, int] = {}
     for reading in script.readings:
-        naming.meanings = {name: listed(names_in(nodes)) for name, nodes in reading.names.items()}
+        naming.meanings = {name: join_with_and(names_in(nodes)) for name, nodes in reading.names.items()}
         naming.it = naming.meanings.get(IT, "")
         if reading.shown:
             yield reading.place, Moment(reading.at, Kind.SHOWN, reading.shown)

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from algorithms.machine import Record, counted
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.figures.record import ServiceFigures
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.steps.line import Claim
 from playground.session.language.conditions import Word
 from playground.session.language.validity import checks_of
@@ -74,7 +74,7 @@ class DesignFinding(Record, frozen=True):
     """How the first violation came about, if the checkers have traced it to the weakness."""
 
     def lines(self) -> Iterator[str]:
-        harm = listed([counted(count, noun) for noun, count in self.harm.items()]) if self.harm else ""
+        harm = join_with_and([counted(count, noun) for noun, count in self.harm.items()]) if self.harm else ""
         if self.is_accepted:
             here = f" In this run, {self.first_cause}." if self.first_cause else ""
             yield f"expected ({self.service}): {harm and f'{harm}; '}{self.explanation}.{here}"

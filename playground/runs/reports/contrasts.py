@@ -12,7 +12,7 @@ from algorithms.machine import counted
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import written
 from playground.io.escaping import visible
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
 
 FEW_FAULTS = (2, 3)
@@ -37,7 +37,7 @@ def client_by_system(services: Sequence[ServiceFigures]) -> str:
             serving.append(figures.title)
     if not serving:
         return ""
-    return f"{client} was served by {listed(serving)}, but not by {' or '.join(waits)}."
+    return f"{client} was served by {join_with_and(serving)}, but not by {' or '.join(waits)}."
 
 
 def failures_by_fault(overview: Overview) -> str:

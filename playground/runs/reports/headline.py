@@ -13,7 +13,7 @@ from playground.figures.words.moves import expired_sentence, moved_sentence
 from playground.figures.words.outages import extent_of
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
@@ -160,7 +160,7 @@ def _allowed(result: RunResult) -> str:
         return "what its checks found is"
     titles = {name: figures.title for name, figures in result.figures.items()}
     parts = [f"{counted(count, noun)} in {titles.get(service, service)}" for service, noun, count in harms]
-    return f"{listed(parts)} {'is' if sum(count for *_, count in harms) == 1 else 'are'}"
+    return f"{join_with_and(parts)} {'is' if sum(count for *_, count in harms) == 1 else 'are'}"
 
 
 def lasting_harm(result: RunResult) -> str:
@@ -207,7 +207,7 @@ def _total(services: Sequence[ServiceFigures], figure: Callable[[ServiceFigures]
         if count := figure(service):
             amount = f"{count:,}" if parts else counted(count, noun)
             parts.append(f"{amount} in {service.title}")
-    return listed(parts) if parts else ""
+    return join_with_and(parts) if parts else ""
 
 
 def _down(services: Sequence[ServiceFigures]) -> Iterator[str]:
@@ -215,7 +215,7 @@ def _down(services: Sequence[ServiceFigures]) -> Iterator[str]:
     subjects.sort(key=lambda subject: subject[1])  # In "reads from A, B and C", B and C would be misread.
     if subjects:
         is_plural = len(subjects) > 1 or subjects[0][1]
-        yield f"{listed([words for words, _ in subjects])} {'are' if is_plural else 'is'} still down"
+        yield f"{join_with_and([words for words, _ in subjects])} {'are' if is_plural else 'is'} still down"
 
 
 def _what_is_down(figures: ServiceFigures) -> Iterator[tuple[str, bool]]:
@@ -253,7 +253,7 @@ def _unserved(services: Sequence[ServiceFigures]) -> Iterator[str]:
     if stranded:
         clients = sorted({period.client for period, _ in stranded})
         titles = list(dict.fromkeys(title for _, title in stranded))
-        yield f"requests of {listed(clients)} to {listed(titles)} are not served"
+        yield f"requests of {join_with_and(clients)} to {join_with_and(titles)} are not served"
 
 
 def _behind(services: Sequence[ServiceFigures]) -> Iterator[str]:
@@ -295,7 +295,7 @@ def _outage_by_system(services: Sequence[ServiceFigures], outages: Sequence[tupl
             parts.append(f"{lasting(length)}{place}{detail}")
         elif figures.longest_outage is not None and not figures.cut_off and not _had_unasked_outage(figures):
             spared.append(figures.title)
-    return f"{listed(parts)}; {listed(spared)} had none" if spared else listed(parts)
+    return f"{join_with_and(parts)}; {join_with_and(spared)} had none" if spared else join_with_and(parts)
 
 
 def _further_harm(

@@ -16,7 +16,7 @@ from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import value_of
 from playground.figures.words.sentences import of_misread
 from playground.io.escaping import visible
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.chaos.drawing import AT_THE_BUDGET
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import IDLE_CORE, LIVENESS, STEPS, RunResult
@@ -112,7 +112,7 @@ def caveat(result: RunResult) -> str:
 def idle_lines(overview: Overview) -> Iterator[str]:
     if not overview.is_sparse and (idle := overview.idle):
         when = "during the faults" if overview.faults else "before the last step"
-        yield f"idle: no requests were sent to {listed(idle)} {when}."
+        yield f"idle: no requests were sent to {join_with_and(idle)} {when}."
         unloaded = {name: overview.unloaded[name] for name in idle if name in overview.unloaded}
         yield from _load_in_script(overview) if overview.is_script else _load_in_toml(unloaded)
 
@@ -125,7 +125,7 @@ def _load_in_script(overview: Overview) -> Iterator[str]:
 
 def _load_in_toml(prerequisites: dict[str, str]) -> Iterator[str]:
     if prerequisites:
-        yield f"  To generate load, add {listed([f'[workload.{name}]' for name in prerequisites])}."
+        yield f"  To generate load, add {join_with_and([f'[workload.{name}]' for name in prerequisites])}."
     for name in filter(prerequisites.get, prerequisites):
         yield f"  Under [cluster.{name}], also add {prerequisites[name]}."
 
@@ -208,7 +208,7 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
         label = f"{label} (the first of {check.total})"
         rest = rest.removeprefix(in_total(check.total))
     if first.nodes and not any(node.partition(".")[0] in first.sentence for node in first.nodes):
-        label = f"{label}, involving {listed(first.nodes)}"
+        label = f"{label}, involving {join_with_and(first.nodes)}"
     return [*f"{label}: {first.sentence}{rest}".split("\n"), *([f"cause: {first.cause}"] if first.cause else [])]
 
 
@@ -339,10 +339,10 @@ def _in_words(command: str) -> str:
         return f"client {request[3]} sends `{request[2]}` to the {request[1]} service"
     if re.fullmatch(r"partition( \w+\d)+( \|( \w+\d)+)+", command):
         sides = command.removeprefix("partition ").split("|")
-        return "partition the network into " + listed([f"({', '.join(side.split())})" for side in sides])
+        return "partition the network into " + join_with_and([f"({', '.join(side.split())})" for side in sides])
     if cut := re.fullmatch(r"cut ((?:\w+\d )+)(--|->)((?: \w+\d)+)", command):
-        one = listed(cut[1].split())
-        other = listed(cut[3].split())
+        one = join_with_and(cut[1].split())
+        other = join_with_and(cut[3].split())
         return f"cut {one} off from {other}" if cut[2] == "--" else f"cut traffic from {one} to {other}"
     return "heal the network" if command == "heal" else command
 

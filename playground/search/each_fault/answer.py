@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.playing.result import STEPS
 from playground.runs.scenarios.single_fault import (
     ISOLATE,
@@ -79,7 +79,7 @@ class Survey:
         ):
             place = f" in {own[0].service}" if self.has_several else ""
             kinds = either(list(dict.fromkeys(NOUNS[effect.fault.kind] for effect in own)))
-            clauses.append(f"{listed(list(lasting_troubles(own)))}{place} during {kinds}")
+            clauses.append(f"{join_with_and(list(lasting_troubles(own)))}{place} during {kinds}")
         if any(effect.figures.stale_reads for effect in self.effects):
             clauses.append("reads can be stale")
         return ", and ".join(clauses)
@@ -128,7 +128,9 @@ class Survey:
         for own in grouped(effects, lambda effect: effect.service):
             services.setdefault(self._when([effect.fault for effect in own]), []).append(own[0].service)
         for when, names in services.items():
-            yield f"{subject} {verb} in {listed(names)} {when}" if self.has_several else f"{subject} {verb} {when}"
+            yield (
+                f"{subject} {verb} in {join_with_and(names)} {when}" if self.has_several else f"{subject} {verb} {when}"
+            )
 
     def _when(self, faults: Collection[SingleFault]) -> str:
         """A condition that is enough for it: the kinds of fault that do it to most targets. The table has the rest."""

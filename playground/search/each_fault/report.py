@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from playground.figures.words.sentences import of_requests, of_unread
 from playground.io.escaping import visible
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.commands.assumptions import CLIENT_LINKS, first_of_each_topic
 from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.weaknesses import LOST
@@ -55,7 +55,9 @@ class TriedCure(NamedTuple):
     survey: Survey
 
     def in_words(self, with_outages: bool = True) -> str:
-        changes = listed([*self.settings, *(f'"{write_step(line.step)}" in line {line.number}' for line in self.lines)])
+        changes = join_with_and(
+            [*self.settings, *(f'"{write_step(line.step)}" in line {line.number}' for line in self.lines)]
+        )
         if not self.survey.survives:
             return f"No mitigation was found. In a rerun with {changes}, {self.survey.answer()}."
         outages = ", ".join(self._outages()) if with_outages else ""
@@ -172,9 +174,10 @@ class FaultReport:
         yield from (visible(str(warning)) for warning in step_warnings if not warning.is_assumption)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
-            yield f"Without a workload for {listed(idle)}, only existing data is checked and outages are not measured."
+            services = join_with_and(idle)
+            yield f"Without a workload for {services}, only existing data is checked and outages are not measured."
         if others := [service.name for service in survey.spec.services if service.name not in services]:
-            yield f"Not shown: {listed(others)}."
+            yield f"Not shown: {join_with_and(others)}."
 
     def _caveats(self) -> Iterator[str]:
         """What a reader would wrongly conclude from the table alone."""
@@ -248,8 +251,8 @@ def _root(unavailability: Unavailability) -> Hashable:
 
 def _subject(unavailabilities: Sequence[Unavailability]) -> str:
     """The work that one cause stops. If its example has few shards, they tell which topic is meant."""
-    works = listed(
+    works = join_with_and(
         [work for work in Work if any(unavailability.work is work for unavailability in unavailabilities)]
     ).capitalize()
     shards = () if unavailabilities[0].lack is MissingResource.MAJORITY else unavailabilities[0].shards
-    return f"{works} ({listed(shards)})" if 0 < len(shards) <= MOST_SHARDS else works
+    return f"{works} ({join_with_and(shards)})" if 0 < len(shards) <= MOST_SHARDS else works

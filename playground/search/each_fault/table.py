@@ -10,7 +10,7 @@ from typing import NamedTuple, TypeVar
 
 from algorithms.machine import counted
 from playground.figures.measure.moves import expired_sessions
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.reports.layout import wrapped
 from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
 from playground.search.each_fault.effects import Effect
@@ -120,7 +120,7 @@ def _told(effects: Sequence[Effect]) -> str:
     first = effects[0]
     if first.stopped:
         gravest, *others = (work for work in first.stopped if all(work in effect.stopped for effect in effects))
-        return f"{_stopped(gravest, effects)} stay down" + (f", and so do {listed(others)}" if others else "")
+        return f"{_stopped(gravest, effects)} stay down" + (f", and so do {join_with_and(others)}" if others else "")
     if first.is_undecided:
         return f"not recovered after {lasting(first.duration)}"
     return "; ".join(_passing_troubles(effects))

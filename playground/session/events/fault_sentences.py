@@ -8,7 +8,7 @@ from algorithms.machine import Rule, Words
 from algorithms.wording import value_names
 from nodes import faults
 from nodes.faults import Fault, LinkFault
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.session.events.faults import LinkSet, fault_line, link_words, values_of, ways_of
 from playground.session.language.faults import wording_of
 
@@ -63,7 +63,7 @@ def _partition(groups: tuple[tuple[str, ...], ...]) -> Words:
         case (one, other):
             return says("The network is partitioned: one side has {one}, the other {other}.", one=one, other=other)
         case (_, _, _):
-            sides = tuple(f"({listed(group)})" for group in groups)
+            sides = tuple(f"({join_with_and(group)})" for group in groups)
             return says("The network is partitioned into three groups: {sides}.", sides=sides)
         case _:
             text = " | ".join(" ".join(group) for group in groups)
@@ -108,7 +108,7 @@ def _ways(ways: list[LinkSet], everyone: Collection[str]) -> Iterator[str]:
     group = (*ways[0].sources, *ways[0].targets)
     pairs = [LinkSet((name,), group[place:], True) for place, name in enumerate(group[:-1], 1)]
     if len(group) > 2 and ways[: len(pairs)] == pairs:
-        yield "between any two nodes" if {*group} == {*everyone} else f"between any two of {listed(group)}"
+        yield "between any two nodes" if {*group} == {*everyone} else f"between any two of {join_with_and(group)}"
         ways = ways[len(pairs) :]
     hubs: set[str] = set()
     for sources, targets, both_ways in ways:
@@ -116,13 +116,13 @@ def _ways(ways: list[LinkSet], everyone: Collection[str]) -> Iterator[str]:
             hubs.update(sources)
         ends = {*hubs, *targets} if both_ways else {*sources, *targets}
         if ends == {*everyone} and len(targets) > len(sources):
-            start = f"between {sources[0]} and" if both_ways else f"from {listed(sources)} to"
+            start = f"between {sources[0]} and" if both_ways else f"from {join_with_and(sources)} to"
             yield f"{start} all other nodes"
         elif ends == {*everyone} and not both_ways and len(sources) > len(targets):
-            yield f"to {listed(targets)} from all other nodes"
+            yield f"to {join_with_and(targets)} from all other nodes"
         elif not both_ways:
-            yield f"from {listed(sources)} to {listed(targets)}"
+            yield f"from {join_with_and(sources)} to {join_with_and(targets)}"
         elif len(targets) == 1:
             yield f"between {sources[0]} and {targets[0]}"
         else:
-            yield f"between {sources[0]} and several nodes ({listed(targets)})"
+            yield f"between {sources[0]} and several nodes ({join_with_and(targets)})"

@@ -7,7 +7,7 @@ from functools import cache, lru_cache
 
 from algorithms.machine import Note, Words
 from nodes.faults import Fault
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.session.events.fault_sentences import fault_words
 from playground.session.events.faults import fault_line
 from playground.session.events.log_line import LogLine, Sort
@@ -71,7 +71,7 @@ def subject(nodes: str) -> str:
     names = sorted(nodes.split(), key=lambda name: re.sub(r"\d+", lambda digits: digits[0].zfill(9), name))
     if len(names) > MAX_NAMES:
         names[MAX_NAMES - 1 :] = [f"{len(names) - MAX_NAMES + 1} others"]
-    return listed(names)
+    return join_with_and(names)
 
 
 def in_all(text: str) -> str:

@@ -20,7 +20,7 @@ from nodes.world import World
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.session.language.faults import description_of
 from playground.session.language.names import IT, next_name, no_such, no_such_zone
 from playground.session.language.requests import nodes_of, request_of, with_nodes
@@ -486,7 +486,7 @@ class Resolution:
             raise BadInput(f"no consumer group currently exists, so there is no {place}")
         if len(groups) > 1:
             example = write_who(PlaceSelector(place, groups[0]))
-            raise BadInput(f"the groups {listed(groups)} each have a {place}; specify one, as in {example}")
+            raise BadInput(f"the groups {join_with_and(groups)} each have a {place}; specify one, as in {example}")
         return groups[0]
 
     def names(self, who: Who) -> tuple[str, ...]:

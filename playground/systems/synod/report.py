@@ -11,7 +11,7 @@ from algorithms.synod.messages import Prepare
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.io.amounts import write_duration
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.session.plugin.system import Section
 from playground.systems.synod.checks.evidence import Choice, Evidence
 from playground.systems.synod.lookup import views
@@ -136,7 +136,7 @@ def _choices(choices: list[Choice], facts: SynodFacts) -> tuple[str, ...]:
 
 def _choice(choice: Choice, began: int) -> str:
     took = f", {_time(choice.at - began)} after the first ballot started" if began else ""
-    return f"{choice.value} was chosen in ballot {choice.ballot} by {listed(choice.acceptors)}{took}"
+    return f"{choice.value} was chosen in ballot {choice.ballot} by {join_with_and(choice.acceptors)}{took}"
 
 
 def _learned(facts: SynodFacts, up: int) -> str:
@@ -153,7 +153,7 @@ def _ballots(ledger: SynodLedger) -> str:
     who: dict[str, int] = {}
     for ballot in ledger.ballots:
         who[ballot.proposer] = who.get(ballot.proposer, 0) + 1
-    shares = listed([f"{name} started {counted(count, 'ballot')}" for name, count in sorted(who.items())])
+    shares = join_with_and([f"{name} started {counted(count, 'ballot')}" for name, count in sorted(who.items())])
     return f"{shares}; the highest was ballot {ledger.highest}"
 
 

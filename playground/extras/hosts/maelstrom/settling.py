@@ -29,7 +29,7 @@ from playground.extras.hosts.maelstrom.retrying import (
 from playground.extras.hosts.maelstrom.server import HANDSHAKE
 from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
 from playground.extras.hosts.maelstrom.workloads import json_of, positions_after
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.session.language.values import Ask, PluginRequest
 
 if TYPE_CHECKING:
@@ -280,7 +280,7 @@ class Settling:
                 end = world.now + PROBE_TIMEOUT
             if not awaited or (end is not None and world.now >= end):
                 return ended
-            yield f"{listed(awaited)} had not responded" if has_succeeded else missing
+            yield f"{join_with_and(awaited)} had not responded" if has_succeeded else missing
 
     def _converge(self) -> Iterator[str]:
         missing = "a server had not responded to a read"

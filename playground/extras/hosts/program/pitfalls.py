@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from playground.checks.evidence import Remark
 from playground.extras.hosts.program.activity import Activity
 from playground.io.escaping import brief
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.chaos.program_lives import Life
 
 
@@ -53,6 +53,6 @@ def separate_disks(lives: Sequence[tuple[str, Life]]) -> Remark | None:
             creators.setdefault(path, {})[node] = None
     for path, nodes in creators.items():
         if len(nodes) > 1:
-            fact = f"each program has its own disk, so {listed([*nodes])} each have their own {brief(path, 100)}"
+            fact = f"each program has its own disk, so {join_with_and([*nodes])} each have their own {brief(path, 100)}"
             return Remark("separate-disks", fact, "to share it, run them as threads of one program")
     return None

@@ -15,7 +15,7 @@ from playground.extras.own_code.programs.setup import Setup
 from playground.extras.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.chaos.timeouts import LONGEST, MIN_RECOVERY_TIMEOUT, ClientTimeouts
 from playground.session.language import write_duration
 
@@ -51,7 +51,7 @@ def as_cluster(plan: Plan, seen: ProgramObservations) -> Plan:
     if setup.one_host and (seen.talk or (setup.writes and seen.programs[1:])):
         what = (
             "the programs connect through localhost, but each runs on its "
-            f"own simulated machine: {listed(seen.programs)}"
+            f"own simulated machine: {join_with_and(seen.programs)}"
         )
         reason = "the programs connect to each other's ports"
         plan = plan.choosing(Choice("hosts", reason, what, "--scenario FILE", is_announced=True))
@@ -156,7 +156,7 @@ def _doubting_outsiders(plan: Plan, seen: ProgramObservations) -> Plan:
             )
     if not links and len(servers) > 1 and seen.talk and (missed := _unanswered(seen, servers)):
         fact = (
-            f"without faults, the servers try to reach {listed(missed[:MOST_ADDRESSES])} "
+            f"without faults, the servers try to reach {join_with_and(missed[:MOST_ADDRESSES])} "
             "and never receive each other's messages"
         )
         plan = plan.remarking(

@@ -38,7 +38,7 @@ from playground.extras.own_code.programs.writes import doubting_idleness, withou
 from playground.io.errors import BadInput
 from playground.io.escaping import as_command, brief
 from playground.io.run_limits import TooManyMessages
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.playing.run import LOOK
 from playground.session.language import write_duration
 from playground.session.plugin.registry import system_of
@@ -164,7 +164,7 @@ def _with_redirections(plan: Plan, seen: ProgramObservations) -> Plan:
     redirected = {address: port for _, life in seen.lives for address, port in life.redirected.items()}
     for adapter in (system_of(system).load_adapter() for system in plan.setup.systems()):
         if asked := [address for address, port in redirected.items() if port == adapter.port]:
-            what = f"the simulated {adapter.protocol} accepts connections at {brief(listed(asked), 200)}"
+            what = f"the simulated {adapter.protocol} accepts connections at {brief(join_with_and(asked), 200)}"
             flag = "add the program that should listen there"
             plan = plan.choosing(Choice("addresses", "no program listens there", what, flag, is_announced=True))
     return plan
@@ -181,7 +181,8 @@ def _doubting_one_server(plan: Plan, seen: ProgramObservations) -> Plan:
             near = [f"{address.host}:{address.port}" for address in tried if address.port in ports]
             near += [address for address, port in life.redirected.items() if port == adapter.port]
             if len(near) > 1:
-                fact = f"{listed(near)} all resolve to one {adapter.protocol}, not to {len(near)} independent instances"
+                addresses = join_with_and(near)
+                fact = f"{addresses} all resolve to one {adapter.protocol}, not to {len(near)} independent instances"
                 advice = "a lock across several instances cannot be tested"
                 plan = plan.remarking(Remark("one-server", fact, advice), forbids_a_pass=True)
     return plan
@@ -198,7 +199,7 @@ def _with_duration(plan: Plan, seen: ProgramObservations) -> Plan:
     took = max(seen.ended.values()) - setup.start
     if not seen.has_crashed:
         reason = f"the dry run finished within {took / SECOND:.1f} s"
-        what = f"the test expects {listed(sorted(seen.ended))} to exit in every run"
+        what = f"the test expects {join_with_and(sorted(seen.ended))} to exit in every run"
         plan = plan.choosing(Choice("ends", reason, what, "--allow eventually", is_announced=True))
     ends = [*dict.fromkeys((*setup.promises.get("ends", ()), *seen.ended))]
     plan = plan.demanding(ends=ends, run_time=write_duration(took))

@@ -20,7 +20,7 @@ from playground.extras.own_code.programs.patterns import NAME
 from playground.extras.own_code.programs.setup import BURSTS, Setup, topic_of_record
 from playground.extras.own_code.programs.transcript import Printed
 from playground.io.escaping import brief
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 BATCH = 100 * MS
 """Records that are named so shortly after each other may be rejected together."""
@@ -150,7 +150,7 @@ def _dead_letters(setup: Setup, seen: ProgramObservations) -> Iterator[Printed]:
     for call in seen.operations:
         topic = str(call.key)
         if call.f == "produce" and topic not in setup.input and DEAD_LETTER_TOPIC.search(topic):
-            text = f"sent {listed(re.findall(NAME, str(call.argument)) or ['a record'])} to {topic}"
+            text = f"sent {join_with_and(re.findall(NAME, str(call.argument)) or ['a record'])} to {topic}"
             yield Printed(call.invoked_at or 0, call.client, text, by_program=False, level=ERROR)
 
 

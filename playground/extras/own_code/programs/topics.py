@@ -12,7 +12,7 @@ from playground.extras.own_code.plan import Choice, Plan
 from playground.extras.own_code.programs.dry_run import DryRun
 from playground.extras.own_code.programs.patterns import NAME
 from playground.extras.own_code.programs.setup import topic_of_record
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 INTERNAL = re.compile(r"(^|-)__|-(changelog|repartition)$")
 """The names that frameworks give to their own topics."""
@@ -36,7 +36,7 @@ def with_input(plan: Plan, idle: DryRun) -> tuple[Plan, DryRun]:
     named = {topic_of_record(topics, number) for number in numbers}
     if named and named < {*topics} and not run.seen.has_failed:
         if unfed := sorted(run.seen.read_topics() & {*topics} - named):
-            reason = f"the output never mentions records from {listed(unfed)}"
+            reason = f"the output never mentions records from {join_with_and(unfed)}"
             plan = plan.choosing(
                 Choice("unfed", reason, "the test produces no records there", "--input TOPIC", narrows=True)
             )
@@ -80,7 +80,8 @@ def _doubting_dead_ends(plan: Plan, run: DryRun) -> Plan:
                 continue
             nearest = get_close_matches(topic, [*own, *of_others], 1, MISSPELT)
             meant = [name for name in nearest if name not in own]
-            fact = f"{node} writes to {topic}, which no program reads, and none writes to {listed(meant or of_others)}"
+            unwritten = join_with_and(meant or of_others)
+            fact = f"{node} writes to {topic}, which no program reads, and none writes to {unwritten}"
             advice = "if that is intended, specify each input topic with --input TOPIC"
             plan = plan.remarking(Remark("dead-end", fact, advice, ends_with_command=True), forbids_a_pass=bool(meant))
     return plan

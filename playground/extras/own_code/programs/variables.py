@@ -16,7 +16,7 @@ from playground.extras.own_code.plan import Choice, Plan
 from playground.extras.own_code.programs.observations import ProgramObservations
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 EXAMPLE = "--variables Server,term=NAME,role=NAME,leader=VALUE"
 FLAG = "--variables NAME"
@@ -47,7 +47,7 @@ def with_variables(plan: Plan, seen: ProgramObservations) -> Plan:
     reading = (steps or seen.steps)[-1].reading
     meanings = [APPLIED if meaning == COMMIT and COMMIT not in reading.meanings else meaning for meaning in ESSENTIAL]
     names = [reading.meanings[meaning] for meaning in meanings if meaning in reading.meanings] or [*reading.variables()]
-    what = f"the test reads {brief(listed(names), 200)} from {reading.holder}"
+    what = f"the test reads {brief(join_with_and(names), 200)} from {reading.holder}"
     reason = "the servers have Raft's variables" if has_consensus else "the rules refer to variables"
     checks = ("one-leader", "always", *GUARANTEES)
     flag = f"{FLAG}, or --variables {NOWHERE}"

@@ -27,7 +27,7 @@ from playground.extras.own_code.programs.rejections import (
 from playground.extras.own_code.programs.setup import RECORDS
 from playground.extras.own_code.programs.transcript import Printed
 from playground.io.escaping import as_argument, brief
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.playing.result import EXERCISED
 
 OF_RECORDS = ("at-least-once", "at-most-once", "in-order")
@@ -72,7 +72,7 @@ def checking_input(plan: Plan, seen: ProgramObservations) -> Plan:
     setup = plan.setup
     example = setup.record.replace("{id}", "record-1")
     noun = "topic" if len(setup.input) == 1 else "topics"
-    what = f"the test produces {RECORDS} records such as {example} to the {listed(setup.input)} {noun}"
+    what = f"the test produces {RECORDS} records such as {example} to the {join_with_and(setup.input)} {noun}"
     flag = f"--input TOPIC, or {REAL_RECORD}"
     plan = plan.choosing(
         Choice("input", "the programs need input", what, flag, is_announced=True, suspect_in="no-fault")
@@ -199,13 +199,13 @@ def doubting_starved_consumers(plan: Plan, seen: ProgramObservations) -> Plan:
         return plan
     if seen.starved:
         node = seen.starved[0]
-        fact = f"without faults, {node} received no records from {listed(sorted(seen.read_topics(node)))}"
+        fact = f"without faults, {node} received no records from {join_with_and(sorted(seen.read_topics(node)))}"
     elif setup.input and seen.lacks_records:
-        fact = f"without faults, no program received a record from {listed(setup.input)}"
+        fact = f"without faults, no program received a record from {join_with_and(setup.input)}"
     else:
         return plan
     if unread := sorted(seen.written_topics() - seen.read_topics()):
-        fact += f", and no program reads {listed(unread)}"
+        fact += f", and no program reads {join_with_and(unread)}"
     advice = (
         "check that records reach the topic, and specify the input topic with --input "
         f"TOPIC. If no records are expected, add --allow {EXERCISED}"

@@ -16,7 +16,7 @@ from playground.extras.own_code.programs.observations import ProgramObservations
 from playground.extras.own_code.programs.setup import is_command
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 PORT = re.compile(r"(?<![\w.])[0-9]{4,5}(?![\w.])")
 AT_A_PROMPT = "--write 'set {key} {value}'"
@@ -39,7 +39,7 @@ def with_writes(plan: Plan, seen: ProgramObservations) -> Plan:
         )
         raise BadInput(f"{sentence}; if it is input for your client's prompt, add that client as another program")
     ways = [f'runs "{brief(text, 70)}"' for text in commands[:1]]
-    ways += [f'types "{brief(text)}" at {listed(prompts)}' for text in lines[:1]]
+    ways += [f'types "{brief(text)}" at {join_with_and(prompts)}' for text in lines[:1]]
     ports = ", using each server's port" if len(templates) > len(setup.writes) else ""
     what = f"the test repeatedly {' and '.join(ways)}{ports}"
     plan = plan.choosing(Choice("writes", "a write template was given", what, "--write TEMPLATE", is_announced=True))
@@ -85,7 +85,7 @@ def doubting_idleness(plan: Plan, seen: ProgramObservations) -> Plan:
     elif has_work or not setup.is_cluster or len(seen.listeners) < 2 or any(life.has_tried for life in lives):
         return plan
     elif seen.prompts:
-        fact = f"{listed(seen.prompts)} {'wait' if seen.prompts[1:] else 'waits'} for input"
+        fact = f"{join_with_and(seen.prompts)} {'wait' if seen.prompts[1:] else 'waits'} for input"
         advice = f'end the program\'s command line with "< FILE" to supply input from a file, or add {AT_A_PROMPT}'
     else:
         fact = "the programs wait for requests and send nothing on their own"

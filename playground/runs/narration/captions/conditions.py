@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.narration.captions.naming import PLACES, ROLES, Naming
 from playground.session.language import write_term
 from playground.session.language.conditions import (
@@ -145,7 +145,7 @@ def condition_clause(condition: Condition, naming: Naming) -> str:
     """`raft has a leader and n3 is down`."""
     match condition:
         case Both(parts):
-            return listed(list(dict.fromkeys(condition_clause(part, naming) for part in parts)))
+            return join_with_and(list(dict.fromkeys(condition_clause(part, naming) for part in parts)))
         case Either(parts):
             return " or ".join(condition_clause(part, naming) for part in parts)
         case Negation(Call() as call):
@@ -178,7 +178,7 @@ def _filled(template: str, call: Call, naming: Naming, number: str = "") -> str:
     if len(arguments) > 1:
         second = arguments[1]
         phrases.update(on=f" on {second}", within=f" in {second}")
-    filled = template.format(*arguments, *("it",) * 2, number=number, all=listed(arguments), **phrases)
+    filled = template.format(*arguments, *("it",) * 2, number=number, all=join_with_and(arguments), **phrases)
     return filled + naming.of_service(service, "in")
 
 

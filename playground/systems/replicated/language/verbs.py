@@ -7,7 +7,7 @@ import re
 from lark import Token
 
 from algorithms.machine import Ok, Record
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.session.language.requests import Request
 from playground.session.language.resolve import Resolution
 from playground.session.language.values import Group, Who
@@ -64,7 +64,7 @@ def _risk(request: Members, outcome: Record, session: object) -> str:
     if not (isinstance(outcome, Ok) and outcome.value):
         return ""
     names = r"(?<=^whatever ).+?(?= \w+ beyond)"  # The text is part of digests, so it is reworded only here.
-    return f"forced recovery: {re.sub(names, lambda found: listed(found[0].split()), str(outcome.value))}"
+    return f"forced recovery: {re.sub(names, lambda found: join_with_and(found[0].split()), str(outcome.value))}"
 
 
 REQUESTS = {

@@ -14,7 +14,7 @@ from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.systems.synod.checks.evidence import Choice, Evidence
 
 AGREEMENT = "agreement"
@@ -207,7 +207,7 @@ class SynodRules:
 
 
 def _words(choice: Choice) -> str:
-    who = listed(choice.acceptors)
+    who = join_with_and(choice.acceptors)
     return f"{choice.value} was chosen in ballot {choice.ballot} by {who} at {choice.at / SECOND:.3f} s"
 
 

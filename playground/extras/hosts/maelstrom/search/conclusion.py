@@ -17,7 +17,7 @@ from playground.extras.hosts.maelstrom.search.steps import (
 from playground.extras.hosts.maelstrom.search.trace import Trace
 from playground.extras.hosts.maelstrom.search.values import changes
 from playground.extras.hosts.maelstrom.search.waiting import Standstill
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.playing.result import LIVENESS
 from playground.search.failure_description import Fact
 
@@ -113,7 +113,7 @@ class Conclusion:
         for number, scene in enumerate(self._trace.scenes, 1):
             if scene.step.kind == ASK and scene.step.at in ends and scene.overdue and scene.to_itself is None:
                 noun = "timers" if len(scene.overdue) > 1 else "timer"
-                timers = f"{noun} {listed(scene.overdue)}"
+                timers = f"{noun} {join_with_and(scene.overdue)}"
                 text = f"Step {number}: {scene.node}'s {timers} had not fired yet."
                 text += " Timers can fire late, for example after a pause."
                 yield Fact(text, number, number, scene.node)

@@ -10,7 +10,7 @@ from itertools import compress
 
 from playground.extras.hosts.program.tracebacks import BEGINNING as TRACEBACK
 from playground.extras.hosts.program.tracebacks import outside_libraries
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 WIDTH = 100
 MARGIN = " " * 8
@@ -56,16 +56,16 @@ class Entry:
         return wrapped(f"{numbers:>6}  ", self.clauses())
 
     def clauses(self) -> list[str]:
-        head = f"{listed(self.nodes)} {self.what}".strip()
+        head = f"{join_with_and(self.nodes)} {self.what}".strip()
         if self.sources:
             verb = "receives" if len(self.nodes) == 1 else "receive"
-            head = f"{listed(self.nodes)} {verb} {self.what} from {listed(self.sources)}"
+            head = f"{join_with_and(self.nodes)} {verb} {self.what} from {join_with_and(self.sources)}"
         parts = list(self.effects)
         if self.lost:
             lost = ", ".join(f"{kind} to {' '.join(targets)}" for kind, targets in self.lost.items())
             parts.append(f"{self.fate}: {lost}")
         if self.paused:
-            parts.append(f"PAUSE: timers are overdue on {listed(self.paused)}")
+            parts.append(f"PAUSE: timers are overdue on {join_with_and(self.paused)}")
         if self.mark:
             head += f" {self.mark}"
         if parts:

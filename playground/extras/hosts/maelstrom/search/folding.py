@@ -28,7 +28,7 @@ from playground.extras.hosts.maelstrom.search.steps import (
 )
 from playground.extras.hosts.maelstrom.search.trace import MOST_OF_A_FAULT, Trace
 from playground.extras.hosts.maelstrom.server import NEWS
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.search.failure_description import LATE_MESSAGE
 
 ENOUGH = 22
@@ -192,12 +192,14 @@ class Folding:
         actor = first.nodes[0]
         others = [name for name in dict.fromkeys(name for entry in exchange for name in entry.nodes) if name != actor]
         kinds = dict.fromkeys(entry.what.partition("(")[0] for entry in exchange[1:])
-        how = f"and is elected after contacting {listed(others)}" if "role=leader" in net[actor] and others else ""
-        how = how or f"and contacts {listed(others or ['itself'])} ({', '.join(kinds)})"
+        how = (
+            f"and is elected after contacting {join_with_and(others)}" if "role=leader" in net[actor] and others else ""
+        )
+        how = how or f"and contacts {join_with_and(others or ['itself'])} ({', '.join(kinds)})"
         effects = net.pop(actor)
         are_voters = "role=leader" in effects and all({*changed} <= {*effects} for changed in net.values())
         for same, nodes in groupby((name for name in net if net[name] and not are_voters), key=net.__getitem__):
-            effects += [f"on {listed(list(nodes))}: {same[0]}", *same[1:]]
+            effects += [f"on {join_with_and(list(nodes))}: {same[0]}", *same[1:]]
         mark = f"{first.mark} {how}".strip()
         printed = [f"{entry.nodes[0]}: {line}" for entry in exchange for line in entry.printed]
         return replace(self._summed_up(exchange), mark=mark, effects=effects, printed=printed)

@@ -18,7 +18,7 @@ from playground.extras.hosts.maelstrom.search.shrinking import counterpart, take
 from playground.extras.hosts.maelstrom.search.steps import FIRE, RESTART, STALL, WAIT, Packet, Step
 from playground.extras.hosts.maelstrom.search.values import roughly
 from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 WORDS = {
     "loses_power": "a power loss",
@@ -108,7 +108,7 @@ def _in_words(faults: set[str], run: Cluster, fails_with_delays_of: Callable[[fl
         service = packet.message.src if packet.source == SERVICES_NODE else packet.message.dest
         words["delays"] = f"a {f'{service} call' if service else 'message'} that takes over {roughly(lengths[least])}"
     named = faults - {"restarts"} if "loses_power" in faults else faults
-    return listed([words[fault] for fault in words if fault in named])
+    return join_with_and([words[fault] for fault in words if fault in named])
 
 
 def _delays(run: Cluster) -> dict[int, Packet]:

@@ -33,7 +33,7 @@ from playground.extras.hosts.maelstrom.search.steps import (
 from playground.extras.hosts.maelstrom.search.values import changes, result_of, roughly
 from playground.extras.hosts.maelstrom.server import NEWS, WAKE
 from playground.extras.hosts.maelstrom.settings import SERVICES_NODE
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 from playground.runs.playing.result import LIVENESS
 from playground.search.failure_description import DUPLICATE, LATE_MESSAGE, POWER_LOSS, RESTARTED
 from playground.session.language import write_duration
@@ -212,7 +212,7 @@ class Trace:
         found = changes(scene.before, scene.after, with_old=scene.step.kind == RESTART)
         if scene.saved and self._shows_saves:
             unsynced = " (not synced)" if scene.is_stalled else ""
-            found.append(f"saves {listed([*dict.fromkeys(scene.saved)])}{unsynced}")
+            found.append(f"saves {join_with_and([*dict.fromkeys(scene.saved)])}{unsynced}")
         operations = self.cluster.clients.history.operations
         for send in scene.sent:
             if send.target in self.cluster.clients.callers and send.target != SERVICES_NODE:
@@ -257,9 +257,9 @@ def _fate_of_saves(restart: Step) -> str:
     """What a power loss keeps and loses. Where one name was saved several times, the disk may keep an older value."""
     names = [*map(name_on_disk, restart.unsynced)]
     kept, lost = ([*dict.fromkeys(part)] for part in (names[: restart.amount], names[restart.amount :]))
-    losses = listed([f"the last {name}" if name in kept else name for name in lost])
+    losses = join_with_and([f"the last {name}" if name in kept else name for name in lost])
     kept = [name for name in kept if name not in lost]
-    return f"of its unsynced saves, it {f'keeps {listed(kept)} and ' if kept else ''}LOSES {losses}"
+    return f"of its unsynced saves, it {f'keeps {join_with_and(kept)} and ' if kept else ''}LOSES {losses}"
 
 
 def type_of(send: Send) -> str:

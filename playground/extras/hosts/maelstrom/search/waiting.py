@@ -8,7 +8,7 @@ from playground.extras.hosts.maelstrom.search.cluster import Cluster
 from playground.extras.hosts.maelstrom.search.narrator import Narrator
 from playground.extras.hosts.maelstrom.search.steps import Packet
 from playground.extras.hosts.maelstrom.search.values import changes, result_of
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 LONGEST_ATTRIBUTE = 30
 MOST_ATTRIBUTES = 8
@@ -79,8 +79,8 @@ def _sent_at(packet: Packet) -> int:
 
 
 def _types(packets: Iterable[Packet]) -> str:
-    return listed([*dict.fromkeys(packet.message.type_name for packet in packets)])
+    return join_with_and([*dict.fromkeys(packet.message.type_name for packet in packets)])
 
 
 def _targets(packets: Iterable[Packet]) -> str:
-    return listed(sorted({packet.message.dest or packet.target for packet in packets}))
+    return join_with_and(sorted({packet.message.dest or packet.target for packet in packets}))

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from playground.checks.evidence import PEER_MESSAGE, Evidence, Remark, Seen
 from playground.extras.hosts.program.activity import Activity
 from playground.io.escaping import brief
-from playground.io.wording import listed
+from playground.io.wording import join_with_and
 
 LONGEST_FAILURE = 150
 MOST_ADDRESSES = 3
@@ -68,7 +68,7 @@ def _about_addresses(activities: list[Activity]) -> str:
     if not missed:
         return "check that the programs' addresses match"
     only = f"; the only open port is {bound.pop()[0]}" if len(bound) == 1 else ""
-    return f"no program listens on {listed(sorted(missed)[:MOST_ADDRESSES])}{only}"
+    return f"no program listens on {join_with_and(sorted(missed)[:MOST_ADDRESSES])}{only}"
 
 
 def _logged(life: Activity) -> int:
