@@ -174,8 +174,8 @@ class FaultReport:
         yield from (visible(str(warning)) for warning in step_warnings if not warning.is_assumption)
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
-            services = join_with_and(idle)
-            yield f"Without a workload for {services}, only existing data is checked and outages are not measured."
+            idle_names = join_with_and(idle)
+            yield f"Without a workload for {idle_names}, only existing data is checked and outages are not measured."
         if others := [service.name for service in survey.spec.services if service.name not in services]:
             yield f"Not shown: {join_with_and(others)}."
 
