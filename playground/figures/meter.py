@@ -1,12 +1,15 @@
 """Measures one service as its clients see it: how many requests it served, how fast, and when it was down.
 
-`ServiceMeter.observe` sees each request begin and end in the turns of the clients. It passes the request on to a
-`Tally`, which counts it, and to `Outages`, which finds the periods without service. `ServiceMeter.figures` sums both up
-in one `ServiceFigures` record. Times are microseconds.
+`ServiceMeter.observe` finds the start and end of each request in the clients' *turns* (a turn is one event that a node
+handles, with its effects). A `Tally` counts the requests, and `Outages` finds the periods without service. Meanwhile a
+`ServerWatch` *diagnoses* the servers: it infers from their state which work they cannot do. `ServiceMeter.figures`
+combines the results into the *figures* (metrics) of a report, and the dashboard reads live values from the same meter.
 
-A *plain* request is one that a healthy service answers promptly, unlike a wait for a lock (see `requests.Kind`). It is
-*slow* once it has taken `slow_threshold`. A request that is still open at the last step, or when its client is killed
-or paused, counts as waiting if it is slow by then. Otherwise it is left out.
+A *plain* request is one that a healthy service completes promptly, unlike a wait for a lock (see `requests.Kind`). It
+is *slow* once it has taken `slow_threshold`. A request that is still pending when the figures are read, or when its
+client is killed or paused, counts as waiting if it is slow by then. Otherwise it is excluded.
+
+A *history* is the log of client operations that the consistency checkers read. Times are microseconds.
 """
 
 from __future__ import annotations
@@ -46,10 +49,14 @@ from playground.status.unavailability import Unavailability
 from playground.status.values import Health
 
 NO_LIMITS = LoadSpec()
+"""The default load settings, in which servers have unlimited capacity."""
 READING = frozenset((*READS, "read", "exists", "stat", "ls", "poll"))
-"""The operations that change nothing, as histories name them."""
+"""The names that read-only operations have in a history."""
 ENDS = {"ok": End.OK, "refused": End.REFUSED, "fail": End.FAILED, "info": End.UNKNOWN}
-"""How a request has ended, by its outcome in a history. As in Jepsen, "info" means that it may have happened."""
+"""Maps an outcome in a history to an `End`. As in Jepsen, "info" means that the request may have taken effect."""
+
+_RequestKey = tuple[str, int]
+"""A client's name and the id of one of its requests."""
 
 
 class Mark(NamedTuple):
@@ -57,17 +64,20 @@ class Mark(NamedTuple):
 
     at: int
     ends: Counter[End]
+    """The number of finished requests, by outcome."""
     slow: int
+    """The number of requests that were served, but slowly."""
 
 
 class ServiceMeter:
-    """Counts the requests of one service. Feed `observe` with its turns and its nodes' faults, as `watch` does.
+    """The request counts, latencies and outages of one service, updated as the simulation runs.
 
-    What it records depends on the observations alone, and reading it changes nothing. So the screen and a report have
-    the same figures for the same run. It keeps no list of requests, so it can run for any time.
+    Subscribe the meter to a world with `watch`. Its state depends only on the observations, and reading it changes
+    nothing, so the dashboard and a report show the same figures for the same run. It keeps no list of finished
+    requests, so it can run indefinitely.
 
-    The number and the total time of outages leave out the service's `Startup`. With `skips_start`, all figures do.
-    If the cluster's `limits` have a capacity, it also measures the `load`.
+    The number and total duration of outages exclude the service's `Startup`. With `skips_start`, all figures do.
+    If the cluster's `limits` include a capacity, the meter also measures the servers' `load`.
     """
 
     def __init__(
@@ -76,29 +86,31 @@ class ServiceMeter:
         self._system = system_of(timeline.spec.kind)
         self._timeline = timeline
         self._kind = timeline.kind
-        self._reading = self._system.requests.reading
+        self._history_reader = self._system.requests.reading
         self._clients = frozenset(timeline.servers.clients)
         self._workload_clients = workload.clients if workload else ()
         self._skips_start = skips_start
         self.slow_threshold = timeline.slow_threshold
         self.shard_noun = self._kind.shard_noun
 
-        self.lengthy: dict[tuple[str, int], OpenRequest] = {}
-        """The open requests that are not plain, by client and request number."""
+        self.lengthy: dict[_RequestKey, OpenRequest] = {}
+        """The pending requests that are not plain."""
         self.uncounted = 0
-        """How many commands the figures leave out: no history records them, or their client stopped too soon."""
+        """The number of commands that the figures exclude: no history records them, or their client stopped early."""
         self.has_written = False
+        """Whether any write has started."""
         self.has_read = False
+        """Whether any read has succeeded."""
         self.stale_reads = 0
-        self._stale = StaleReads()
-        self._abandoned: dict[tuple[str, int], Record] = {}
-        """The commands that count no longer, but may still be answered. Their outcomes decide which reads are stale."""
+        self._stale_detector = StaleReads()
+        self._abandoned: dict[_RequestKey, Record] = {}
+        """Commands that no longer count, but may still get a response. Their outcomes decide which reads are stale."""
 
         self._limits = limits
         has_capacity = limits.capacity > 0
         self.load: LoadMeter | None = None
-        if (has_capacity or self._system.has_own_queues) and (part := capacity_of(timeline.spec.kind)):
-            self.load = LoadMeter(part.gauges(timeline.servers.world, timeline.servers.service), self.slow_threshold)
+        if has_capacity or self._system.has_own_queues:
+            self.load = _create_load_meter(timeline)
 
         # Without a capacity, the balancer's full queues still count as outages, which scripts may expect.
         self._servers = ServerWatch(timeline, self._on_new_diagnosis, self.load if has_capacity else None)
@@ -106,16 +118,17 @@ class ServiceMeter:
         self._measure_from(0)
 
     def _measure_from(self, since: int) -> None:
-        """Reset all counts, so that the figures cover only the requests that begin from `since` on."""
+        """Reset all counts, so that the figures cover only the requests that start at or after `since`."""
         self.since = since
-        self.open: dict[tuple[str, int], OpenRequest] = {}
-        """The open plain requests, by client and request number, oldest first."""
+        self.open: dict[_RequestKey, OpenRequest] = {}
+        """The pending plain requests, oldest first."""
         self.outages = Outages(self._servers.context, self._workload_clients, self._servers.down)
         self.client_outages: dict[str, Outages] = {}
         self.backlog = self._system.inspection.backlog(self._timeline)
+        """Tracks consumer lag; None if the service has no consumers."""
         self._tally = Tally(self.slow_threshold)
         self._longest_plain_wait = 0
-        self._first_asked_at: int | None = None
+        self._first_request_at: int | None = None
 
     # ------------------------------------------------------------ observing the run
 
@@ -124,10 +137,10 @@ class ServiceMeter:
         return Watch(observer, self._timeline.servers.service, after_faults=self.after_faults)
 
     def after_faults(self) -> None:
-        """Diagnose the servers again, once all faults of a command have been carried out."""
+        """Diagnose the servers again, after all faults of a command have been injected."""
         now = self._timeline.servers.world.now
         self._servers.after_faults(now)
-        self._note_change(now)
+        self._notify_load_meter(now)
 
     def observe(self, seen: Observation) -> Sequence[Request]:
         """Record one observation, and return the requests that have ended with it."""
@@ -137,10 +150,12 @@ class ServiceMeter:
             servers.end_start(seen.at)
         if self.load is not None and seen.at >= self.load.next_sample:
             self.load.sample(seen.at)
+
         if type(seen) is not Turn:
-            self._note_change(seen.at)
+            self._notify_load_meter(seen.at)
             servers.disturb(seen.at, is_fault=type(seen) is Injected)
             return self._abandon_if_stopped(seen)
+
         if seen.at >= servers.next_look:
             servers.look(seen.at)
         if seen.node not in self._clients:
@@ -152,18 +167,19 @@ class ServiceMeter:
 
         # A request begins when the client is `Asked` from outside, or when it `Invoke`s one by itself.
         if type(seen.event) is Asked:
-            self._begin(seen, seen.event.request_id, seen.event.command, is_asked=True)
+            self._begin(seen, seen.event.request_id, seen.event.command, is_external=True)
         ended = []
         for effect in seen.effects:
             if type(effect) is Invoke:
-                self._begin(seen, effect.request_id, effect.command, is_asked=False)
+                self._begin(seen, effect.request_id, effect.command, is_external=False)
             elif type(effect) is Answer:
                 request = self._take_answer(seen, effect)
                 if request is not None:
                     ended.append(request)
         return ended
 
-    def _note_change(self, now: int) -> None:
+    def _notify_load_meter(self, now: int) -> None:
+        """Report a change to the cluster, such as a fault or an administrative command, if load is measured."""
         if self.load is not None:
             self.load.note_change(now)
 
@@ -176,72 +192,79 @@ class ServiceMeter:
         return self._timeline.state().status.health is Health.OK
 
     def _on_ready(self, now: int) -> None:
-        """With `skips_start`, begin afresh if the startup has left an outage in the figures."""
+        """With `skips_start`, reset the counts if the startup caused an outage."""
         if self._skips_start and self.outages.all(now):
             for key, request in self.open.items():
                 self._abandoned[key] = request.command
             self._measure_from(now)
 
     def _on_new_diagnosis(self, before: Diagnosis, now: int) -> None:
+        """Update the outages of the service and of each client. `before` is the previous diagnosis."""
         for outages in (self.outages, *self.client_outages.values()):
             outages.follow(before, now)
 
-    # ------------------------------------------------------------ the life of a request
+    # ------------------------------------------------------------ tracking requests
 
-    def _begin(self, turn: Turn, number: int, command: Record, is_asked: bool) -> None:
-        """Classify a client's new request, and note it as open."""
+    def _begin(self, turn: Turn, request_id: int, command: Record, is_external: bool) -> None:
+        """Classify a client's new request, and record it as pending.
+
+        `is_external` is true if the request was submitted to the client, and false if the client issued it by itself.
+        """
         client = turn.node
-        key = (client, number)
-        call = self._reading.call(command)
+        key = (client, request_id)
+        call = self._history_reader.call(command)
         if key in self.open or key in self.lengthy:
             return
+
         if call is None:  # No history records this command.
-            if is_asked:
-                self._note_change(turn.at)
+            if is_external:
+                self._notify_load_meter(turn.at)
                 self.uncounted += 1
-                self.lengthy[key] = OpenRequest(client, number, turn.at, command, Kind.UNCOUNTED)
+                self.lengthy[key] = OpenRequest(client, request_id, turn.at, command, Kind.UNCOUNTED)
             return
 
         operation = call[0]
-        if operation in self._kind.background and not is_asked:  # The client does it by itself, and nobody waits.
-            return
-        if self._first_asked_at is None:
-            self._first_asked_at = turn.at
+        if operation in self._kind.background and not is_external:
+            return  # No caller is waiting for a client's background work.
+
+        if self._first_request_at is None:
+            self._first_request_at = turn.at
         is_read = operation in READING
         self.has_written |= operation in WRITES
-        self._stale.begin(key, *call)
+        self._stale_detector.begin(key, *call)
 
         if operation in self._kind.blocking:
-            self.lengthy[key] = OpenRequest(client, number, turn.at, command, Kind.BLOCKING)
+            self.lengthy[key] = OpenRequest(client, request_id, turn.at, command, Kind.BLOCKING)
             return
-        if is_asked and self._needs_no_server(turn, number):
-            self.lengthy[key] = OpenRequest(client, number, turn.at, command, Kind.LOCAL, is_read=is_read)
+        if is_external and self._succeeds_locally(turn, request_id):
+            self.lengthy[key] = OpenRequest(client, request_id, turn.at, command, Kind.LOCAL, is_read=is_read)
             return
 
-        shards = self._kind.shards_of(self._timeline, client, number, command)
-        request = OpenRequest(client, number, turn.at, command, shards=shards, is_read=is_read)
+        shards = self._kind.shards_of(self._timeline, client, request_id, command)
+        request = OpenRequest(client, request_id, turn.at, command, shards=shards, is_read=is_read)
         self.open[key] = request
         if self.load is not None:
             self.load.begin(turn.at)
+
         if client not in self.client_outages:
             self.client_outages[client] = Outages(self._servers.context)
         self.outages.begin(request)
         self.client_outages[client].begin(request)
 
-    def _needs_no_server(self, turn: Turn, number: int) -> bool:
-        """Return whether the request succeeds on a client in the very turn in which it is asked."""
+    def _succeeds_locally(self, turn: Turn, request_id: int) -> bool:
+        """Return whether the client completed the request locally, in the same turn in which it was submitted."""
         if turn.node in self._timeline.servers:
             return False
         answers = (effect for effect in turn.effects if type(effect) is Answer)
-        return any(answer.request_id == number and type(answer.result) is Ok for answer in answers)
+        return any(answer.request_id == request_id and type(answer.result) is Ok for answer in answers)
 
     def _take_answer(self, turn: Turn, answer: Answer) -> Request | None:
-        """End the request that was answered, and return it; None if it was not open."""
+        """End the request that `answer` responds to, and return it; None if that request was not pending."""
         key = (turn.node, answer.request_id)
         result = answer.result
         if key in self._abandoned:
-            outcome, value = self._reading.outcome(self._abandoned.pop(key), result)
-            self.stale_reads += self._stale.end(key, outcome, value)
+            outcome, value = self._history_reader.outcome(self._abandoned.pop(key), result)
+            self.stale_reads += self._stale_detector.end(key, outcome, value)
 
         request = self.open.pop(key, None)
         if request is None:
@@ -252,18 +275,18 @@ class ServiceMeter:
         if request.kind is Kind.UNCOUNTED:
             outcome = {Failed: "fail", Unknown: "info"}.get(type(result), "ok")
         else:
-            outcome, value = self._reading.outcome(request.command, result)
-            self.stale_reads += self._stale.end(key, outcome, value)
+            outcome, value = self._history_reader.outcome(request.command, result)
+            self.stale_reads += self._stale_detector.end(key, outcome, value)
             self.has_read |= request.is_read and outcome == "ok"
 
         error = result.reason if type(result) is Failed or type(result) is Unknown else ""
-        if outcome == "fail" and self._kind.is_served(outcome, error):  # A proper no, such as "no such key".
+        if outcome == "fail" and self._kind.is_served(outcome, error):  # A valid rejection, such as "no such key".
             return self._end(request, turn.at, End.REFUSED)
         return self._end(request, turn.at, ENDS[outcome], error)
 
-    def _abandon_if_stopped(self, seen: Observation) -> Sequence[Request]:
-        """If the observation stops a node, end and return its open requests."""
-        match seen:
+    def _abandon_if_stopped(self, observation: Observation) -> Sequence[Request]:
+        """Abandon the pending requests of a node that the observation stops, and return those that count."""
+        match observation:
             case Injected(at, Pause(node)):
                 return self._abandon(node, at, may_resume=True)
             case Injected(at, Kill(node) | PowerLoss(node) | Restart(node)) | Crashed(at, node):
@@ -273,7 +296,11 @@ class ServiceMeter:
         return ()
 
     def _abandon(self, client: str, at: int, may_resume: bool) -> list[Request]:
-        """End the requests of a client that has stopped waiting. The service is not to blame for the time after it."""
+        """End the pending requests of a stopped client, and return those that count in the figures.
+
+        Ending them now avoids attributing the client's downtime to the service. `may_resume` is true for a paused
+        client, which can still receive the responses later.
+        """
         ended = []
         for requests in (self.open, self.lengthy):
             for key in _keys_of(client, requests):
@@ -282,49 +309,50 @@ class ServiceMeter:
                     self._abandoned[key] = request.command
                     ended.append(self._end(request, at, End.WAITING))
 
-        if not may_resume:  # Its answers will never come, so its writes may or may not have happened.
+        if not may_resume:  # No responses will arrive, so the outcomes of the client's writes are unknown.
             for key in _keys_of(client, self._abandoned):
                 del self._abandoned[key]
-                self._stale.end(key, "info")
+                self._stale_detector.end(key, "info")
 
         counted = [request for request in ended if self.counts(request)]
         self.uncounted += len(ended) - len(counted)
         return counted
 
-    def _end(self, opened: OpenRequest, at: int, end: End, error: str = "") -> Request:
-        """Record the end of a request in the outages and in the tally."""
+    def _end(self, pending: OpenRequest, at: int, end: End, error: str = "") -> Request:
+        """Record the end of a request in the outages and in the tally, and return the finished request."""
         ended_outage = 0
-        if opened.kind is Kind.PLAIN:
+        if pending.kind is Kind.PLAIN:
+            latency = at - pending.began
             is_served = end in (End.OK, End.REFUSED)
-            if is_served and any(map(self._servers.context.is_down, opened.parts)):
+            if is_served and any(map(self._servers.context.is_down, pending.parts)):
                 self._servers.look(at)  # The servers have probably recovered since they were last diagnosed.
             if is_served and self.load is not None:
-                self.load.serve(at - opened.began)
-            ended_outage = self.outages.end(opened, at, end)
-            self.client_outages[opened.client].end(opened, at, end)
-            self._longest_plain_wait = max(self._longest_plain_wait, at - opened.began)
+                self.load.serve(latency)
+            ended_outage = self.outages.end(pending, at, end)
+            self.client_outages[pending.client].end(pending, at, end)
+            self._longest_plain_wait = max(self._longest_plain_wait, latency)
 
         request = Request(
-            client=opened.client,
-            began=opened.began,
+            client=pending.client,
+            began=pending.began,
             ended=at,
             end=end,
-            kind=opened.kind,
+            kind=pending.kind,
             error=error,
             ended_outage=ended_outage,
-            shards=opened.shards,
-            is_read=opened.is_read,
+            shards=pending.shards,
+            is_read=pending.is_read,
         )
         if self.counts(request):
             self._tally.add(request)
         return request
 
     def is_request(self, command: Record) -> bool:
-        """Return whether histories record such a command. The others manage the service, as by creating a topic."""
-        return self._reading.call(command) is not None
+        """Return whether histories record this command. Other commands are administrative, such as creating a topic."""
+        return self._history_reader.call(command) is not None
 
     def counts(self, request: Request) -> bool:
-        """Return whether the figures include this request. An unanswered one is included only once it is slow."""
+        """Return whether the figures include this request. One without a response is included only once it is slow."""
         if request.end is End.WAITING:
             return request.kind is Kind.PLAIN and request.took >= self.slow_threshold
         return request.kind is not Kind.UNCOUNTED
@@ -352,7 +380,7 @@ class ServiceMeter:
 
     @property
     def troubled(self) -> int:
-        """How many requests have ended late, or without a proper answer."""
+        """The number of requests that were slow, failed, had an unknown outcome, or were abandoned while slow."""
         ends = self._tally.ends
         return self._tally.slow + ends[End.FAILED] + ends[End.UNKNOWN] + ends[End.WAITING]
 
@@ -363,11 +391,14 @@ class ServiceMeter:
 
     @property
     def later_leaders(self) -> list[Leadership]:
-        """The leaders after the first. Where each shard has its own leader, clients do not notice the service's."""
+        """The leaders elected after the first one.
+
+        Empty if each shard has its own leader, because clients then do not notice a change of the service's leader.
+        """
         return [] if self._kind.has_shards else self._timeline.elected[1:]
 
     def overdue(self, now: int) -> list[Request]:
-        """Return the open requests that are slow, as if they ended now."""
+        """Return the pending requests that are already slow, as if they ended `now`."""
         waiting = (
             Request(request.client, request.began, now, End.WAITING, shards=request.shards, is_read=request.is_read)
             for request in self.open.values()
@@ -384,21 +415,22 @@ class ServiceMeter:
         return sum(at > now - SECOND for at in self._tally.served_at)
 
     def percentiles(self, now: int, *percents: float) -> list[Percentile] | None:
-        """Return these percentiles of the latency so far; None if no request has a latency."""
+        """Return the given latency percentiles, including `overdue` requests; None if there are no latencies yet."""
         open_waits = (request.took for request in self.overdue(now))
         return self._tally.latencies.percentiles(percents, open_waits)
 
     def load_log(self, now: int) -> LoadLog | None:
-        """Return the load so far; None if the servers have no limit, or nobody has asked."""
+        """Return the load measured so far; None if the servers have no limit, or there has been no traffic."""
         return self.load.log(now) if self.load else None
 
     def behind_by(self, now: int) -> int:
-        """Return how long the oldest unread record has waited; 0 unless that is longer than a healthy group takes."""
+        """Return how long the oldest unconsumed record has waited; 0 if that is normal for a healthy consumer group."""
         if not self.backlog:
             return 0
-        too_long = PAUSE * self.slow_threshold
-        waits = self.backlog.waits(now)
-        return max((wait.length for wait in waits if wait.is_open and wait.length >= too_long), default=0)
+        lag_threshold = PAUSE * self.slow_threshold
+        open_waits = (wait.length for wait in self.backlog.waits(now) if wait.is_open)
+        longest = max(open_waits, default=0)
+        return longest if longest >= lag_threshold else 0
 
     def held_back(self, now: int) -> list[Unread]:
         """Return each consumer group's longest wait for a record that was acknowledged, but not readable."""
@@ -407,34 +439,35 @@ class ServiceMeter:
     # ------------------------------------------------------------ outages
 
     def present_outage(self, now: int) -> Outage | None:
-        """Return what is down now, and since when all of it has been; None if nothing is, or nobody asks any more."""
+        """Return what is down now, and since when all of it has been; None if nothing is, or traffic has stopped."""
         recent = self.outages.all(now, now - SILENCE)
         return present_outage(recent, len(self.outages.sent))
 
     def shards_down(self, now: int) -> frozenset[str]:
-        """Return the shards whose outages go on, by the rule of a report's timeline."""
-        # Imported late, so that the screen starts without these modules.
+        """Return the shards with an ongoing outage, by the same rule that a report's timeline uses."""
+        # Imported lazily, so that the dashboard starts without loading these modules.
         from playground.figures.explain.periods import lasting_shards
 
         return lasting_shards(self.final_log(now, since=now - SILENCE))
 
     def log(self, now: int, since: int = 0) -> OutageLog:
-        """Return the outages of the service and of single clients that last beyond the instant `since`."""
-        outages, unasked = self.outages.measured(now, since)
+        """Return the outages of the service and of individual clients that extend past the time `since`."""
+        outages, down_without_traffic = self.outages.measured(now, since)
 
         clients = sorted(self.client_outages)
-        of_clients = {}
+        client_only_outages = {}
         for client in clients:
-            if unshared := self.client_outages[client].not_shared_with(self.outages, client, now, since):
-                of_clients[client] = unshared
+            unshared = self.client_outages[client].not_shared_with(self.outages, client, now, since)
+            if unshared:
+                client_only_outages[client] = unshared
         workload_clients = [client for client in clients if client in self._workload_clients]
 
         return OutageLog(
             until=now,
             outages=outages,
-            unasked=unasked,
-            of_clients=of_clients,
-            clients=workload_clients if workload_clients else clients,
+            unasked=down_without_traffic,
+            of_clients=client_only_outages,
+            clients=workload_clients or clients,
             sent=self.outages.sent,
             context=self._servers.context,
             shard_noun=self.shard_noun,
@@ -447,18 +480,19 @@ class ServiceMeter:
     def final_log(self, now: int, since: int = 0) -> OutageLog:
         """Return the `log` for a report, checked against a fresh diagnosis of the servers.
 
-        A script often ends just as a leader is elected, before the next routine diagnosis has seen the recovery.
+        This closes the intervals in `OutageLog.unasked` (downtime that no request encountered) that are in fact over.
+        A script often ends just as a leader is elected, before the next periodic diagnosis has detected the recovery.
         """
         log = self.log(now, since)
         if not any(interval.is_open for interval in log.unasked):
             return log
 
         diagnosis = diagnose(self._timeline.state())
-        unasked = []
+        rechecked = []
         for interval in log.unasked:
             is_still_down = diagnosis.of_servers(*interval.part)
-            unasked.append(interval if is_still_down else replace(interval, is_open=False))
-        return log._replace(unasked=unasked)
+            rechecked.append(interval if is_still_down else replace(interval, is_open=False))
+        return log._replace(unasked=rechecked)
 
     def further_unavailabilities(self, log: OutageLog) -> list[Unavailability]:
         """Return the work that the servers could not do, where the outages in the `log` do not already show it."""
@@ -466,14 +500,17 @@ class ServiceMeter:
         unavailabilities = (*present, *self._servers.unavailabilities.ended)
         return [unavailability for unavailability in unavailabilities if is_further(unavailability, log)]
 
-    # ------------------------------------------------------------ summing up
+    # ------------------------------------------------------------ summaries
 
     def mark(self, now: int) -> Mark:
         """Take a snapshot of the counts, for a later call of `cost`."""
         return Mark(now, self._tally.ends.copy(), self._tally.slow)
 
     def cost(self, mark: Mark, now: int) -> Cost:
-        """Sum up the harm to clients since the `mark`. Without latencies and causes, it is cheap enough for a frame."""
+        """Summarize the impact on clients since `mark`.
+
+        Unlike `figures`, this omits latencies and causes, so it is cheap enough to call for every frame.
+        """
         log = self.log(now, mark.at)
         return Cost(
             since=mark.at,
@@ -485,9 +522,9 @@ class ServiceMeter:
         )
 
     def figures(self, now: int) -> ServiceFigures:
-        """Sum up the whole run so far. Lost writes, stale reads and recovery are for the run to add.
+        """Summarize the whole run so far. The caller adds lost writes, stale reads and recovery.
 
-        A figure that may still grow, because its outage or wait is not over, is named in the field `at_least`.
+        The result's `at_least` names the figures that are lower bounds, because an outage or a wait is still ongoing.
         """
         log = self.final_log(now)
         figures = self._figures_since(Mark(at=0, ends=Counter(), slow=0), log)
@@ -495,7 +532,7 @@ class ServiceMeter:
         figures = self._with_latencies(figures, now)
         figures = self._with_longest_wait(figures, now)
         figures = with_consumer_lag(figures, self.backlog, now)
-        figures = with_throughput(figures, self._first_asked_at, now)
+        figures = with_throughput(figures, self._first_request_at, now)
         figures = with_load(figures, self.load_log(now), self._limits)
 
         stayed_down, stayed_down_for = self._servers.unavailabilities.present(now)
@@ -510,7 +547,7 @@ class ServiceMeter:
         return explained(figures, log)
 
     def recent_figures(self, log: OutageLog) -> ServiceFigures:
-        """Return those `figures` that the steps of a timeline read, for a `log` that lacks the earlier outages."""
+        """Return the subset of `figures` that the steps of a timeline need, given a `log` of only recent outages."""
         figures = self._figures_since(self.mark(log.until), log)
         figures = with_consumer_lag(figures, self.backlog, log.until)
         further = tuple(self.further_unavailabilities(log))
@@ -518,22 +555,23 @@ class ServiceMeter:
         return replace(figures, title=self.title, further_stoppages=further, shows_load=shows_load)
 
     def _figures_since(self, mark: Mark, log: OutageLog) -> ServiceFigures:
-        """Count the outages since the `mark`, and the requests that have ended since then."""
+        """Count the outages and the finished or overdue requests since `mark`."""
         now = log.until
-        if mark.at < self.since:  # The counts were reset after the startup, so the mark's are void.
-            mark = Mark(mark.at, Counter(), 0)
+        if mark.at < self.since:  # The counts were reset after the startup, so the snapshot is obsolete.
+            mark = Mark(at=mark.at, ends=Counter(), slow=0)
+
         ends = self._tally.ends - mark.ends
         ends[End.WAITING] += len(self.overdue(now))
         figures = summary(log, mark.at, now, ends, self._tally.slow - mark.slow)
         return replace(figures, unread_for=longest_unread(self.backlog, mark.at, now))
 
     def _with_outages(self, figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
-        """Add the longest full outage, and each client's longest outage."""
+        """Return `figures` with the longest full outage and each client's longest outage added."""
         now = log.until
         longest_full = self.outages.full.longest(now)
-        of_clients = {}
+        longest_by_client = {}
         for client, outages in sorted(self.client_outages.items()):
-            of_clients[client] = longest_of(outages.all(now), log)
+            longest_by_client[client] = longest_of(outages.all(now), log)
 
         at_least = list(figures.at_least)
         if figures.outage and figures.outage.is_open:
@@ -546,12 +584,12 @@ class ServiceMeter:
         return replace(
             figures,
             longest_full_outage=longest_full if figures.requests else None,
-            client_outages=of_clients,
+            client_outages=longest_by_client,
             at_least=tuple(at_least),
         )
 
     def _with_latencies(self, figures: ServiceFigures, now: int) -> ServiceFigures:
-        """Add the share of requests that were served in time, the median latency and the 99th percentile."""
+        """Return `figures` with the percentage of requests served in time and the p50 and p99 latencies added."""
         figures = replace(figures, served_in_time=self._tally.percent_in_time(self.overdue(now)))
         percentiles = self.percentiles(now, 50, 99)
         if not percentiles:
@@ -566,7 +604,7 @@ class ServiceMeter:
         return replace(figures, latency_p50=p50.value, latency_p99=p99.value, at_least=tuple(at_least))
 
     def _with_longest_wait(self, figures: ServiceFigures, now: int) -> ServiceFigures:
-        """Add the longest time for which any client has waited. `figures` must have the `client_outages`."""
+        """Return `figures` with the longest wait of any client added. Call `_with_outages` first."""
         open_requests = (*self.open.values(), *self.lengthy.values())
         open_waits = [now - request.began for request in open_requests if request.kind is not Kind.UNCOUNTED]
         longest = self._tally.longest_wait
@@ -586,8 +624,8 @@ class ServiceMeter:
 
 
 def explained(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
-    """Add the causes of the outages to the figures of a whole run."""
-    # Imported late, so that the screen starts without these modules.
+    """Return the figures of a whole run with the causes of the outages in `log` added."""
+    # Imported lazily, so that the dashboard starts without loading these modules.
     from playground.figures.explain.periods import gravest_periods
     from playground.figures.released_fields import with_released_fields
 
@@ -597,6 +635,15 @@ def explained(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
     return with_released_fields(figures, log)
 
 
-def _keys_of(client: str, requests: Mapping[tuple[str, int], object]) -> list[tuple[str, int]]:
-    """Return the keys of one client's requests, as a list, so that the caller can delete them."""
-    return [(owner, number) for owner, number in requests if owner == client]
+def _create_load_meter(timeline: Timeline) -> LoadMeter | None:
+    """Create a load meter for the timeline's service; None if its system has no capacity model."""
+    capacity_model = capacity_of(timeline.spec.kind)
+    if not capacity_model:
+        return None
+    gauges = capacity_model.gauges(timeline.servers.world, timeline.servers.service)
+    return LoadMeter(gauges, timeline.slow_threshold)
+
+
+def _keys_of(client: str, requests: Mapping[_RequestKey, object]) -> list[_RequestKey]:
+    """Return the keys of one client's requests, as a list, so that the caller can delete them while iterating."""
+    return [(owner, request_id) for owner, request_id in requests if owner == client]
