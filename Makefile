@@ -93,8 +93,9 @@ style: $(VENV)/.installed-test
 	$(BIN)/ruff format --check .
 	$(BIN)/lint-imports
 
-# Writes all that is generated from the code: the parser's tables, and those of the reference.
+# Writes all that is generated from the code: the fields of new metrics, the parser's tables, and those of the reference.
 tables: $(VENV)/.installed
+	$(BIN)/python -P tests/tools/metric_fields.py
 	$(BIN)/python -c 'from playground.session.language.parser_tables import write_tables; write_tables()'
 	$(BIN)/playground docs --write
 

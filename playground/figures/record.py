@@ -252,7 +252,7 @@ class ServiceFigures(Record, frozen=True):
     imbalance: int | None = None
     """What the fullest member holds at the last step, in percent of the mean."""
     under_replicated_for: int | None = None
-    """The longest of the `periods`."""
+    """The length of the longest period in `shortages`."""
     busiest_share: float | None = None
     """The share of the clients' requests on which the `busiest` server has worked, in percent."""
     busiest: str = ""

@@ -28,6 +28,7 @@ from playground.runs.conditions.impossible import asks_nothing
 from playground.runs.conditions.unknown_names import declared_names
 from playground.runs.steps.follow import without_follow
 from playground.session.language import Names, parse_step
+from playground.session.language.figures import QUESTION_BY_SPELLING
 from playground.session.language.table import FIGURES, STEPS, language, question_for
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -50,18 +51,17 @@ CLIENT_WORDS = {r"(?:consumer|reader)(?:\(\w*\))?": "consumer", r"(?:producer|cl
 CONDITION = re.compile(r"(expect|assert|check|wait) ")
 
 _WITHOUT_ARGUMENTS = [name for name, question in FIGURES.items() if question.least == 0]
+_METRIC_NAMES = {
+    rf"(?<![\w-]){'[ _-]'.join(map(re.escape, spelling.split()))}(?![\w-])": QUESTION_BY_SPELLING[spelling]
+    # The longest comes first, or `full outage` would match within `longest full outage`.
+    for spelling in sorted(QUESTION_BY_SPELLING, key=lambda spelling: (-len(spelling), spelling))
+}
 BARE_WORDS = {
     r"\b(?:an? |one |the )?(?:new )?(?:leader|election)(?: exists| elected)?(?![\w(])": "leader(raft)",
     r"\bno leader\(": "not leader(",
     r"\b(?:healthy|stable|recovery|rebalanced?)(?![\w(])": "health() == ok",
     r"\bbalanced(?![\w(])": "imbalance(ring) < 120%",
-    r"\blongest[ _-]outage\b": "outage",
-    r"\bconsumer[ _-]lag\b": "unread-for",
-    r"\bduplicates\b": "read-twice",
-    r"\bsaturates[ _-]at\b": "ceiling",
-    r"\bhighest[ _-]utilization(?:[ _-]at[ _-]end)?\b": "utilization",
-    r"\b(unread|peak|lost|stale|full|total|never|read)[ _](for|lag|writes|reads|outage|read|twice)\b": r"\1-\2",
-    r"\b(held|stayed)[ _-](back|down)(?:[ _-]for)?\b": r"\1-\2-for",
+    **_METRIC_NAMES,
     r"\bserved[ _-](?:with)?in[ _-](\d+)[ _-]?(m?s)\((\w+)\)": r"served-within(\3, \1\2)",
     r"\bserved(?![\w(-])": "availability",
     r"\blatency[ _-](p\d+)(?:/p\d+)?\((\w+)\)": r"latency(\2, \1)",

@@ -34,7 +34,7 @@ class Figures(_ReleasedFigures):
     The later figures are attributes only, so that a test can go on unpacking the first nine.
     """
 
-    # Type checkers and editors need the names written out. A test compares them with the declared figures.
+    # Type checkers and editors need the names written out. `make tables` adds those of new metrics.
     failed: int = 0
     waiting: int = 0
     longest_full_outage: Measured = None

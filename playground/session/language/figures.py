@@ -1,7 +1,8 @@
-"""Declares each figure of a service once: its field, its label, its unit, and the question that asks for it.
+"""Declares each metric of a service once: its field, its label, its unit, and the question that queries it.
 
-Tables, conditions, their messages and the Python API are made from `DECLARED`. The declaration lies below
-`playground.figures`, which measures the values, because the language needs the questions.
+Tables, conditions and the hints in their error messages are derived from `DECLARED`, and `make tables` gives each
+metric its field in `ServiceFigures` and in the Python API. The declarations are in a layer below `playground.figures`,
+which measures the values, because the command language needs the questions.
 """
 
 from __future__ import annotations
@@ -61,10 +62,25 @@ class Figure(NamedTuple):
     """Whether it can become smaller as the run goes on."""
     is_detail: bool = False
     """Whether tables leave it out by default."""
+    synonyms: tuple[str, ...] = ()
+    """What else a user may call it in a condition, besides its label, its field and its question."""
 
     @property
     def is_more_better(self) -> bool:
         return self.unit in (Unit.PERCENT, Unit.RATE)
+
+    @property
+    def needs_no_argument(self) -> bool:
+        """Whether a condition can query the metric without any argument, as in `outage()`."""
+        return self.question is not None and self.question.least == 0
+
+    @property
+    def spellings(self) -> set[str]:
+        """The names by which a user may know the metric, each with spaces between its words."""
+        names = {self.field, self.label, *self.synonyms}
+        if self.question:
+            names.add(self.question.name)
+        return {name.replace("_", " ").replace("-", " ") for name in names}
 
 
 def _question(form: str, meaning: str, example: str) -> Question:
@@ -165,6 +181,7 @@ DECLARED = (
             "stayed-down-for(raft) == 0",
         ),
         can_fall=True,
+        synonyms=("stayed down",),
     ),
     Figure("latency_p50", "latency p50", Unit.LATENCY, Topic.REQUESTS, LATENCY, can_fall=True),
     Figure("latency_p99", "latency p99", Unit.LATENCY, Topic.REQUESTS, LATENCY, can_fall=True),
@@ -201,6 +218,7 @@ DECLARED = (
             "the longest time so far that an acknowledged record was unreadable; 0 if less than a second",
             "held-back-for() < 5s",
         ),
+        synonyms=("held back",),
     ),
     Figure(
         "lost_writes",
@@ -340,6 +358,7 @@ DECLARED = (
         ),
         can_fall=True,
         is_detail=True,
+        synonyms=("highest utilization",),
     ),
 )
 """In the order of a table's rows."""
@@ -349,3 +368,8 @@ OF_LOAD = tuple(figure.field for figure in DECLARED if figure.topic is Topic.LOA
 
 BY_QUESTION = {figure.question.name: figure for figure in DECLARED if figure.question}
 """What each question asks for. The percentiles share a question, and the last stands for all."""
+
+QUESTION_BY_SPELLING = {
+    spelling: name for name, figure in BY_QUESTION.items() if figure.needs_no_argument for spelling in figure.spellings
+}
+"""The question that a user most likely means by each of the `Figure.spellings`."""

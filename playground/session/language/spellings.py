@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 from playground.io.amounts import DURATION_UNITS, GROUPED_NUMBER, PER_SECOND, write_duration
 from playground.io.full_width import FULL_WIDTH, to_ascii
+from playground.session.language.figures import BY_QUESTION
 from playground.session.language.keywords import NAME
 
 LONGEST_LINE = 1_000
@@ -241,6 +242,7 @@ _CLUSTER = r"(?:the )?(?:cluster|everything|all(?: systems| services)?)"
 _SUBJECT = r"(?:the )?\b(?!(?:expect|until|wait|for|and|or|not|no|is|an?|one|new)\b)(\w+)"
 _IS = r"(?: is| are| to be)?"
 _IN_SERVICE = r"(?: (?:in|on|at|for|from)(?: the)? ([a-z]\w*))?"
+_HYPHENATED_METRICS = [name for name, figure in BY_QUESTION.items() if "-" in name and figure.needs_no_argument]
 
 _IN_ENGLISH = (
     Spelling(rf"{_SUBJECT}(?: has| to have)?(?: a)? leader{_ENDS}", r"leader(\1)"),
@@ -256,10 +258,10 @@ _IN_ENGLISH = (
     Spelling(r"\b(?:nothing|no data|no writes?)(?: is| are| was| were)? lost\b", "lost-writes() == 0"),
     Spelling(rf"\bno stale reads\b{_IN_SERVICE}", r"stale-reads(\1) == 0"),
     Spelling(rf"\bno outage\b(?!\(){_IN_SERVICE}", r"outage(\1) == 0"),
-    Spelling(r"\b(lost|stale)[ _](writes|reads)(?=\()", r"\1-\2"),
+    *(Spelling(rf"\b{name.replace('-', '[ _]')}(?=\()", name) for name in _HYPHENATED_METRICS),
     Spelling(r"\b(p\d+(?:\.\d+)?)\((\w+)\)", r"latency(\2, \1)"),
     Spelling(r"\b(elections|leader-changes|rebalances|reassignments|hints|copied-keys)\((\w+)\)", r"recovery(\2, \1)"),
-    Spelling(r"\b(lost|stale) (writes|reads)\b", r"\1-\2()"),
+    *(Spelling(rf"\b{name.replace('-', ' ')}\b", f"{name}()") for name in _HYPHENATED_METRICS),
     Spelling(rf"{_SUBJECT}(?:'s)? (outage|availability|term){_ENDS}", r"\2(\1)"),
 )
 """Conditions as sentences. They come before `_CONDITIONS`, which would make a comparison of each "is"."""

@@ -1,5 +1,6 @@
 """A figure is declared once. Whatever cannot be made from the declaration must agree with it."""
 
+import ast
 import re
 from pathlib import Path
 from typing import get_type_hints
@@ -7,6 +8,7 @@ from typing import get_type_hints
 import pytest
 from helpers.measured import MS, SECOND, scenario_of, script
 from msgspec.structs import replace
+from tools.metric_fields import CLASSES, updated_sources
 
 from playground import BadInput
 from playground.figures.record import ServiceFigures
@@ -16,7 +18,7 @@ from playground.runs.conditions.history_questions import ANSWERS
 from playground.runs.playing.figures_in_seconds import in_seconds
 from playground.runs.reports.figure_table import run_rows
 from playground.session.language import parse_condition
-from playground.session.language.figures import DECLARED, Unit
+from playground.session.language.figures import DECLARED, QUESTION_BY_SPELLING, Figure, Topic, Unit
 
 REFERENCE = Path(__file__).parents[3] / "docs" / "reference" / "figures.md"
 ASKED = [figure for figure in DECLARED if figure.question]
@@ -30,6 +32,31 @@ def each_of(figures):
 
 def after_a_kill():
     return script("wait 300ms\nkill n3\nwait 1500ms", 'services=["broker"]', "capacity=100")
+
+
+def test_the_generated_fields_are_up_to_date():
+    outdated = [path.name for path, source in updated_sources(DECLARED).items() if source != path.read_text("utf-8")]
+    assert not outdated, "Run `make tables`."
+
+
+def test_a_new_declaration_gets_its_two_fields():
+    new = Figure("hedged_share", "hedged requests", Unit.SHARE, Topic.REQUESTS, question=None, is_detail=True)
+    declared_last = []
+    for path, source in updated_sources((*DECLARED, new)).items():
+        (kind,) = (node for node in ast.parse(source).body if getattr(node, "name", "") == CLASSES[path])
+        fields = [node for node in kind.body if isinstance(node, ast.AnnAssign)]
+        declared_last.append(ast.unparse(fields[-1]))
+    assert declared_last == ["hedged_share: float | None = None", "hedged_share: Measured = None"]
+
+
+@pytest.mark.parametrize("spelling", QUESTION_BY_SPELLING)
+def test_any_name_of_a_metric_is_accepted_as_its_question_or_rejected_with_it(spelling):
+    question = QUESTION_BY_SPELLING[spelling]
+    try:
+        outcome = scenario_of(f"set capacity=100\nexpect {spelling}(broker) < 5").lines[-1].step.condition.left.function
+    except BadInput as rejection:
+        outcome = re.findall(r"([\w-]+)\(broker\)", str(rejection))[-1]
+    assert outcome == question
 
 
 def test_each_number_that_can_be_unmeasured_is_declared():

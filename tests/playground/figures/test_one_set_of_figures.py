@@ -197,8 +197,10 @@ def test_each_label_of_the_table_is_a_condition_or_is_refused_with_the_one_that_
     try:
         scenario = scenario_of(line)
     except BadInput as refusal:
-        advice = re.search(r"(?:[Dd]id you mean: expect|write) ([\w-]+\(broker.*?\))", str(refusal))[1]
-        scenario = scenario_of(f"expect {advice} < 5")
+        advice = re.search(r"(?:[Dd]id you mean: expect|write) ([\w-]+\(broker.*?\))", str(refusal))
+        if advice is None:
+            pytest.fail(f"The error does not suggest the question for this label: {refusal}")
+        scenario = scenario_of(f"expect {advice[1]} < 5")
     (call,) = calls_in(scenario.lines[-1].step.condition)
     assert call.function in (*FIGURES, "latency")
 

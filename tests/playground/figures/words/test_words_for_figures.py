@@ -5,9 +5,10 @@ from helpers.measured import MS, SECOND
 from msgspec.structs import replace
 
 from playground.figures.record import CausePhase, GroupFigures, Outage, Period, ServiceFigures
-from playground.figures.words.labels import DETAILS, MEASURES, adds_nothing, measure_of, numbers_of, value_of, written
+from playground.figures.words.labels import adds_nothing, measure_of, numbers_of, value_of, written
 from playground.figures.words.outages import extent_of, of_period, what_is_down
 from playground.figures.words.sentences import sentences_of
+from playground.session.language.figures import DECLARED
 from playground.status.backlog import Unread
 from playground.status.causes import Cause, Reason
 from playground.status.phases import Phase
@@ -63,15 +64,19 @@ def test_only_a_lower_bound_has_its_sign():
     ]
 
 
-def test_each_figure_is_labelled_after_its_name_and_only_more_served_is_better():
-    labels = {"read_twice": "duplicates", "served_in_time": "served in 1 s", "outage_count": "outages"}
-    labels |= {"unread_for": "consumer lag", "moved_share": "data moved", "imbalance": "imbalance (max/mean)"}
-    labels |= {"under_replicated_for": "under-replicated for", "busiest_share": "requests on busiest node"}
-    labels |= {"ceiling": "saturates at", "utilization": "highest utilization at end"}
-    for name in (*MEASURES, *DETAILS, "copied-keys"):
-        label = labels.get(name, name.replace("_", " ").replace("-", " "))
-        counts_served = label.startswith("served") or name in ("availability", "throughput", "ceiling")
-        assert (measure_of(name).label, measure_of(name).is_more_better) == (label, counts_served)
+@pytest.mark.parametrize("figure", DECLARED, ids=lambda figure: figure.field)
+def test_a_metric_has_its_declared_label_which_no_other_metric_has(figure):
+    assert measure_of(figure.field).label == figure.label
+    assert [
+        other for other in DECLARED if other.spellings & figure.spellings and other.question != figure.question
+    ] == []
+
+
+def test_more_is_better_only_for_served_requests_and_recovery_work_is_labelled_after_its_name():
+    assert all(measure_of(name).is_more_better for name in ("availability", "served_in_time", "throughput", "ceiling"))
+    costs = ("longest_outage", "latency_p99", "lost_writes", "moved_share", "imbalance", "utilization", "copied-keys")
+    assert not any(measure_of(name).is_more_better for name in costs)
+    assert measure_of("copied-keys").label == "copied keys"
 
 
 @pytest.mark.parametrize(
