@@ -49,7 +49,11 @@ def draw_spotlight(canvas: Canvas, view: Viewpoint, service: str) -> None:
 
 
 def places_of(canvas: Canvas, name: str) -> list[tuple[int, int]]:
-    """The cells at which a finished picture has this name, as a word of its own."""
+    """Return the cells at which a finished view shows this name as a whole word.
+
+    This searches the drawn text, as an editor's highlight does, because tiles do not mark where they draw a key, and a
+    plug-in's tile need not mark anything. Nodes are found by their marks instead.
+    """
     pattern = re.compile(rf"(?<![\w./]){re.escape(name)}(?![\w'])")
     rows = ("".join(char[:1] or " " for char in row) for row in canvas.page.chars)
     return [(found.start(), y) for y, row in enumerate(rows) for found in pattern.finditer(row)]

@@ -164,7 +164,8 @@ class Comparison:
         for design, results in zip(self._designs, self._finished(), strict=True):
             runs = [result.details.run._replace(repeat=result.repeat) for result in results]
             columns.append(Column(heading_of(design), runs))
-        return ComparisonTable(columns, verbose, self._has_goal and len(columns) > 1)
+        shows_verdicts = self._has_goal and len(columns) > 1
+        return ComparisonTable(columns, verbose, shows_verdicts, designs=self._designs)
 
     def _preview(self, verbose: bool) -> list[str]:
         """The report so far. Its headline has no verdict, since any later seed may fail."""

@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
+from playground.io.escaping import visible
 from playground.runs.reports.figure_table import table_lines
-
-_NAME = re.compile(r"(?:^|, )([\w.-]+)=")
-"""The name of a setting in a column's heading."""
+from playground.runs.scenarios.compared_designs import Design, shown_settings
 
 
-def grid_lines(grid: Sequence[tuple[str, ...]], width: int) -> list[str]:
-    """Lay out the headings and the rows. If anything would wrap, each setting gets a line with its values."""
-    (corner, *headings), *rows = grid
+def grid_lines(grid: Sequence[tuple[str, ...]], width: int, designs: Sequence[Design] = ()) -> list[str]:
+    """Lay out the headings and the rows.
+
+    If anything would wrap, and `designs` has the settings of each column, each setting gets a line with its values.
+    """
+    (corner, *_), *rows = grid
     lines = table_lines(grid, width)
-    settings = _setting_rows(headings)
+    settings = _setting_rows(designs)
     if len(lines) == len(grid) or not settings:
         return lines
 
@@ -32,13 +33,15 @@ def grid_lines(grid: Sequence[tuple[str, ...]], width: int) -> list[str]:
     return [corner, *lines] if corner else lines
 
 
-def _setting_rows(headings: Sequence[str]) -> list[tuple[str, ...]]:
-    """Each setting's name, followed by its values. Empty unless all headings consist of the same settings."""
-    names = _NAME.findall(headings[0])
-    columns = []
-    for heading in headings:
-        prefix, *pieces = _NAME.split(heading)
-        if prefix or pieces[::2] != names:
+def _setting_rows(designs: Sequence[Design]) -> list[tuple[str, ...]]:
+    """Return each setting's name, followed by its values. Empty unless all configurations have the same settings."""
+    columns = [shown_settings(design) for design in designs]
+    if len({len(column) for column in columns}) != 1:
+        return []
+    rows = []
+    for settings in zip(*columns, strict=True):
+        names, values = zip(*settings, strict=True)
+        if len(set(names)) > 1:
             return []
-        columns.append(pieces[1::2])
-    return list(zip(names, *columns, strict=True))
+        rows.append(tuple(map(visible, (names[0], *values))))
+    return rows

@@ -23,6 +23,7 @@ from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.reports.holdings_table import by_hand_words
 from playground.runs.reports.layout import assumption_lines
 from playground.runs.reports.terminal import MARKS
+from playground.runs.scenarios.compared_designs import Design
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
 CHANCE = "~"
@@ -30,17 +31,25 @@ NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost wr
 
 
 class ComparisonTable:
-    """Lost data and failed checks always have a row. So have the figures in `always`.
+    """The table that compares the metrics of several configurations, with the notes below it.
 
-    With `verbose`, every figure that differs has a row, and a sentence has all others. A single design has a row
-    for each figure that is not 0.
+    Lost data, failed checks and the metrics in `always` always have a row. With `verbose`, so has every metric that
+    differs, and one sentence lists the others. A single configuration has a row for each metric that is not 0.
+
+    `designs` has the settings of each column, if its heading consists of them. A narrow table then stacks them.
     """
 
     def __init__(
-        self, columns: Sequence[Column], verbose: bool = False, shows_verdicts: bool = False, always: Sequence[str] = ()
+        self,
+        columns: Sequence[Column],
+        verbose: bool = False,
+        shows_verdicts: bool = False,
+        always: Sequence[str] = (),
+        designs: Sequence[Design] = (),
     ) -> None:
         self.columns = columns
         self.verbose = verbose
+        self._designs = designs
         self.has_one_design = len(columns) == 1
         self.all_rows = differences(columns)
         self._choice = RowChoice(columns, self.all_rows, verbose, always)
@@ -71,7 +80,7 @@ class ComparisonTable:
     def lines(self, width: int) -> Iterator[str]:
         """The table and its notes within this width, and then the commands, which are never broken."""
         if self.rows or self._shows_verdicts:
-            yield from grid_lines(self.grid(), width)
+            yield from grid_lines(self.grid(), width, self._designs)
         yield from assumption_lines(self.assumptions(), width)
         for sentence in self.notes():
             yield from wrap(sentence, width, subsequent_indent="  ", break_on_hyphens=False)

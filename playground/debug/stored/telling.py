@@ -11,11 +11,12 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from algorithms.machine import Rule, Words, counted
+from algorithms.machine import Words, counted
 from playground.debug.stored.comparing import Divergence
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
+from playground.session.events.common_sentences import AS_SAVED
 from playground.session.events.lines import text_lines
 from playground.session.events.log_line import LogLine, Sort
 from playground.session.origin import Instant, Natural, Origin, PackedLines, SavedCheck
@@ -28,8 +29,6 @@ SCROLLED = 2_000
 """The same in a whole account."""
 LONGEST_LINE = 500
 ENDS = {"invoke": "begins", "ok": "ok", "fail": "failed", "info": "outcome unknown"}
-
-AS_SAVED = Rule("", "", "{sentence}")
 
 T = TypeVar("T")
 

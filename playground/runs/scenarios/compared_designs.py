@@ -91,10 +91,20 @@ def _short_name(key: str) -> str:
 
 
 def heading_of(design: Design) -> str:
-    """A column's heading. `broker.client.acks=1` is `acks=1`, unless that would be ambiguous or a single letter."""
-    names = [_short_name(key_of(setting)) for setting in design]
-    short = (
-        f"{name}={setting.partition('=')[2]}" if names.count(name) == 1 and len(name) > 1 else setting
-        for name, setting in zip(names, design, strict=True)
-    )
-    return ", ".join(short).replace('"', "")
+    """Format a configuration as the heading of its column, such as `nodes=3, acks=1`."""
+    return ", ".join(f"{name}={value}" for name, value in shown_settings(design))
+
+
+def shown_settings(design: Design) -> list[tuple[str, str]]:
+    """Return the name and value of each setting as a heading shows them, without quotes.
+
+    `broker.client.acks` is shortened to `acks`, unless that would be ambiguous or a single letter.
+    """
+    short_names = [_short_name(key_of(setting)) for setting in design]
+    shown = []
+    for short_name, setting in zip(short_names, design, strict=True):
+        name, _, value = setting.replace('"', "").partition("=")
+        if short_names.count(short_name) == 1 and len(short_name) > 1:
+            name = short_name.replace('"', "")
+        shown.append((name, value))
+    return shown

@@ -16,6 +16,8 @@ REQUEST = UNCITED.worded("The operator asks client {client} to send `{command}` 
 CRASHED = UNCITED.worded("@ crash[es]: {failure}.")
 DISK_FAILED = UNCITED.worded("@ crash[es]: a write to disk has failed.")
 BOOTED = UNCITED.worded("@ come[s] back up (boot number {number} in this run).")
+AS_SAVED = UNCITED.worded("{sentence}")
+"""An event from a saved run, whose file has the finished sentence but not its values."""
 
 _REQUEST = re.compile(r"(?P<service>\S+): (?P<command>.*) on (?P<client>c\d+)")
 

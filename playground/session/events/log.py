@@ -143,7 +143,11 @@ class EventLog:
         if isinstance(fault, LinkFault):
             self._link_fault(at, fault)
         else:
-            self.say(at, *fault_line(fault), self.cause, words=fault_words(fault))
+            self._report_fault(at, fault)
+
+    def _report_fault(self, at: int, fault: Fault) -> None:
+        sort, node, text = fault_line(fault)
+        self.add(LogLine(self.total + 1, at, sort, node, text, self.cause, words=fault_words(fault), faults=(fault,)))
 
     def _everyone(self) -> Sequence[str]:
         """The names of all nodes, if a sentence should not list them all."""
@@ -158,10 +162,11 @@ class EventLog:
             place = next((n for n, entry in enumerate(reversed(self.lines), 1) if entry is line), 0)
             if place:
                 text = f"{directions(self._links)} {words}"
-                self._links_line = replace(line, text=text, words=links_words(self._links, self._everyone()))
+                sentence = links_words(self._links, self._everyone())
+                self._links_line = replace(line, text=text, words=sentence, faults=tuple(self._links))
                 self.lines[-place] = self._links_line
                 return
-        self.say(at, *fault_line(fault), self.cause, words=fault_words(fault))
+        self._report_fault(at, fault)
         self._links = [fault]
         self._links_line = self.lines[-1]
 

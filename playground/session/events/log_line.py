@@ -7,6 +7,7 @@ from enum import Enum
 import msgspec
 
 from algorithms.machine import Words, word_text_lazily
+from nodes.faults import Fault
 
 
 class Sort(Enum):
@@ -63,6 +64,8 @@ class LogLine(msgspec.Struct, frozen=True):
     """The `source` for people, if it is a command that names every node: with `*` in their place."""
     when: str = ""
     """What stands in place of its time, if a number would only puzzle the reader."""
+    faults: tuple[Fault, ...] = ()
+    """The faults that the line reports. The same fault of several links shares a line."""
 
     @property
     def loud(self) -> bool:

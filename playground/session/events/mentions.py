@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from msgspec.structs import asdict
+from msgspec.structs import asdict, astuple
 
 from algorithms.machine import Note, Record, Words
+from playground.session.events.common_sentences import AS_SAVED
 from playground.session.events.log_line import LogLine
 from playground.session.language.names import words_in
 
@@ -23,6 +24,9 @@ NOT_NODES = frozenset((
     "request", "result", "role",
 ))  # fmt: skip
 """The names of values whose text is no node, even if a node has the same name. A clause in one is still read."""
+
+QUOTED = ("answer", "command", "failure", "request")
+"""The names of values that quote a whole text, in which nodes may be named."""
 
 FUNCTION_WORDS = frozenset((
     "a", "after", "all", "an", "and", "any", "are", "as", "at", "be", "before", "but", "by", "for", "from", "has",
@@ -41,6 +45,21 @@ def mentioned_nodes(note: Note | LogLine, nodes: Sequence[str]) -> list[str]:
         return nodes_in_plain_text(note.text, nodes)
     names = set(_names_in_values(note.words.values))
     return [node for node in nodes if node in names]
+
+
+def names_in_fields(line: LogLine) -> set[str]:
+    """Return every value of a log line that may be the name of a node, including its writers."""
+    names = {*line.node.split(), *_strings_in(line.faults)}
+    if line.words is not None:
+        names.update(_names_in_values(line.words.values))
+    return names
+
+
+def quoted_texts(line: LogLine) -> list[str]:
+    """Return the parts of a log line that have no fields: a command, an error message or a program's output."""
+    if line.words is None or line.words.rule.sentence == AS_SAVED.sentence:
+        return [line.text]
+    return [value for name, value in line.words.values.items() if name in QUOTED and isinstance(value, str)]
 
 
 def nodes_in_plain_text(text: str, nodes: Sequence[str]) -> list[str]:
@@ -65,3 +84,14 @@ def _names_in(value: object) -> Iterator[str]:
     elif isinstance(value, tuple):
         for item in value:
             yield from _names_in(item)
+
+
+def _strings_in(value: object) -> Iterator[str]:
+    """Yield the strings of a fault, whose fields are nearly all names of nodes, whatever the fields are called."""
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, Record):
+        yield from _strings_in(astuple(value))
+    elif isinstance(value, tuple):
+        for item in value:
+            yield from _strings_in(item)

@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 
 from playground.session.events.log_line import LogLine, Sort
+from playground.session.events.mentions import names_in_fields, quoted_texts
 from playground.session.events.sentences import is_routine, sentence
 
 
@@ -23,6 +24,7 @@ class Selection:
         self.unwanted = [word[1:].lower() for word in typed if word.startswith("-") and word != "-"]
         self.services = [word for word in given if word in services]
         self.nodes = [re.compile(rf"\b{re.escape(word)}\b") for word in given if word in nodes]
+        self._node_names = {word for word in given if word in nodes}
         self.others = [word.lower() for word in given if word not in services and word not in nodes]
 
     def __call__(self, line: LogLine) -> bool:
@@ -36,7 +38,12 @@ class Selection:
         """Whether it concerns the services and nodes. What happens to a node concerns all its services."""
         if self.services and line.service and line.service not in self.services:
             return False
-        return not self.nodes or any(node.search(f"{line.node} {line.text}") for node in self.nodes)
+        if not self._node_names:
+            return True
+        # A search of our own sentences would find a node called `a` or `leader` in nearly all of them.
+        if self._node_names & names_in_fields(line):
+            return True
+        return any(pattern.search(text) for text in quoted_texts(line) for pattern in self.nodes)
 
     def _says(self, line: LogLine) -> bool:
         if not self.others and not self.unwanted:

@@ -10,6 +10,7 @@ from playground.debug.reports.comparison_files import as_page
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.differences import Column, RunFigures
 from playground.figures.record import Outage, Period, ServiceFigures
+from playground.runs.scenarios.compared_designs import heading_of
 from playground.status.holdings import Held, Shares
 
 MS = 1_000
@@ -121,7 +122,9 @@ def test_the_page_draws_the_share_of_the_shards_that_were_down():
 
 def test_a_long_name_of_a_setting_does_not_split_the_table():
     name = "replica_high_watermark_checkpoint_interval"
-    table = ComparisonTable([column(f"{name}={value}s", [value, 900]) for value in (1, 2, 3)], shows_verdicts=True)
+    designs = [(f"{name}={value}s",) for value in (1, 2, 3)]
+    columns = [column(heading_of(design), [outage, 900]) for outage, design in enumerate(designs, 1)]
+    table = ComparisonTable(columns, shows_verdicts=True, designs=designs)
     lines = list(table.lines(78))
     assert sum(line.startswith("verdict") for line in lines) == 1
     assert max(map(len, lines)) <= 78
@@ -199,8 +202,10 @@ def test_the_balance_is_left_out_if_only_some_designs_lose_data():
 
 
 def test_each_of_several_settings_has_a_line_with_its_values():
-    headings = [f"sloppy_quorum={sloppy}, zones={zones}" for sloppy in ("on", "off") for zones in ("[a, b]", "3")]
-    table = ComparisonTable([column(heading, [outage]) for outage, heading in enumerate(headings)])
+    # The first value looks like a further setting, to anything that splits the heading instead of reading the design.
+    designs = [(f"sloppy_quorum={sloppy}", f"zones={zones}") for sloppy in ("on", "off") for zones in ("[a, b=]", "3")]
+    columns = [column(heading_of(design), [outage]) for outage, design in enumerate(designs)]
+    table = ComparisonTable(columns, designs=designs)
     first, second, *_ = (re.split("  +", line.strip()) for line in table.lines(78))
     assert first == ["sloppy_quorum:", "on", "on", "off", "off"]
-    assert second == ["zones:", "[a, b]", "3", "[a, b]", "3"]
+    assert second == ["zones:", "[a, b=]", "3", "[a, b=]", "3"]

@@ -8,13 +8,16 @@ import pytest
 
 from algorithms.machine import Answer, Asked, Failed, Note, Ok, Record, TimerFired
 from algorithms.raft import rules
-from nodes.faults import Cut
-from nodes.observation import Turn
+from algorithms.raft.rules import FOLLOW
+from nodes.faults import Cut, Partition
+from nodes.observation import Injected, Turn
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.event_report import first_violation, replayed, with_evidence
+from playground.session.events.common_sentences import command_words
 from playground.session.events.explanation import explanation
 from playground.session.events.faults import directions
 from playground.session.events.lines import json_lines, text_lines
+from playground.session.events.log import EventLog
 from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.run_log import RunLog, together, violations
 from playground.session.events.selection import Selection, around
@@ -177,6 +180,19 @@ def test_a_selection_joins_words_of_one_kind_by_or_and_kinds_by_and(words: str, 
     ]
     selection = Selection(words.split(","), ("raft", "ring"), ("n1", "n2", "n3", "n12"))
     assert [each.number for each in lines if selection(each)] == numbers
+
+
+def test_a_node_is_selected_by_the_fields_of_a_line_and_not_by_the_words_of_its_sentence() -> None:
+    log = EventLog(())
+    log(Injected(0, Partition((("n1",), ("n2",), ("n3",), ("of",)))))
+    log(Injected(1, Cut("n1", "a")))
+    log.say(2, Sort.NOTE, "n1", "is a follower of n2", words=FOLLOW.words(leader="n2", term=1))
+    log.say(3, Sort.COMMAND, "", "command: kill a", words=command_words("kill a"))
+
+    def selected(node):
+        return [line.at for line in log.lines if Selection([node], (), [node])(line)]
+
+    assert (selected("a"), selected("of"), selected("n2")) == ([1, 3], [0], [0, 2])
 
 
 def test_around_keeps_both_sides() -> None:
