@@ -50,7 +50,15 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    if _names_only_files(config):
+        config.option.markexpr = "not long"
     tiers.wants_long = "not long" not in config.option.markexpr
+
+
+def _names_only_files(config: pytest.Config) -> bool:
+    """Return whether the command names only files or tests, and no marks. Many files have only slow tests."""
+    names_marks = any(argument.startswith("-m") for argument in config.invocation_params.args)
+    return not names_marks and all(argument.partition("::")[0].endswith(".py") for argument in config.args)
 
 
 @pytest.hookimpl(optionalhook=True)

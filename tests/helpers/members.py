@@ -77,8 +77,9 @@ def attributes_of(kind):
     names = set()
     for base in filter(_is_ours, kind.__mro__):
         names.update(vars(base), inspect.get_annotations(base))
-        for method in filter(inspect.isfunction, vars(base).values()):
-            names.update(_assigned_in(inspect.unwrap(method)))
+        methods = map(inspect.unwrap, filter(inspect.isfunction, vars(base).values()))
+        for method in filter(inspect.isfunction, methods):
+            names.update(_assigned_in(method))
     return {name for name in names if not name.startswith("_") or name in PROTOCOLS}
 
 

@@ -35,7 +35,7 @@ from algorithms.paxos.messages import (
 from algorithms.paxos.settings import PaxosSettings
 
 
-def test_a_promise_is_on_disk_before_it_is_told() -> None:
+def test_a_promise_is_saved_before_it_is_sent() -> None:
     effects = hear(server(), "n2", Prepare(ballot(1), 1))
     assert is_behind(effects, Promise, Save)
     assert writes(effects) == [Save("acceptor", AcceptorState(ballot(1), 0))]
@@ -77,7 +77,7 @@ def test_the_same_prepare_again_is_answered_again_without_writing() -> None:
     assert not writes(effects)
 
 
-def test_what_is_accepted_is_on_disk_before_it_is_told() -> None:
+def test_accepted_values_are_saved_before_they_are_acknowledged() -> None:
     effects = hear(server(promised=ballot(1)), "n2", accept(ballot(1), 1, "a", "b"))
     assert is_behind(effects, Accepted, Append)
     assert told(effects, "n2") == Accepted(ballot(1), 1, 2)

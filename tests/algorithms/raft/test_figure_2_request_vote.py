@@ -67,7 +67,7 @@ def test_a_refused_candidate_has_still_shown_a_newer_term() -> None:
     assert "its log ends in term 1, ours in 2 [Raft 5.4.1]" in notes(effects)
 
 
-def test_a_vote_is_on_disk_before_it_is_told() -> None:
+def test_a_vote_is_saved_before_the_response_is_sent() -> None:
     effects = hear(server(term=5), "n2", ask(5))
     assert Save("hard_state", HardState(5, "n2")) in effects
     assert is_behind(effects, Send, Save)

@@ -25,9 +25,8 @@ from playground.systems.replicated.faults import LogFaults
 def attributes_assigned_by(kind):
     assigned = set()
     for _, method in inspect.getmembers(kind, inspect.isfunction):
-        assigned |= {
-            step.argval for step in dis.get_instructions(inspect.unwrap(method)) if step.opname == "STORE_ATTR"
-        }
+        if inspect.isfunction(original := inspect.unwrap(method)):
+            assigned |= {step.argval for step in dis.get_instructions(original) if step.opname == "STORE_ATTR"}
     return assigned
 
 
