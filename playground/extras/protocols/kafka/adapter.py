@@ -1,10 +1,15 @@
-"""The gateway for Kafka's protocol: it turns each request into messages to the broker at whose port it arrived.
+"""Lets real Kafka clients talk to the simulated brokers, by translating Kafka's wire protocol.
 
-It knows no leaders and makes no decisions; finding the right broker and trying again after an error are up to the
-client. Like a Kafka broker, it carries out the requests of a connection one at a time.
+A *gateway* is the simulated machine that holds the client connections. It decodes each request into a `Call` (one
+subclass per Kafka API), sends the call's messages to the broker at whose port the request arrived, and encodes the
+responses as one reply. Like a Kafka broker, it processes the requests of a connection one at a time. It does not track
+partition leaders: finding the right broker and retrying after an error are up to the client.
 
-The simulated network loses packets, where TCP would send them again. So a request without a response is repeated if a
-second copy does no harm. Otherwise, and in the end, its connection is closed.
+The simulated network loses packets that TCP would retransmit, so the gateway resends messages that get no response,
+provided that a duplicate is harmless. If a response stays overdue for too long, the gateway closes the connection.
+
+An *edition* is a released version of the gateway's behaviour, kept so that recorded runs replay identically.
+`ADAPTER` is the entry point that the broker system refers to. Times are microseconds.
 """
 
 from __future__ import annotations
@@ -54,27 +59,28 @@ from playground.systems.broker.checks.first_batches import FirstBatches
 from playground.systems.broker.settings import REAL_TIMINGS
 
 LARGEST_REQUEST = 8 << 20
-"""The most bytes of a Produce request (socket.request.max.bytes)."""
+"""The maximum size of a Produce request, in bytes (socket.request.max.bytes)."""
 LARGEST_WITHOUT_RECORDS = 1 << 20
-"""The most bytes of any other request."""
+"""The maximum size of any other request, in bytes."""
 LONGEST_CLIENT_ID = 100
-"""Characters of a client's id that go into the name of its connection."""
+"""The length to which a client id is truncated in the name of its connection."""
 START = struct.Struct(">hhi")
 """Every request begins with its API key, its version and its correlation id."""
 FIRST_REPEAT = 500_000
-"""The time before a request is repeated (us). It doubles up to `SLOWEST_REPEAT`."""
+"""The initial backoff before a message is resent. It doubles until it reaches `SLOWEST_REPEAT`."""
 SLOWEST_REPEAT = 4_000_000
 RESPONSE_TIMEOUT = 30_000_000
-"""How long a response may be overdue before its connection is closed (us)."""
+"""How long a response may be overdue before its connection is closed."""
 MOST_FORWARDS = 3
-"""How often a message follows a broker's hint at the controller."""
+"""How many times a call may be redirected to the controller, per message."""
 SHORTEST_SESSION = REAL_TIMINGS.settings["group_min_session_timeout"]
+"""The shortest session timeout that a real Kafka broker accepts."""
 UNANSWERED = 0
-"""The correlation id of messages with acks=0. A response to one means that it was refused."""
+"""The correlation id of messages with acks=0. A response to one means that it was rejected."""
 
 
 class ApiVersions(Call[Response]):
-    """The versions that are served. The gateway answers this by itself."""
+    """The request for the supported API versions. The gateway responds without contacting a broker."""
 
     key = 18
     versions = (0, 4)
@@ -84,7 +90,7 @@ class ApiVersions(Call[Response]):
         return ()
 
     def answer(self, responses: Sequence[Response]) -> Fields:
-        return _listed(self.context.edition, self.context.kafka_version)
+        return _api_versions_fields(self.context.edition, self.context.kafka_version)
 
 
 PURPOSES: dict[str, tuple[type[Call[Any]], ...]] = {
@@ -96,7 +102,12 @@ PURPOSES: dict[str, tuple[type[Call[Any]], ...]] = {
     "administration of groups": (*group_administration.CALLS, consumer_groups.ConsumerGroupDescribe),
     "administration of the cluster": cluster.CALLS,
 }
-CALLS = {each.key: each for each in sorted(chain(*PURPOSES.values()), key=lambda each: each.key)}
+"""The supported APIs, grouped by purpose."""
+
+_CALL_TYPES = sorted(chain(*PURPOSES.values()), key=lambda call_type: call_type.key)
+CALLS = {call_type.key: call_type for call_type in _CALL_TYPES}
+"""The supported APIs, by API key in ascending order."""
+
 EDITIONS = {
     editions.PROTOCOL_1: first_edition.edition(CALLS),
     editions.PROTOCOL_2: Edition(CALLS, config_of, tells_old_commits=False, shares_broker_settings=False),
@@ -105,16 +116,24 @@ EDITIONS = {
 }
 
 
-def _versions(call: type[Call[Any]], kafka_version: str) -> tuple[int, int] | None:
-    """The oldest and the newest version that are offered; None if the request is not."""
+def _supported_versions(call_type: type[Call[Any]], kafka_version: str) -> tuple[int, int] | None:
+    """Return the oldest and newest version of an API that are offered as `kafka_version`; None if there are none."""
     if kafka_version != "2.3":
-        return call.versions
-    return None if call.newest_of_2_3 is None else (call.versions[0], call.newest_of_2_3)
+        return call_type.versions
+    if call_type.newest_of_2_3 is None:
+        return None
+    return call_type.versions[0], call_type.newest_of_2_3
 
 
-def _listed(edition: Edition, kafka_version: str) -> Fields:
-    offered = ((key, _versions(call, kafka_version)) for key, call in edition.calls.items())
-    return {"api_keys": [{"api_key": key, "min_version": it[0], "max_version": it[1]} for key, it in offered if it]}
+def _api_versions_fields(edition: Edition, kafka_version: str) -> Fields:
+    """Build the body of an ApiVersions response."""
+    api_keys = []
+    for key, call_type in edition.calls.items():
+        versions = _supported_versions(call_type, kafka_version)
+        if versions is not None:
+            oldest, newest = versions
+            api_keys.append({"api_key": key, "min_version": oldest, "max_version": newest})
+    return {"api_keys": api_keys}
 
 
 _request_schema = cache(load_request_schema)
@@ -123,27 +142,33 @@ _response_schema = cache(load_response_schema)
 
 @dataclass(slots=True)
 class _Exchange:
-    """A call that is under way, with the client's correlation id. The dicts go by those of the messages."""
+    """The state of a call that is in flight between the gateway and the brokers."""
 
     call: Call[Any]
     correlation_id: int
+    """The client's id for the request. Each message to a broker has a separate id, assigned by the gateway."""
     slot: Slot
+    """The place that is reserved for the reply on the connection."""
     backoff: int
+    """How long to wait for responses beyond the call's `usual_wait`, before resending."""
     waiting: dict[int, Request] = field(default_factory=dict)
+    """The messages that have no response yet, by their correlation ids."""
     responses: dict[int, Response] = field(default_factory=dict)
+    """The responses so far, by the same ids."""
     forwards: int = 0
+    """How many times the current messages have been redirected to the controller."""
 
 
 class KafkaConnection(Connection):
-    """A connection with the one request that it has under way."""
+    """A client's connection, which has at most one request in flight."""
 
     exchange: _Exchange | None = None
     delay = 0
-    """How late its last response was (us). On a slow link, repeating records early would only lengthen the queue."""
+    """How late the last response was. On a slow link, resending records early would only lengthen the queue."""
 
 
 class KafkaGateway(Gateway[KafkaConnection]):
-    """All connections of Kafka clients on one node. Each has one timer, `connection NUMBER`."""
+    """The machine that serves all Kafka connections on one node. Each has one timer, named `connection NUMBER`."""
 
     most_drift = 1_000_000
     """Leaders compare the timestamps of records with the date."""
@@ -155,235 +180,322 @@ class KafkaGateway(Gateway[KafkaConnection]):
         self.brokers = Brokers(nodes, self.ports)
         self.operations = Operations()
         self._correlation = UNANSWERED
+        """The correlation id of the latest message to a broker."""
 
     def accept(self, opened: SocketOpened) -> KafkaConnection:
+        """Create the state of a new connection."""
         return KafkaConnection(opened)
 
     @property
     def first_batches(self) -> FirstBatches:
-        """For the check `lost-write`."""
+        """The producers' first batches, which the `lost-write` check needs."""
         return self.operations.first_batches
 
     def view(self) -> BrokerClientView:
-        calls = (
-            connection.exchange.call for connection in self.connections.values() if connection.exchange is not None
-        )
-        operations = self.operations
+        """Summarize the activity of all connections as if they were one simulated client."""
+        exchanges = (connection.exchange for connection in self.connections.values())
+        calls = [exchange.call for exchange in exchanges if exchange is not None]
+        produces_in_flight = sum(isinstance(call, data.Produce) for call in calls)
         return BrokerClientView(
-            name=self.name, client_id=self.name, producer_id=-1, producer_epoch=-1, transaction="", buffered=0,
-            in_flight=sum(isinstance(call, data.Produce) for call in calls), group="", member_id="", generation=-1,
-            consumer_state="", consumed=(), produced_records=operations.produced, consumed_records=operations.consumed,
-            done=operations.done, failed=operations.failed, unknown=operations.unknown,
-        )  # fmt: skip
+            name=self.name,
+            client_id=self.name,
+            producer_id=-1,
+            producer_epoch=-1,
+            transaction="",
+            buffered=0,
+            in_flight=produces_in_flight,
+            group="",
+            member_id="",
+            generation=-1,
+            consumer_state="",
+            consumed=(),
+            produced_records=self.operations.produced,
+            consumed_records=self.operations.consumed,
+            done=self.operations.done,
+            failed=self.operations.failed,
+            unknown=self.operations.unknown,
+        )
 
     # ------------------------------------------------------------ requests
 
     def take(self, connection: KafkaConnection) -> bool:
+        """Start the next request in the connection's buffer. Return False if no complete request has arrived.
+
+        Raises ProtocolError if the request is malformed, or if its API or version is not supported.
+        """
         frame = connection.frame(LARGEST_REQUEST)
         if frame is None:
             return False
         if len(frame) < START.size:
             raise ProtocolError(f"a request of {len(frame)} bytes is too short for its header")
         key, version, correlation_id = START.unpack_from(frame)
-        kind = EDITIONS[self.edition].calls.get(key)
-        if kind is None or (offered := _versions(kind, self.kafka_version)) is None:
-            if name := api_key_map.get(key):
-                self.lacks(name.title().replace("_", ""))
+
+        edition = EDITIONS[self.edition]
+        call_type = edition.calls.get(key)
+        versions = None if call_type is None else _supported_versions(call_type, self.kafka_version)
+        if call_type is None or versions is None:
+            if api_name := api_key_map.get(key):
+                self.lacks(api_name.title().replace("_", ""))
             raise ProtocolError(f"Kafka's API {key} is not served")
-        oldest, newest = offered
+
+        oldest, newest = versions
         if oldest <= version <= newest:
-            self._begin(connection, self._read(connection, kind, version, frame), correlation_id)
-        elif kind is ApiVersions:
+            call = self._decode(connection, call_type, version, frame)
+            self._begin(connection, call, correlation_id)
+        elif call_type is ApiVersions:
             # Every client can read version 0, and finds in it the version to try next (KIP-511).
-            fields = {**_listed(EDITIONS[self.edition], self.kafka_version), "error_code": Error.UNSUPPORTED_VERSION}
-            self.write(connection, _reply(key, 0, correlation_id, fields))
+            fields = {**_api_versions_fields(edition, self.kafka_version), "error_code": Error.UNSUPPORTED_VERSION}
+            self.write(connection, _encode_reply(key, 0, correlation_id, fields))
         else:
+            api_name = call_type.__name__
             client = "a newer client" if version < oldest else "a client that asks for the versions"
-            self.lacks(f"{kind.__name__} version {version}", instead=f"use {client}, for versions {oldest} to {newest}")
-            raise ProtocolError(f"{kind.__name__} is served in versions {oldest} to {newest}, not {version}")
+            self.lacks(f"{api_name} version {version}", instead=f"use {client}, for versions {oldest} to {newest}")
+            raise ProtocolError(f"{api_name} is served in versions {oldest} to {newest}, not {version}")
         return True
 
-    def _read(self, connection: KafkaConnection, kind: type[Call[Any]], version: int, frame: bytes) -> Call[Any]:
-        if len(frame) > LARGEST_WITHOUT_RECORDS and not issubclass(kind, data.Produce):
+    def _decode(self, connection: KafkaConnection, call_type: type[Call[Any]], version: int, frame: bytes) -> Call[Any]:
+        """Decode a request into a call, and name the connection after the client id in its header."""
+        if len(frame) > LARGEST_WITHOUT_RECORDS and not issubclass(call_type, data.Produce):
             raise ProtocolError(
-                f"{kind.__name__} of {len(frame):,} bytes, and the limit is {LARGEST_WITHOUT_RECORDS:,}"
+                f"{call_type.__name__} of {len(frame):,} bytes, and the limit is {LARGEST_WITHOUT_RECORDS:,}"
             )
+
         reader = Reader(frame)
-        schema = _request_schema(kind.key, version)
-        name = (reader.read(schema.__header_schema__).client_id or "")[:LONGEST_CLIENT_ID]
-        body = reader.read(schema, _request_schema(kind.key, kind.versions[1]))
-        connection.client = name if name and name.isprintable() else self.name
-        client_id = f"{connection.client}-{connection.number}"
-        shared = self.brokers, self.operations, self.memory, self.kafka_version, EDITIONS[self.edition]
-        date = self.epoch + self.now if self.epoch else 0
-        return kind(body, version, Context(client_id, connection.host, self.now, *shared, date))
+        schema = _request_schema(call_type.key, version)
+        header = reader.read(schema.__header_schema__)
+        newest_schema = _request_schema(call_type.key, call_type.versions[1])
+        body = reader.read(schema, newest_schema)
+
+        client_name = (header.client_id or "")[:LONGEST_CLIENT_ID]
+        connection.client = client_name if client_name and client_name.isprintable() else self.name
+        context = Context(
+            # `on_message` finds the connection of a response by the number at the end of this id.
+            client_id=f"{connection.client}-{connection.number}",
+            host=connection.host,
+            now=self.now,
+            brokers=self.brokers,
+            operations=self.operations,
+            memory=self.memory,
+            kafka_version=self.kafka_version,
+            edition=EDITIONS[self.edition],
+            date=self.epoch + self.now if self.epoch else 0,
+        )
+        return call_type(body, version, context)
 
     def _begin(self, connection: KafkaConnection, call: Call[Any], correlation_id: int) -> None:
+        """Send a new call's messages to the broker, unless an injected fault intercepts the call."""
         if not self._admit(connection, call, correlation_id):
             return
         messages = call.ask()
-        self._report()
-        if isinstance(call, data.Produce) and call.body.acks == 0:
-            self.effects += [Send(connection.server, _addressed(message, call, UNANSWERED)) for message in messages]
+        self._flush_operations()
+
+        if not _expects_reply(call):
+            for message in messages:
+                self.effects.append(Send(connection.server, _with_header(message, call, UNANSWERED)))
             call.answer(())
-            self._report()
+            self._flush_operations()
             return
+
         delay = connection.delay if isinstance(call, data.Produce | data.Fetch) else 0
         backoff = min(FIRST_REPEAT + delay, RESPONSE_TIMEOUT // 2)
-        exchange = connection.exchange = _Exchange(call, correlation_id, self.expect(connection), backoff)
+        exchange = _Exchange(call, correlation_id, self.expect(connection), backoff)
+        connection.exchange = exchange
         faults.before_request(exchange.slot, call)
-        self._ask(connection, exchange, messages)
+        self._start_round(connection, exchange, messages)
 
-    def _ask(self, connection: KafkaConnection, exchange: _Exchange, messages: Sequence[Request | Response]) -> None:
+    def _start_round(
+        self, connection: KafkaConnection, exchange: _Exchange, messages: Sequence[Request | Response]
+    ) -> None:
+        """Send one round of a call's messages.
+
+        A `Response` among the `messages` takes the place of a request that the call has already rejected.
+        """
         call = exchange.call
         exchange.responses = {}
         exchange.forwards = 0
-        for each in messages:
+        for message in messages:
             self._correlation += 1
-            if isinstance(each, Request):
-                exchange.waiting[self._correlation] = _addressed(each, call, self._correlation)
+            if isinstance(message, Request):
+                exchange.waiting[self._correlation] = _with_header(message, call, self._correlation)
             else:
-                exchange.responses[self._correlation] = each
+                exchange.responses[self._correlation] = message
+
         if exchange.waiting:
             self._send(connection, exchange)
         else:
-            self._finish(connection, exchange)
+            self._finish_round(connection, exchange)
 
     def _admit(self, connection: KafkaConnection, call: Call[Any], correlation_id: int) -> bool:
-        def refusal(error: str) -> bytes:
+        """Apply any injected request fault to the call, and return whether the call should still be executed."""
+
+        def reject(error: str) -> bytes:
             call.refused(faults.is_retriable(error))
             fields = faults.refusal(call, _response_schema(call.key, call.version), error)
-            return _reply(call.key, call.version, correlation_id, fields)
+            return _encode_reply(call.key, call.version, correlation_id, fields)
 
-        has_reply = not isinstance(call, data.Produce) or call.body.acks != 0
-        kind = type(call).__name__
-        topics = faults.topics_of(call) if self.faults.waiting else ()
-        return bool(
-            self.admit(connection, kind, refusal if has_reply else None, faults.subjects_of(call), None, topics)
-        )
+        refusal = reject if _expects_reply(call) else None
+        topic_names = faults.topics_of(call) if self.faults.waiting else ()
+        admitted = self.admit(connection, type(call).__name__, refusal, faults.subjects_of(call), topics=topic_names)
+        return bool(admitted)
 
     def _send(self, connection: KafkaConnection, exchange: _Exchange) -> None:
-        self.effects += [Send(connection.server, each) for each in exchange.waiting.values()]
-        self._wake(connection, exchange.call.usual_wait + exchange.backoff)
+        """Send, or resend, the messages that have no response yet, and restart the connection's timer."""
+        self.effects += [Send(connection.server, request) for request in exchange.waiting.values()]
+        self._set_timer(connection, exchange.call.usual_wait + exchange.backoff)
 
-    def _wake(self, connection: KafkaConnection, wait: int) -> None:
+    def _set_timer(self, connection: KafkaConnection, wait: int) -> None:
         self.effects.append(SetTimer(f"connection {connection.number}", wait, wait))
 
     def note_intake(self, kind: str, reply: bytes) -> None:
+        """Record in `intake` which topics the clients poll, and whether they have consumed or produced records."""
         if kind == "Fetch":
             self.intake.poll = kind
             self.intake.topics = self.operations.fetched_topics
         self.intake.has_job = self.operations.consumed > 0
         self.intake.has_data = self.operations.produced > 0
 
-    def _report(self) -> None:
+    def _flush_operations(self) -> None:
+        """Move the effects that the calls have recorded in `operations` to the gateway's own effects."""
         self.effects += self.operations.effects
         self.operations.effects.clear()
 
     # ------------------------------------------------------------ responses
 
     def on_message(self, source: str, message: Record) -> None:
+        """Route a broker's response to its call. Ignore duplicates, and responses for connections that have closed."""
         assert isinstance(message, Response), f"{source} sent a gateway {message}"
-        connection = self.connections.get(int(message.client_id.rpartition("-")[2]))
+        _, _, connection_number = message.client_id.rpartition("-")
+        connection = self.connections.get(int(connection_number))
         if connection is None:
             return
-        number = message.correlation_id
+
+        correlation_id = message.correlation_id
         exchange = connection.exchange
-        if number == UNANSWERED:
+        if correlation_id == UNANSWERED:
             self._hang_up(connection, "has refused records that were sent with acks=0")
-        elif exchange is not None and number in exchange.waiting and exchange.call.accepts(message):
+        elif exchange is not None and correlation_id in exchange.waiting and exchange.call.accepts(message):
             self._take_response(connection, exchange, message)
 
     def _take_response(self, connection: KafkaConnection, exchange: _Exchange, response: Response) -> None:
-        number = response.correlation_id
-        may_forward = exchange.forwards < MOST_FORWARDS * (len(exchange.waiting) + len(exchange.responses))
+        """Store a response or follow its redirect, and finish the round once every message has a response."""
+        correlation_id = response.correlation_id
+        message_count = len(exchange.waiting) + len(exchange.responses)
+        may_forward = exchange.forwards < MOST_FORWARDS * message_count
         if response.error is Error.NOT_CONTROLLER and response.hint and may_forward:
-            exchange.forwards += 1  # A Kafka broker passes such a request on by itself (KIP-590).
-            self.effects.append(Send(response.hint, exchange.waiting[number]))
+            exchange.forwards += 1  # A Kafka broker forwards such a request to the controller itself (KIP-590).
+            self.effects.append(Send(response.hint, exchange.waiting[correlation_id]))
             return
-        del exchange.waiting[number]
-        exchange.responses[number] = response
+
+        del exchange.waiting[correlation_id]
+        exchange.responses[correlation_id] = response
         if exchange.waiting:
             return
+
         if exchange.call.reply_delay:
-            self._wake(connection, exchange.call.reply_delay)
+            self._set_timer(connection, exchange.call.reply_delay)
         else:
             self.effects.append(CancelTimer(f"connection {connection.number}"))
-            self._finish(connection, exchange)
+            self._finish_round(connection, exchange)
 
-    def _finish(self, connection: KafkaConnection, exchange: _Exchange) -> None:
+    def _finish_round(self, connection: KafkaConnection, exchange: _Exchange) -> None:
+        """End a round of messages: start the next round if the call needs one, and otherwise reply to the client."""
         call = exchange.call
-        responses = [exchange.responses[number] for number in sorted(exchange.responses)]
-        if messages := call.follow_up(responses):
-            self._ask(connection, exchange, messages)
+        responses = [exchange.responses[correlation_id] for correlation_id in sorted(exchange.responses)]
+        if follow_ups := call.follow_up(responses):
+            self._start_round(connection, exchange, follow_ups)
             return
+
         connection.exchange = None
         faults.before_reply(exchange.slot, call, responses)
         fields = call.answer(responses)
-        self._report()
+        self._flush_operations()
         connection.delay = max(0, self.now - call.context.now - call.usual_wait)
-        connection.timeout = call.session_timeout or connection.timeout
-        if 0 < call.session_timeout < SHORTEST_SESSION:
-            own = write_duration(call.session_timeout)
-            least = write_duration(SHORTEST_SESSION)
-            what = f"a session timeout of {own}, but Kafka rejects values below {least} (INVALID_SESSION_TIMEOUT)"
-            self.experiences[connection.client].unreal_timeout = what
-        self.reply(connection, exchange.slot, _reply(call.key, call.version, exchange.correlation_id, fields))
+        self._record_session_timeout(connection, call.session_timeout)
+        self.reply(connection, exchange.slot, _encode_reply(call.key, call.version, exchange.correlation_id, fields))
+
         self.without_effect |= dict.fromkeys(call.ignored)
         if call.gap:
-            self.lacks(call.gap[0], instead=call.gap[1])
+            missing_feature, workaround = call.gap
+            self.lacks(missing_feature, instead=workaround)
         if call.refusal:
             self.close(connection, call.refusal)
 
-    # ------------------------------------------------------------ silence
+    def _record_session_timeout(self, connection: KafkaConnection, timeout: int) -> None:
+        """Store the session timeout that a request specified, if any, and flag one that real Kafka would reject."""
+        if timeout:
+            connection.timeout = timeout
+        if 0 < timeout < SHORTEST_SESSION:
+            requested = write_duration(timeout)
+            minimum = write_duration(SHORTEST_SESSION)
+            self.experiences[
+                connection.client
+            ].unreal_timeout = (
+                f"a session timeout of {requested}, but Kafka rejects values below {minimum} (INVALID_SESSION_TIMEOUT)"
+            )
+
+    # ------------------------------------------------------------ timeouts and disconnects
 
     def on_timer(self, timer: str) -> None:
+        """Handle a connection's timer: send a delayed reply, resend messages, keep waiting, or time out."""
         connection = self.connections.get(int(timer.removeprefix("connection ")))
         if connection is None or connection.exchange is None:
             return
+
         exchange = connection.exchange
-        call = connection.exchange.call
+        call = exchange.call
         if exchange.backoff < SLOWEST_REPEAT:
             exchange.backoff *= 2
-        if not exchange.waiting:
-            self._finish(connection, exchange)
-        elif connection.has_ended or self.now - call.context.now > call.longest_wait + RESPONSE_TIMEOUT:
+
+        elapsed = self.now - call.context.now
+        if not exchange.waiting:  # The timer was set for the call's `reply_delay`.
+            self._finish_round(connection, exchange)
+        elif connection.has_ended or elapsed > call.longest_wait + RESPONSE_TIMEOUT:
             self._hang_up(connection, f"has not answered {type(call).__name__}")
         elif call.is_repeatable:
             call.repeated()
             self._send(connection, exchange)
         else:
-            self._wake(connection, FIRST_REPEAT)
+            self._set_timer(connection, FIRST_REPEAT)
 
-    def _hang_up(self, connection: KafkaConnection, why: str) -> None:
+    def _hang_up(self, connection: KafkaConnection, reason: str) -> None:
         """Close a connection for a reason that is not the client's fault."""
-        self.note_closing(connection, f"{connection.server} {why}")
+        self.note_closing(connection, f"{connection.server} {reason}")
         connection.progress.is_broken = True
         self.close(connection)
 
     def on_close(self, connection: KafkaConnection) -> None:
+        """Abandon the call that was in flight on a closed connection, if there was one."""
         if connection.exchange is not None:
             connection.exchange.call.abandoned()
-            self._report()
+            self._flush_operations()
 
 
-def _addressed(request: Request, call: Call[Any], correlation_id: int) -> Request:
+def _expects_reply(call: Call[Any]) -> bool:
+    """Return whether the client waits for a reply. Only a Produce request with acks=0 gets none."""
+    return not isinstance(call, data.Produce) or call.body.acks != 0
+
+
+def _with_header(request: Request, call: Call[Any], correlation_id: int) -> Request:
+    """Return a copy of a message to a broker, with its client id and correlation id filled in."""
     return msgspec.structs.replace(request, client_id=call.context.client_id, correlation_id=correlation_id)
 
 
-def _reply(key: int, version: int, correlation_id: int, fields: Fields) -> bytes:
+def _encode_reply(key: int, version: int, correlation_id: int, fields: Fields) -> bytes:
+    """Encode a reply for the wire, including its header and length prefix."""
     schema = _response_schema(key, version)
-    no_tags = b"\0" if schema.__header_schema__.__flexible__ else b""
-    return framed(correlation_id.to_bytes(4, signed=True) + no_tags + encode(schema, fields))
+    header = correlation_id.to_bytes(4, signed=True)
+    if schema.__header_schema__.__flexible__:
+        header += b"\0"  # The number of tagged fields.
+    return framed(header + encode(schema, fields))
 
 
 def gateway(name: str, nodes: tuple[str, ...], settings: BrokerClientSettings) -> Factory:
-    """A factory of gateways. Real clients bring their own settings."""
+    """Return a factory of gateways. Only `kafka_version` is used, because real clients bring their own settings."""
     return partial(KafkaGateway, name, nodes, settings.kafka_version)
 
 
 def is_serving(server: Machine) -> bool:
-    """A broker that was shut down keeps its vote on the metadata, but has no clients."""
+    """Return whether a server accepts clients. A shut-down broker still votes on metadata, but accepts none."""
     return isinstance(server, BrokerMachine) and not server.state.is_shut_down
 
 
@@ -393,15 +505,19 @@ SETTINGS = {
     "transaction_max_timeout": 900_000_000,
     "group_max_session_timeout": 1_800_000_000,
 }
-"""The timeouts are Kafka's own limits, because real clients do not divide theirs by ten."""
+"""Broker settings for real clients. The limits are Kafka's own, as those clients do not scale down their timeouts."""
 
-_NAMED = {call_type.__name__: call_type for call_type in CALLS.values()}
-VOCABULARY = Vocabulary(
-    _NAMED,
-    faults.ERRORS,
-    lambda name: faults.has_error(_response_schema(_NAMED[name].key, _NAMED[name].versions[1])),
-    with_topics=faults.WITH_TOPICS,
-)
+_CALLS_BY_NAME = {call_type.__name__: call_type for call_type in CALLS.values()}
+
+
+def _can_return_error(api_name: str) -> bool:
+    """Return whether the newest version of an API's response can carry an error."""
+    call_type = _CALLS_BY_NAME[api_name]
+    return faults.has_error(_response_schema(call_type.key, call_type.versions[1]))
+
+
+VOCABULARY = Vocabulary(_CALLS_BY_NAME, faults.ERRORS, _can_return_error, with_topics=faults.WITH_TOPICS)
+"""The names of the requests and errors that injected request faults can refer to."""
 
 ADAPTER = Adapter(
     "Kafka",

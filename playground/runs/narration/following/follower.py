@@ -1,6 +1,12 @@
-"""Follows one request of a session, from its client to its answer and to what is still open after that.
+"""Explains one client request step by step, for the `follow` command.
 
-The system's tracer tells what the machines do; without one, the messages that the request causes are told.
+A `Follower` observes the simulation from the moment when the request is submitted, through the client's response, until
+any remaining work (such as replication) is done. It passes each *turn* (one event that a node handles, with its
+effects) to a *tracer*, which describes the relevant ones as *steps*: sentences that are collected in a `Trail`.
+
+A system can provide its own tracers. For a request without one, `MessageTracer` lists the messages that the request
+causes. The follower itself adds the steps for the response, for a stall, and for the loss of an acknowledged write.
+Times are microseconds.
 """
 
 from __future__ import annotations
@@ -24,73 +30,126 @@ from playground.session.session import Session
 from playground.status.words import lasting, listed
 
 MOST_STEPS = 24
-"""A request can set off an exchange that never ends, as heartbeats do."""
+"""The step limit of a `MessageTracer`. A request can trigger an endless exchange, such as heartbeats."""
+
+_STALL_TIME_PRECISION = 100_000
+"""The precision of the time of a stall step. A replay polls at different instants, and should show the same time."""
+_MAX_NAMED_NODES = 5
+"""How many nodes the warning about lying disks lists before it abbreviates."""
 
 
 class MessageTracer(Tracer):
-    """A turn belongs to the request if it takes a message that such a turn has sent, or a timer set by the client's."""
+    """The fallback tracer, which describes a request by the messages and disk writes that it causes.
+
+    A turn belongs to the request if it submits the request, receives a message that an earlier such turn sent, or
+    handles a timer that such a turn set on the client.
+    """
 
     def __init__(self, trail: Trail, system: System, label: str) -> None:
         super().__init__(trail)
         self.label = label
         self._system = system
-        self._under_way: list[tuple[str, str, Record]] = []
-        self._timers: set[str] = set()
+        self._in_flight: list[tuple[str, str, Record]] = []
+        """The source, target and content of the request's messages that have not been received."""
+        self._client_timers: set[str] = set()
 
-    def _name(self, message: Record) -> str:
+    def _message_name(self, message: Record) -> str:
         return shown(self._system.message_name(message))
 
     def take(self, turn: Turn) -> None:
-        if self.trail.outcome is not None or (cause := self._cause(turn)) is None:
+        """Add a step for the turn, if it belongs to the request and sends a message or writes to disk."""
+        if self.trail.outcome is not None:
             return
-        node = turn.node
-        targets = dict[str, list[str]]()
+        cause = self._match_cause(turn)
+        if cause is None:
+            return
+
+        recipients = self._track_effects(turn)
+        actions = self._describe_actions(turn, recipients)
+        if actions and len(self.trail.steps) < MOST_STEPS:
+            clauses = [cause, *actions] if cause else actions
+            text = f"{turn.node} {listed(clauses)}."
+            self.trail.tell_once(text, text, turn.node)
+
+    def _track_effects(self, turn: Turn) -> dict[str, list[str]]:
+        """Remember the turn's messages and client timers. Return the other nodes that it sends to, by message name."""
+        recipients: dict[str, list[str]] = {}
         for effect in turn.effects:
             if type(effect) is Send and self._system.messaging.payload(effect.message) is not None:
-                self._under_way.append((node, effect.target, effect.message))
-                if effect.target != node:
-                    targets.setdefault(self._name(effect.message), []).append(effect.target)
-            elif type(effect) is SetTimer and node == self.trail.client:
-                self._timers.add(effect.name)
-        writes = any(isinstance(effect, WRITES) for effect in turn.effects)
-        actions = ["writes to its disk"] if writes else []
-        actions += [f"sends {name} to {listed(list(dict.fromkeys(names)))}" for name, names in targets.items()]
-        if writes and not self.trail.can_write(node):
-            actions = ["cannot write to its disk"]  # What it sends waits for that write.
-        if actions and len(self.trail.steps) < MOST_STEPS:
-            text = f"{node} {listed([cause, *actions] if cause else actions)}."
-            self.trail.tell_once(text, text, node)
+                self._in_flight.append((turn.node, effect.target, effect.message))
+                if effect.target != turn.node:
+                    recipients.setdefault(self._message_name(effect.message), []).append(effect.target)
+            elif type(effect) is SetTimer and turn.node == self.trail.client:
+                self._client_timers.add(effect.name)
+        return recipients
 
-    def _cause(self, turn: Turn) -> str | None:
-        """What the node does first, as in "gets Prepare from n1"; None if the turn is not the request's."""
+    def _describe_actions(self, turn: Turn, recipients: dict[str, list[str]]) -> list[str]:
+        """Return a clause for the turn's disk writes, if any, and one for each type of message that it sends."""
+        actions = []
+        if any(isinstance(effect, WRITES) for effect in turn.effects):
+            if not self.trail.can_write(turn.node):
+                return ["cannot write to its disk"]  # The turn's messages are blocked behind that write.
+            actions.append("writes to its disk")
+
+        for message_name, targets in recipients.items():
+            distinct_targets = list(dict.fromkeys(targets))
+            actions.append(f"sends {message_name} to {listed(distinct_targets)}")
+        return actions
+
+    def _match_cause(self, turn: Turn) -> str | None:
+        """Describe the event that caused the turn, as in "gets Prepare from n1", and mark a message as received.
+
+        Return None if the turn does not belong to the request, and an empty string if the event needs no mention.
+        """
         event = turn.event
         if type(event) is Asked:
             return "" if event.request_id == self.trail.request_id else None
         if type(event) is TimerFired:
-            return "has waited" if turn.node == self.trail.client and event.name in self._timers else None
-        if type(event) is not Received or (event.source, turn.node, event.message) not in self._under_way:
+            is_request_timer = turn.node == self.trail.client and event.name in self._client_timers
+            return "has waited" if is_request_timer else None
+        if type(event) is not Received:
             return None
-        self._under_way.remove((event.source, turn.node, event.message))
-        return "" if event.source == turn.node else f"gets {self._name(event.message)} from {event.source}"
+
+        packet = (event.source, turn.node, event.message)
+        if packet not in self._in_flight:
+            return None
+        self._in_flight.remove(packet)
+        if event.source == turn.node:
+            return ""
+        return f"gets {self._message_name(event.message)} from {event.source}"
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
-        is_ours = self.trail.outcome is None and (source, target, message) in self._under_way
-        return self._name(message) if is_ours else None
+        """Return a label for a message in flight; None if it is unrelated, or the request has already ended."""
+        is_tracked = self.trail.outcome is None and (source, target, message) in self._in_flight
+        return self._message_name(message) if is_tracked else None
 
 
 def sample(session: Session, service: str, is_write: bool, number: int) -> str:
-    """A command for the service: its `number`-th write, or a read of that. Raises BadInput if there is none."""
+    """Return an example command to follow: the service's `number`-th write, or a read of that write.
+
+    Raises BadInput if the service has no such command.
+    """
     system = session.system(service)
     if not system.following and "put" not in system.requests.verbs:
-        raise BadInput(f'{service} has no usual {"write" if is_write else "read"}; type ":follow" and a request')
-    return f"{service}: {following_of(system).sample(session.world, service, is_write, number)}"
+        operation = "write" if is_write else "read"
+        raise BadInput(f'{service} has no usual {operation}; type ":follow" and a request')
+    command = following_of(system).sample(session.world, service, is_write, number)
+    return f"{service}: {command}"
 
 
 class Follower(BaseFollower):
-    """Collects the steps of one request. Attach it before the world runs on after the request."""
+    """An observer that collects the steps of one request.
+
+    Create it after submitting the request and before the simulation advances. Then call `look` after each instant,
+    and `followed` for the data to display.
+    """
 
     def __init__(self, session: Session, request_id: int, monitor: Monitor | None = None) -> None:
-        """With the session's `monitor`, a request that is an action, such as a handover, ends with the outcome."""
+        """Start following a request.
+
+        If the session's `monitor` is given, an administrative request such as a leadership transfer gets a final step
+        with its outcome for the service.
+        """
         ask = session.answers.requests[request_id]
         assert ask.client is not None, "A request that was sent names its client."
         assert ask.service is not None, "A request that was sent names its service."
@@ -99,25 +158,31 @@ class Follower(BaseFollower):
         self._system = session.system(ask.service)
         self._title = write(Ask(ask.request, reach=ask.reach))
         trail = Trail(session.world, ask.service, ask.client, request_id, ask.request)
-        super().__init__(session, trail, MessageTracer(trail, self._system, verb_of(ask.request)), monitor)
+        fallback_tracer = MessageTracer(trail, self._system, verb_of(ask.request))
+        super().__init__(session, trail, fallback_tracer, monitor)
+
         self._has_begun = False
         self._answer = Remark(ask.client, "waiting", "waiting")
+        """The request's status, which is displayed beside the client."""
         self._answer_step: Step | None = None
-        self._sender = ""
-        """The node whose message the client has taken last, if it was down by then."""
+        self._crashed_sender = ""
+        """The sender of the message in the client's latest turn, if that node was down on delivery; otherwise empty."""
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation of the world."""
+        """Process one observation, and add the steps that follow from it."""
         if self.is_over:
             return
-        told = len(self.steps)
+        step_count = len(self.steps)
         if not self._faults:
             self._look_for_outcome()
         super().observe(observation)
-        if len(self.steps) > told and not self._faults:  # The next `look` may be a while away, and misdate the loss.
+
+        # Check now: the next `look` may come much later, and would give the loss the wrong time.
+        if len(self.steps) > step_count and not self._faults:
             self._look_for_loss()
 
     def _take(self, turn: Turn) -> None:
+        """Pass a turn to the tracer. The turn that submits the request selects the system's own tracer, if any."""
         trail = self._trail
         event = turn.event
         if type(event) is Asked and event.request_id == self.request_id:
@@ -125,131 +190,205 @@ class Follower(BaseFollower):
             trail.command = event.command
             self._has_begun = True
             self._tracer = following_of(self._system).tracer(trail) or self._tracer
+
         if not self._has_begun or trail.machine(turn.node) is None:
             return
         if turn.node == trail.client:
-            self._sender = self._dead_sender(turn)
+            self._crashed_sender = self._dead_sender(turn)
         super()._take(turn)
 
     def _look_for_outcome(self) -> None:
-        """The world knows it, not the client's turn: an answer can wait for the client's disk, and die with it."""
-        session = self._session
-        if self._trail.outcome is None:
-            session.answers.look(session.world)
-            if (outcome := session.answers.outcome(self.request_id)) is not None:
-                self._tell_outcome(outcome, session.world.answered_at.get(self.request_id, session.world.now))
+        """Add the step for the client's response, if it has arrived.
+
+        The outcome comes from the world and not from the client's turn, because a response can be blocked on the
+        client's disk and then be lost in a crash.
+        """
+        if self._trail.outcome is not None:
+            return
+        world = self._session.world
+        answers = self._session.answers
+        answers.look(world)
+        outcome = answers.outcome(self.request_id)
+        if outcome is not None:
+            answered_at = world.answered_at.get(self.request_id, world.now)
+            self._record_response(outcome, answered_at)
 
     def look(self) -> None:
-        """Tell what no observation shows: the client's answer, and that a story has come to rest."""
-        trail = self._trail
-        session = self._session
+        """Poll for what no observation reports: the client's response, a stall, and the end of the remaining work."""
         if self.is_over:
             return
         self._end_faults()
-        trail.tell_gathered()
-        if trail.outcome is None:
+        self._trail.tell_gathered()
+        if self._trail.outcome is None:
             return
+
         if not self.is_lost:
-            unfinished = self._tracer.unfinished()
-            waited = session.world.now - trail.steps[-1].at
-            if waited >= STALL_THRESHOLD and unfinished not in ("", self._awaited):
-                self._awaited = unfinished  # Its time is rounded, since a replay looks at other instants.
-                trail.steps.append(Step(session.world.now - waited % 100_000, unfinished, "waiting", ()))
-            is_finished = not (unfinished or trail.is_gathering or self.carriers())
-            if self._ending is None or not self.awaits_outcome:
-                self.is_over = is_finished
-            else:
-                self.is_only_watching = is_finished
-                if self._ending.is_due(self.began, trail.steps[-1].at, is_finished, self.is_resting):
-                    self.tell_outcome()
-        self._ended = session.world.now, len(session.interventions)
+            remaining_work = self._tracer.unfinished()
+            self._report_stall(remaining_work)
+            self._end_if_finished(remaining_work)
+        self._ended = self._session.world.now, len(self._session.interventions)
+
+    def _report_stall(self, remaining_work: str) -> None:
+        """Add a step that states the remaining work, if no step has been added for `STALL_THRESHOLD`."""
+        now = self._session.world.now
+        idle_time = now - self.steps[-1].at
+        if idle_time >= STALL_THRESHOLD and remaining_work not in ("", self._awaited):
+            self._awaited = remaining_work
+            rounded_time = now - idle_time % _STALL_TIME_PRECISION
+            self.steps.append(Step(rounded_time, remaining_work, "waiting", ()))
+
+    def _end_if_finished(self, remaining_work: str) -> None:
+        """Stop following once nothing is left to report. If a final step with the outcome is expected, wait for it."""
+        is_finished = not (remaining_work or self._trail.is_gathering or self.carriers())
+        if self._ending is None or not self.awaits_outcome:
+            self.is_over = is_finished
+            return
+
+        self.is_only_watching = is_finished
+        if self._ending.is_due(self.began, self.steps[-1].at, is_finished, self.is_resting):
+            self.tell_outcome()
 
     @property
     def awaits_outcome(self) -> bool:
+        """Whether a final step with the outcome for the service is still to come. Ordinary requests have none."""
         return super().awaits_outcome and self._ending is not None and self._ending.answers(self.began)
 
     def _look_for_loss(self) -> None:
-        """No step keeps its tick for a write that is gone."""
-        trail = self._trail
-        client = self._trail.client
+        """Check whether a write that the client considers successful has been lost, and report it if so."""
         if self.is_over:
             return
-        has_written = self._answer.tone != "bad" and self._tracer.is_write and trail.outcome not in (None, Ok(False))
-        if not ((loss := self._tracer.loss()) and has_written):  # Asking makes the tracer look at the disks.
-            return
-        self.is_over = self.is_lost = True
+        is_acknowledged_write = (
+            self._answer.tone != "bad" and self._tracer.is_write and self._trail.outcome not in (None, Ok(False))
+        )
+        # Call this even before the acknowledgement: it also makes the tracer inspect the disks.
+        loss_reason = self._tracer.loss()
+        if loss_reason and is_acknowledged_write:
+            self._record_loss(loss_reason)
+
+    def _record_loss(self, reason: str) -> None:
+        """Add a final step for the lost write, and mark the earlier steps that reported success as bad."""
+        trail = self._trail
+        self.is_over = True
+        self.is_lost = True
         self._ended = trail.world.now, len(self._session.interventions)
-        for place, step in enumerate(trail.steps):
+
+        for index, step in enumerate(trail.steps):
             if step.tone == "good" or step is self._answer_step:
-                trail.steps[place] = replace(step, tone="bad")
-        told = "takes the write for sent, and it" if self._answer.text == ONLY_SENT else "was told ok, and the write"
-        trail.tell(f"{client} {told} is lost: {loss}.", client, tone="bad")
-        self._answer = Remark(client, "lost", "bad")
+                trail.steps[index] = replace(step, tone="bad")
+
+        if self._answer.text == ONLY_SENT:
+            text = f"{trail.client} takes the write for sent, and it is lost: {reason}."
+        else:
+            text = f"{trail.client} was told ok, and the write is lost: {reason}."
+        trail.tell(text, trail.client, tone="bad")
+        self._answer = Remark(trail.client, "lost", "bad")
 
     def _end_faults(self) -> None:
+        """Report the faults of the last command, then check whether they ended the request or lost its write."""
         super()._end_faults()
         self._look_for_outcome()
         self._look_for_loss()
 
-    def _tell_outcome(self, outcome: Record, at: int) -> None:
+    def _record_response(self, outcome: Record, at: int) -> None:
+        """Add the step for the client's response, and update the status beside the client."""
         trail = self._trail
         trail.end_gathering()
         trail.outcome = outcome
-        client = trail.client
-        took = round(at, -3) - round(self.began, -3)  # It must agree with the steps' times, which are rounded.
-        after = f" after {lasting(took)}" if took else ""
+
+        # Round to milliseconds first, so that the latency agrees with the displayed times of the steps.
+        latency = round(at, -3) - round(self.began, -3)
+        after = f" after {lasting(latency)}" if latency else ""
+
         tone: Tone = "bad"
         if isinstance(outcome, Failed):
-            answer = "failed"
+            status = "failed"
             text = f"The request fails{after}, and has changed nothing: {in_all(outcome.reason)}."
         elif isinstance(outcome, Unknown):
-            reason = in_all(outcome.reason)
-            answer = "unknown"
-            text = f"{client} gives up{after}, and cannot know the outcome: {reason}."
-            if (is_down := not trail.world.node(client).up) or outcome.reason == CLIENT_WENT_DOWN.format(client):
-                text = f"{client} {'is down' if is_down else 'has restarted'}, and does not know the outcome."
+            status = "unknown"
+            text = self._describe_unknown(outcome, after)
         else:
-            answer, meaning = self._tracer.success(outcome)
-            answer = answer or self._plain_answer(outcome)
-            if self._tracer.is_write:
-                tone = self._tracer.assurance()
-                if tone == "good" and (liars := trail.liars(sorted(self._tracer.holders()))):
-                    disks = "disks lie" if liars[1:] else "disk lies"
-                    tone = "waiting"
-                    meaning = f"A power loss can still take it from {listed(liars, 5)}, whose {disks}."
-            elif not any(step.tone == "bad" for step in trail.steps):
-                tone = "waiting" if self._tracer.is_doubtful else "good"
-            is_blind = self._tracer.is_write and answer == ONLY_SENT
-            news = "takes the write for sent" if is_blind else f"gets its answer{after}: {answer}"
-            text = f"{client} {news}. {meaning}".rstrip() + posthumous(self._sender)
-        self._answer = Remark(client, answer, tone)
-        self._answer_step = Step(at, text, tone, (client,))
+            status, text, tone = self._describe_success(outcome, after)
+
+        self._answer = Remark(trail.client, status, tone)
+        self._answer_step = Step(at, text, tone, (trail.client,))
         trail.steps.append(self._answer_step)
 
-    def _plain_answer(self, outcome: Record) -> str:
+    def _describe_unknown(self, outcome: Unknown, after: str) -> str:
+        """Explain why the client does not know the outcome. `after` is the phrase for the latency, or empty."""
+        client = self._trail.client
+        if not self._trail.world.node(client).up:
+            return f"{client} is down, and does not know the outcome."
+        if outcome.reason == CLIENT_WENT_DOWN.format(client):
+            return f"{client} has restarted, and does not know the outcome."
+        return f"{client} gives up{after}, and cannot know the outcome: {in_all(outcome.reason)}."
+
+    def _describe_success(self, outcome: Record, after: str) -> tuple[str, str, Tone]:
+        """Return the short status, the step's text and the tone for a successful request."""
+        trail = self._trail
+        tracer = self._tracer
+        status, explanation = tracer.success(outcome)
+        if not status:
+            status = self._format_result(outcome)
+
+        tone: Tone
+        if tracer.is_write:
+            tone = tracer.assurance()
+            if tone == "good" and (warning := self._lying_disk_warning()):
+                tone = "waiting"
+                explanation = warning
+        elif any(step.tone == "bad" for step in trail.steps):
+            tone = "bad"
+        else:
+            tone = "waiting" if tracer.is_doubtful else "good"
+
+        if tracer.is_write and status == ONLY_SENT:
+            summary = f"{trail.client} takes the write for sent."
+        else:
+            summary = f"{trail.client} gets its answer{after}: {status}."
+        text = f"{summary} {explanation}".rstrip() + posthumous(self._crashed_sender)
+        return status, text, tone
+
+    def _lying_disk_warning(self) -> str:
+        """Return a warning if the write is on disks that confirm syncs without performing them; else empty."""
+        nodes = self._trail.liars(sorted(self._tracer.holders()))
+        if not nodes:
+            return ""
+        disks_lie = "disks lie" if len(nodes) > 1 else "disk lies"
+        return f"A power loss can still take it from {listed(nodes, _MAX_NAMED_NODES)}, whose {disks_lie}."
+
+    def _format_result(self, outcome: Record) -> str:
+        """Format the value of a successful request, or return "ok" if it has none."""
         is_empty = isinstance(outcome, Ok) and outcome.value is None
         return "ok" if is_empty else shown(comparable(self._ask, outcome, self._system))
 
-    # ------------------------------------------------------------ for the screen
+    # ------------------------------------------------------------ for the dashboard
 
     @property
     def noun(self) -> str:
-        """`write`, `read`, or `request` for any other."""
+        """The kind of request: `write`, `read`, or `request` for any other."""
         if isinstance(self._tracer, MessageTracer | Reaction):
             return "request"
         return "write" if self._tracer.is_write else "read"
 
     def followed(self, steps: int | None = None) -> Followed:
-        """The request now, with only its first `steps` steps if that is given, and no packet of a later step."""
-        trail = self._trail
+        """Return a snapshot of the request for display.
+
+        If `steps` is given, include only that many steps, and omit the packets of later ones.
+        """
         tracer = self._tracer
-        own = Remark(trail.client, f"{tracer.label}: {self._answer.text}".removeprefix(": "), self._answer.tone)
-        remarks = [own, *(remark for remark in tracer.remarks() if remark.node != trail.client)]
-        if self.is_lost and remarks[1:] and all(remark.tone == "good" for remark in remarks[1:]):
-            del remarks[0]  # It may have come back since the story ended.
-        is_promising = not (self.is_over or self.is_resting or self._answer.tone == "bad")
-        return replace(
-            self._followed(self._title, remarks, steps),
-            ahead=tuple(tracer.ahead()) if is_promising else (),
-            answer="" if trail.outcome is None else self._answer.text,
-        )
+        may_progress = not (self.is_over or self.is_resting or self._answer.tone == "bad")
+        snapshot = self._followed(self._title, self._node_remarks(), steps)
+        upcoming = tuple(tracer.ahead()) if may_progress else ()
+        answer = "" if self._trail.outcome is None else self._answer.text
+        return replace(snapshot, ahead=upcoming, answer=answer)
+
+    def _node_remarks(self) -> list[Remark]:
+        """Return the short statuses to display beside the nodes, with the client's first."""
+        client = self._trail.client
+        client_text = f"{self._tracer.label}: {self._answer.text}".removeprefix(": ")
+        client_remark = Remark(client, client_text, self._answer.tone)
+        server_remarks = [remark for remark in self._tracer.remarks() if remark.node != client]
+
+        if self.is_lost and server_remarks and all(remark.tone == "good" for remark in server_remarks):
+            return server_remarks  # The write may have reappeared since it was reported lost.
+        return [client_remark, *server_remarks]

@@ -1,8 +1,17 @@
-"""What the user or a scenario did to the cluster, as sentences of the story."""
+"""Describes the faults that a user or a scenario injects, as sentences for the event log.
+
+One command can expand into many faults: isolating a node cuts each of its links in both directions. `continues` decides
+which consecutive faults belong together, and `action_line` turns such a group into one `Line`, such as "Cut n1 off from
+n2 and n3." Most sentences come from the template that `wording_of` returns for the fault. Partitions, cuts and triggers
+(faults that wait for an event on a node) are formatted here.
+
+`Monitor` and the followers call this module. `servers` always lists the nodes that are not clients.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import chain, product
 
 from msgspec.structs import replace
 
@@ -15,29 +24,37 @@ from playground.status.values import Health, Line
 from playground.status.words import lasting, listed
 
 LONGEST_SIDE = 6
-"""The most machines that a sentence names on one side of a partition."""
+"""The size above which the nodes on one side of a partition may be summarized instead of listed."""
+_MAX_NAMED_NODES = 6
+"""How many targets of a node fault are listed before the list is abbreviated."""
 
 TRIGGERS = {"receives": "received", "sends": "sent", "saves": "saved", "syncs": "synced"}
+"""The past tense of each event that can fire a trigger."""
+
+_Link = tuple[str, str]
+"""One direction of a link: its source and its target."""
 
 
 def continues(earlier: Fault, fault: Fault) -> bool:
-    """Whether two faults of one instant belong into one sentence."""
+    """Return whether two simultaneous faults can share a sentence, because they differ only in their targets."""
     if isinstance(earlier, LinkFault) and isinstance(fault, LinkFault):
-        return _link_sentence(earlier, "") == _link_sentence(fault, "")
+        return _describe_link_fault(earlier, "") == _describe_link_fault(fault, "")
     if type(earlier) is not type(fault) or isinstance(fault, faults.When | faults.Mute | faults.Deafen):
         return False
-    return hasattr(fault, "node") and _sentence(earlier, node="") == _sentence(fault, node="")
+    return hasattr(fault, "node") and _fill_template(earlier, node="") == _fill_template(fault, node="")
 
 
 def fired(line: Line, trigger: faults.When | None) -> Line:
-    """The line for faults that this trigger has fired, if there is one."""
+    """Return the line reworded to attribute its faults to `trigger`, or unchanged if `trigger` is None."""
     if trigger is None:
         return line
-    text = f"{trigger.node} {TRIGGERS[trigger.trigger]} {trigger.what}, so the trigger {line.text[0].lower()}"
-    return replace(line, text=text + line.text[1:], actor="trigger")
+    cause = f"{trigger.node} {TRIGGERS[trigger.trigger]} {trigger.what}"
+    action = line.text[0].lower() + line.text[1:]
+    return replace(line, text=f"{cause}, so the trigger {action}", actor="trigger")
 
 
 def action_lines(at: int, done: Sequence[Fault], servers: Sequence[str]) -> list[Line]:
+    """Describe the faults in `done`, with one line for each run of faults that can share a sentence."""
     groups: list[list[Fault]] = []
     for fault in done:
         if groups and continues(groups[-1][-1], fault):
@@ -48,97 +65,175 @@ def action_lines(at: int, done: Sequence[Fault], servers: Sequence[str]) -> list
 
 
 def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
-    """The line for one fault, or for several of which each `continues` the one before."""
-    return replace(_worded(at, done, servers), faults=tuple(done))
+    """Describe one fault, or several of which each `continues` the previous one, in a single line."""
+    return replace(_build_line(at, done, servers), faults=tuple(done))
 
 
-def _worded(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
-    first = done[0]
-    tone = Health.OK if fault_line(first)[0] in (Sort.UP, Sort.HEALED) else Health.DEGRADED
+def _build_line(at: int, group: Sequence[Fault], servers: Sequence[str]) -> Line:
+    """Build the line for a group of similar faults, with its text, its tone and the nodes that it concerns."""
+    first = group[0]
+    is_repair = fault_line(first)[0] in (Sort.UP, Sort.HEALED)
+    tone = Health.OK if is_repair else Health.DEGRADED
+
+    nodes: tuple[str, ...] = ()
     if isinstance(first, LinkFault):
-        ways = [(fault.source, fault.target) for fault in done if isinstance(fault, LinkFault)]
-        text = _cut(ways, servers) if isinstance(first, faults.Cut) else _link_sentence(first, _links(ways, servers))
-        return Line(at, "", text, (), tone)
-    if isinstance(first, faults.Partition):
-        return Line(at, "", _partition(first.groups, servers), (), tone)
-    nodes = tuple(dict.fromkeys(node for fault in done if (node := getattr(fault, "node", ""))))
-    if isinstance(first, faults.When):
-        return Line(at, "", f"Set a fault for the moment when {first.node} {first.trigger} {first.what}.", nodes, tone)
-    names = listed(nodes, 6)
-    text = _sentence(first, node=names)
-    for part in ("disk", "clock") if nodes[1:] else ():
-        text = text.replace(f"{names}'s {part}", f"the {part}s of {names}")
-    return Line(at, "", text, nodes, tone)
+        links = [(fault.source, fault.target) for fault in group if isinstance(fault, LinkFault)]
+        if isinstance(first, faults.Cut):
+            text = _describe_cut(links, servers)
+        else:
+            text = _describe_link_fault(first, _format_links(links, servers))
+    elif isinstance(first, faults.Partition):
+        text = _describe_partition(first.groups, servers)
+    elif isinstance(first, faults.When):
+        nodes = _target_nodes(group)
+        text = f"Set a fault for the moment when {first.node} {first.trigger} {first.what}."
+    else:
+        nodes = _target_nodes(group)
+        text = _describe_node_fault(first, nodes)
+    return Line(at=at, service="", text=text, nodes=nodes, health=tone)
 
 
-def _sentence(fault: Fault, **subject: str) -> str:
-    return wording_of(fault).story.format_map(values_of(fault, lasting) | subject)
+def _target_nodes(group: Sequence[Fault]) -> tuple[str, ...]:
+    """Return the nodes that the faults target, in order and without duplicates."""
+    names = (getattr(fault, "node", "") for fault in group)
+    return tuple(dict.fromkeys(name for name in names if name))
 
 
-def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
-    names = [name for group in groups for name in group]
-    if any({*group} == {*names} for group in groups):
+def _describe_node_fault(fault: Fault, nodes: Sequence[str]) -> str:
+    """Describe a fault that was applied to each of the `nodes`."""
+    names = listed(nodes, _MAX_NAMED_NODES)
+    text = _fill_template(fault, node=names)
+    if len(nodes) > 1:
+        # The templates are written for one node: turn "n1 and n2's disk" into "the disks of n1 and n2".
+        for component in ("disk", "clock"):
+            text = text.replace(f"{names}'s {component}", f"the {component}s of {names}")
+    return text
+
+
+def _fill_template(fault: Fault, **overrides: str) -> str:
+    """Fill in the fault's sentence template with its own values, except for those in `overrides`."""
+    return wording_of(fault).story.format_map(values_of(fault, lasting) | overrides)
+
+
+# ---------------------------------------------------------------- partitions
+
+
+def _describe_partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
+    """Describe a partition into `groups`, which may overlap and need not include every server."""
+    members = list(chain.from_iterable(groups))
+    if any(set(group) == set(members) for group in groups):
         return "No links were cut because all the named nodes are in one group."
-    if len(groups) != 2:
-        parts = "groups" if len(names) == len(set(names)) else "overlapping groups"
-        unnamed = [name for name in servers if name not in names]
-        sides = "; ".join(_side(group, servers) for group in groups)
-        sides += f". Not affected: {_side(unnamed, servers)}" if unnamed else ""
-        return f"Cut the links between {len(groups)} {parts}: {sides}."
-    few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))
-    if bridges := [name for name in few if name in many]:
-        one, other = ([name for name in group if name not in bridges] for group in (few, many))
-        one_side, other_side, bridge = (_side(side, servers) for side in (one, other, bridges))
-        return f"Cut {one_side} off from {other_side}, with {bridge} as a bridge between them."
-    is_whole = all(name in few or name in many for name in servers)
-    clients = [name for name in many if name not in servers]
-    which = "the other servers" if any(name in servers for name in few) else "the servers"
-    others = listed([which, *(["their clients"] if clients[2:] else clients)])
-    rest = others if is_whole else _side(many, servers)
-    return f"Cut {_side(few, servers)} off from {rest}."
+    if len(groups) == 2:
+        return _describe_two_way_partition(groups, servers)
+
+    has_overlap = len(members) != len(set(members))
+    noun = "overlapping groups" if has_overlap else "groups"
+    sides = "; ".join(_side(group, servers) for group in groups)
+    text = f"Cut the links between {len(groups)} {noun}: {sides}."
+
+    unaffected = [name for name in servers if name not in members]
+    if unaffected:
+        text += f" Not affected: {_side(unaffected, servers)}."
+    return text
+
+
+def _describe_two_way_partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
+    """Describe a partition into two groups, starting with the one that has fewer servers."""
+    smaller, larger = sorted(groups, key=lambda group: sum(name in servers for name in group))
+
+    bridges = [name for name in smaller if name in larger]
+    if bridges:
+        near_side = _side([name for name in smaller if name not in bridges], servers)
+        far_side = _side([name for name in larger if name not in bridges], servers)
+        return f"Cut {near_side} off from {far_side}, with {_side(bridges, servers)} as a bridge between them."
+
+    covers_all_servers = all(name in smaller or name in larger for name in servers)
+    far_side = _format_rest_of_cluster(smaller, larger, servers) if covers_all_servers else _side(larger, servers)
+    return f"Cut {_side(smaller, servers)} off from {far_side}."
+
+
+def _format_rest_of_cluster(isolated: Sequence[str], rest: Sequence[str], servers: Sequence[str]) -> str:
+    """Format the side that has all servers except the `isolated` ones, as in "the other servers and c1"."""
+    isolates_server = any(name in servers for name in isolated)
+    server_phrase = "the other servers" if isolates_server else "the servers"
+    clients = [name for name in rest if name not in servers]
+    if len(clients) > 2:
+        return listed([server_phrase, "their clients"])
+    return listed([server_phrase, *clients])
 
 
 def _side(names: Sequence[str], servers: Sequence[str]) -> str:
-    """Many clients are not named, since most of them are spare ones that the screen does not show."""
-    own = [name for name in names if name in servers]
-    if len(names) <= LONGEST_SIDE or len(names) - len(own) < 2:
+    """Format the nodes on one side of a partition or of a set of links.
+
+    On a large side the clients are summarized, because most are spare ones that the dashboard does not show.
+    """
+    side_servers = [name for name in names if name in servers]
+    client_count = len(names) - len(side_servers)
+    if len(names) <= LONGEST_SIDE or client_count < 2:
         return listed(names, LONGEST_SIDE + 1)
-    if not own:
+    if not side_servers:
         return f"{len(names)} clients"
-    named = own if len(own) <= LONGEST_SIDE else [f"{len(own)} servers"]
-    return listed([*named, "their clients" if own[1:] else "its clients"], LONGEST_SIDE + 1)
+
+    server_phrases = side_servers if len(side_servers) <= LONGEST_SIDE else [f"{len(side_servers)} servers"]
+    client_phrase = "their clients" if len(side_servers) > 1 else "its clients"
+    return listed([*server_phrases, client_phrase], LONGEST_SIDE + 1)
 
 
-def _link_sentence(fault: LinkFault, links: str) -> str:
+# ---------------------------------------------------------------- links
+
+
+def _describe_link_fault(fault: LinkFault, links: str) -> str:
+    """Describe a fault on the links that the phrase `links` names."""
     if isinstance(fault, faults.OfKind):
-        return f"{_sentence(fault.fault, links=links)[:-1]}, for {fault.kind} only."
-    return _sentence(fault, links=links)
+        without_full_stop = _fill_template(fault.fault, links=links)[:-1]
+        return f"{without_full_stop}, for {fault.kind} only."
+    return _fill_template(fault, links=links)
 
 
-def _cut(ways: Sequence[tuple[str, str]], servers: Sequence[str]) -> str:
-    if (sides := _sides(ways)) and len(ways) > 2:
-        return f"Cut {_side(sides[0], servers)} off from {_side(sides[1], servers)}."
-    return f"Cut {_links(ways, servers)}."
+def _describe_cut(links: Sequence[_Link], servers: Sequence[str]) -> str:
+    """Describe cut links, as a partition if they separate two groups and are more than one pair."""
+    sides = _find_two_sides(links)
+    if sides and len(links) > 2:
+        near_side, far_side = sides
+        return f"Cut {_side(near_side, servers)} off from {_side(far_side, servers)}."
+    return f"Cut {_format_links(links, servers)}."
 
 
-def _sides(ways: Sequence[tuple[str, str]]) -> tuple[list[str], list[str]] | None:
-    """The two groups, if these are all the links between them in both directions."""
-    known = dict.fromkeys(ways)
-    theirs = [target for source, target in known if source == ways[0][0]]
-    ours = [name for name in dict.fromkeys(source for source, _ in known) if name not in theirs]
-    is_whole = all((one, other) in known and (other, one) in known for one in ours for other in theirs)
-    return (ours, theirs) if is_whole and len(known) == 2 * len(ours) * len(theirs) else None
+def _find_two_sides(links: Sequence[_Link]) -> tuple[list[str], list[str]] | None:
+    """Return two groups such that `links` are exactly all links between them, in both directions; otherwise None."""
+    distinct = dict.fromkeys(links)  # An ordered set.
+    first_source, _ = links[0]
+    sources = dict.fromkeys(source for source, _ in distinct)
+    far_side = [target for source, target in distinct if source == first_source]
+    near_side = [name for name in sources if name not in far_side]
+
+    for near, far in product(near_side, far_side):
+        if (near, far) not in distinct or (far, near) not in distinct:
+            return None
+    if len(distinct) != 2 * len(near_side) * len(far_side):
+        return None
+    return near_side, far_side
 
 
-def _links(ways: Sequence[tuple[str, str]], servers: Sequence[str]) -> str:
-    """`the link between n1 and n4`, `the links from n1 to n2 and n3`, `12 links`."""
-    known = dict.fromkeys(ways)
-    if sides := _sides(ways):
-        one, other = (_side(side, servers) for side in sides)
-        return f"the link between {one} and {other}" if len(known) == 2 else f"the links that join {one} to {other}"
-    sources, targets = (list(dict.fromkeys(way[end] for way in known)) for end in (0, 1))
-    if len(known) == len(sources) * len(targets):
-        return f"the link{'s' if len(known) > 1 else ''} from {_side(sources, servers)} to {_side(targets, servers)}"
-    if sorted(sources) == sorted(targets) and len(known) == len(sources) * (len(sources) - 1):
+def _format_links(links: Sequence[_Link], servers: Sequence[str]) -> str:
+    """Format links as a phrase: "the link between n1 and n4", "the links from n1 to n2 and n3", or "12 links"."""
+    distinct = dict.fromkeys(links)  # An ordered set.
+    if sides := _find_two_sides(links):
+        near_side, far_side = (_side(side, servers) for side in sides)
+        if len(distinct) == 2:
+            return f"the link between {near_side} and {far_side}"
+        return f"the links that join {near_side} to {far_side}"
+
+    sources = list(dict.fromkeys(source for source, _ in distinct))
+    targets = list(dict.fromkeys(target for _, target in distinct))
+    joins_every_source_to_every_target = len(distinct) == len(sources) * len(targets)
+    if joins_every_source_to_every_target:
+        noun = "links" if len(distinct) > 1 else "link"
+        return f"the {noun} from {_side(sources, servers)} to {_side(targets, servers)}"
+
+    is_full_mesh = sorted(sources) == sorted(targets) and len(distinct) == len(sources) * (len(sources) - 1)
+    if is_full_mesh:
         return f"all links among {_side(sources, servers)}"
-    return f"{len({tuple(sorted(way)) for way in known})} links"
+
+    undirected = {tuple(sorted(link)) for link in distinct}
+    return f"{len(undirected)} links"

@@ -1,7 +1,11 @@
-"""Observes a run, and says how each service is doing and what has happened.
+"""Observes a run to provide the status of each service and a log of notable events, for the dashboard and reports.
 
-What it records depends on the observations alone, never on when somebody asks. So a replay has the same story and the
-same lanes, however fast it runs.
+`Monitor` logs what concerns the whole cluster: injected faults, crashes, added nodes and changes of load. It owns one
+`ServiceMonitor` per service, and those add their own lines through `Monitor.tell`. The log is called the *story*. A
+service's health over time is its *lane*, and an `Episode` tracks the reaction to recent actions.
+
+What is recorded depends only on the observations, never on when it is read. A replay therefore has the same story and
+the same lanes at any speed. Times are microseconds.
 """
 
 from __future__ import annotations
@@ -30,17 +34,23 @@ from playground.status.timeline import Timeline
 from playground.status.values import Health, Line, LineKind, RequestCounts, Status
 
 MAX_LINES = 1_000
+"""The capacity of the story. Older lines are dropped."""
 
 
 class Monitor:
-    """Watches the world of a session from now on. After unpickling, call `attach` again."""
+    """The status and event log of a simulated cluster, from the moment when the monitor is created.
+
+    After unpickling, call `attach` to resume observing.
+    """
 
     def __init__(
         self, world: World, spec: Spec, watchers: Sequence[object] = (), listener: Callable[[Line], None] | None = None
     ) -> None:
-        """`watchers` are those of the spec's services, if any observe the world. Only they notice lost writes.
+        """Start observing `world`.
 
-        A `listener` gets each line at once, and in place of the story. So no lines are joined or left out.
+        `watchers` are the checkers of the spec's services, in the same order. Without them, lost writes go unnoticed.
+        If a `listener` is given, it receives every line immediately and the story stays empty, so no lines are merged
+        or dropped.
         """
         self._listener = listener
         self._world = world
@@ -49,39 +59,48 @@ class Monitor:
         self.skips_start = spec.script_rules
         self.limits = spec.load
         self.first_nodes = world.names
+
+        # These three are populated by `follow`.
         self.halts: Halts | None = None
         self.recovery: dict[str, RecoveryWork] = {}
         self.balance: dict[str, BalanceMeter] = {}
-        self._load = load_of(world, spec)
+
+        self._load_factor = load_of(world, spec)
         self._clients = list(spec.clients)
         self._lines: deque[Line] = deque(maxlen=MAX_LINES)
         self.told = 0
-        """How many lines the story has had, including those that it has dropped."""
-        self._links: dict[Fault, bool] = {}
-        """What the present command has done to links, each with `is_void`."""
-        self._faults: list[Fault] = []
-        self._trigger: When | None = None
-        """The faults of the story's last line, and what has fired them."""
-        by_name = {service.name: watcher for service, watcher in zip(spec.services, watchers, strict=False)}
+        """The total number of lines in the story so far, including those that have been dropped."""
+        self._pending_link_faults: dict[Fault, bool] = {}
+        """The link faults of the current command, each mapped to whether it had no effect."""
+        self._last_line_faults: list[Fault] = []
+        """The faults that the story's last line describes. A similar fault can be merged into that line."""
+        self._last_line_trigger: When | None = None
+        """The trigger that fired those faults, if any."""
+
+        names = [service.name for service in spec.services]
+        watcher_by_name = dict(zip(names, watchers, strict=False))
         self.services = {
-            service.name: ServiceMonitor(
-                self, Timeline.of(world, service.name), spec.work(service.name), by_name.get(service.name)
-            )
-            for service in spec.services
+            name: ServiceMonitor(self, Timeline.of(world, name), spec.work(name), watcher_by_name.get(name))
+            for name in names
         }
         self.episode: Episode = Episode(world, tuple(self.services.values()))
         self.attach()
 
     def attach(self) -> None:
-        """Become the world's last observer, so as to tell of losses in the turn in which a watcher finds them."""
-        for observer in (self._notice, *(monitor.observe for monitor in self.services.values())):
-            self._world.remove_observer(observer)
-        self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._end_command))
-        for name, service in self.services.items():
-            self._world.add_observer(Watch(service.observe, name, after_faults=service.after_faults))
+        """Subscribe to the world, after all existing observers.
+
+        Running last lets the monitor report a lost write in the same turn in which a watcher detects it.
+        """
+        self._world.remove_observer(self._observe)
+        for monitor in self.services.values():
+            self._world.remove_observer(monitor.observe)
+
+        self._world.add_observer(Watch(self._observe, nodes=(), after_faults=self._end_command))
+        for name, monitor in self.services.items():
+            self._world.add_observer(Watch(monitor.observe, name, after_faults=monitor.after_faults))
 
     def follow(self, session: Session) -> None:
-        """Also note the crashes, recovery and moves that an overview needs. After unpickling, call this again."""
+        """Also track the crashes, recovery work and data movement for an overview. Call this again after unpickling."""
         if self.halts is None:
             self.halts = Halts(session)
             self.recovery = {
@@ -97,127 +116,179 @@ class Monitor:
                 balance.attach()
 
     def status(self, service: str) -> Status:
-        """How the service is doing at this instant."""
+        """Return the current status of a service."""
         return self.services[service].status()
 
     def served(self, service: str, slices: int, width_us: int) -> tuple[RequestCounts, ...]:
-        """The clients' requests in the last `slices` slices of time, oldest first.
+        """Return the request counts of the last `slices` time slices, oldest first.
 
-        Slices begin at multiples of `width_us`, which is best a multiple of 10 ms. The last one contains the present.
+        Slices start at multiples of `width_us`, ideally a multiple of 10 ms. The last one contains the current time.
         """
         return self.services[service].requests.served(self._world.now, slices, width_us)
 
     def lane(self, service: str) -> Sequence[tuple[int, Health]]:
-        """The instants at which the service's health changed, each with the health from then on."""
-        watched = self.services[service]
-        lane = watched.timeline.healths
-        health = watched.status().health
-        if lane and lane[-1][1] is health:
-            return tuple(lane)
-        changes = (*lane, *watched.while_idle(), (self._world.now, health))
-        return tuple(next(same) for _, same in groupby(changes, key=lambda change: change[1]))
+        """Return each time at which the service's health changed, paired with the new health."""
+        monitor = self.services[service]
+        recorded = monitor.timeline.healths
+        current_health = monitor.status().health
+        if recorded and recorded[-1][1] is current_health:
+            return tuple(recorded)
+
+        # The timeline is out of date. Extend it to the present, and keep the first sample of each run of equal health.
+        samples = (*recorded, *monitor.while_idle(), (self._world.now, current_health))
+        return tuple(next(run) for _, run in groupby(samples, key=lambda sample: sample[1]))
 
     @property
     def story(self) -> Sequence[Line]:
-        """The latest lines of what happened, in the order of time."""
+        """The most recent lines of the event log, oldest first."""
         return self._lines
 
     def title(self, service: str) -> str:
-        """What sentences call the service: "Raft", "the ring", or the name that the user gave it."""
+        """Return the service's name for use in sentences: "Raft", "the ring", or the name that the user gave it."""
         return self.services[service].meter.title
 
     def episode_of(self, packet: Arrival, with_details: bool = True) -> str:
-        """What a message under way is part of, such as "election"; empty for routine, or if it will be lost."""
-        watched = self.services[packet.service]
-        if not with_details and isinstance(packet.message, watched.narrator.details):
+        """Return the activity that a message in flight belongs to, such as "election".
+
+        The result is empty for routine traffic and for a message that cannot be delivered. Without `with_details`,
+        it is also empty for the message types that the service's narrator considers details.
+        """
+        monitor = self.services[packet.service]
+        if not with_details and isinstance(packet.message, monitor.narrator.details):
             return ""
-        noun = watched.narrator.episode_of(packet, watched.system.messaging.payload(packet.message) or packet.message)
-        return noun if noun and watched.timeline.servers.hears(packet.target, packet.source) else ""
+
+        payload = monitor.system.messaging.payload(packet.message) or packet.message
+        activity = monitor.narrator.episode_of(packet, payload)
+        if activity and monitor.timeline.servers.hears(packet.target, packet.source):
+            return activity
+        return ""
 
     def is_ready(self, service: str, has_workload: bool) -> bool:
-        """Whether a new service has started: it is healthy, and has served its workload's first request."""
-        watched = self.services[service]
-        is_serving = watched.requests.succeeded > 0 or not has_workload
-        return is_serving and watched.status().health is Health.OK and watched.narrator.is_ready(watched.state())
+        """Return whether a new service has started: it is healthy and, given a workload, has served a request."""
+        monitor = self.services[service]
+        is_serving = monitor.requests.succeeded > 0 or not has_workload
+        return is_serving and monitor.status().health is Health.OK and monitor.narrator.is_ready(monitor.state())
 
     def tell(self, line: Line) -> None:
-        """Add a line to the story, unless its service has just said the same. A loop would push out all else."""
+        """Append a line to the story, or pass it to the listener if there is one.
+
+        A service's line that repeats the previous line is dropped, because a loop would otherwise evict all others.
+        """
         if self._listener is not None:
             self._listener(line)
             return
-        last = self._lines[-1] if self._lines else None
-        if last is not None and line.service and (last.service, last.text) == (line.service, line.text):
-            return
+
+        if self._lines and line.service:
+            previous = self._lines[-1]
+            if previous.service == line.service and previous.text == line.text:
+                return
         self._lines.append(line)
-        self._faults = []
+        self._last_line_faults = []
         self.told += 1
 
-    def _notice(self, seen: Observation) -> None:
-        if type(seen) is Crashed or (type(seen) is Injected and self._is_action(seen.fault)):
-            self.episode.note_action(seen.at, restarts_recovery=not _sets_link_fault(seen))
-        if type(seen) is Injected and self._world.is_exiting:
-            if type(seen.fault) is Kill:
-                self.tell(Line(seen.at, "", f"{seen.fault.node} has shut down.", (seen.fault.node,), actor="node"))
-        elif type(seen) is Injected and type(seen.fault) is StopService and (why := self._why_halted(seen.fault)):
-            text = f"The {seen.fault.service} on {seen.fault.node} has halted: {why}."
-            self.tell(Line(seen.at, "", text, (seen.fault.node,), Health.DOWN, actor="node"))
-        elif type(seen) is Injected and isinstance(seen.fault, LinkFault) and not self._world.firing:
-            self._links.setdefault(seen.fault, is_void(seen.fault, self._world))
-        elif type(seen) is Injected and (isinstance(seen.fault, LinkFault) or not is_void(seen.fault, self._world)):
-            if ends_partition(seen.fault, self._world):
-                ending = Line(seen.at, "", "Ended the earlier partition.", faults=(seen.fault,))
-                self.tell(fired(ending, self._world.firing))
-            self._tell_of(seen.at, seen.fault)
-        elif type(seen) is Crashed:
-            text = f"{seen.node} crashed: {seen.reason}."
-            self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="node"))
-        elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
-            self.episode.note_action(seen.at)
-            is_cut = any(link.blocked for link in self._world.network.links())
-            links = ", connected to all nodes" if is_cut else ""
-            text = f"Added node {seen.node}{links}."
-            self.tell(Line(seen.at, "", text, (seen.node,), kind=LineKind.MACHINE_ADDED))
+    # ------------------------------------------------------------ cluster-wide events
 
-    def _why_halted(self, fault: StopService) -> str:
+    def _observe(self, observation: Observation) -> None:
+        """Log an injected fault, a crash or a new node."""
+        if type(observation) is Injected:
+            self._on_fault(observation.at, observation.fault)
+        elif type(observation) is Crashed:
+            self._on_crash(observation)
+        elif type(observation) is Booted:
+            self._on_boot(observation)
+
+    def _on_fault(self, at: int, fault: Fault) -> None:
+        """Log a fault that is about to take effect. The link faults of a command are deferred to `_end_command`."""
+        world = self._world
+        if world.is_exiting:  # The fault is part of a node's own shutdown, not a new action.
+            if type(fault) is Kill:
+                self.tell(Line(at, "", f"{fault.node} has shut down.", (fault.node,), actor="node"))
+            return
+
+        # A fault without effect, such as a needless `heal`, must not reset the metrics on the dashboard.
+        has_no_effect = is_void(fault, world)
+        if not has_no_effect:
+            self.episode.note_action(at, restarts_recovery=not _degrades_link(fault))
+
+        if type(fault) is StopService and (reason := self._halt_reason(fault)):
+            text = f"The {fault.service} on {fault.node} has halted: {reason}."
+            self.tell(Line(at, "", text, (fault.node,), Health.DOWN, actor="node"))
+        elif isinstance(fault, LinkFault) and not world.firing:
+            self._pending_link_faults.setdefault(fault, has_no_effect)
+        elif isinstance(fault, LinkFault) or not has_no_effect:
+            if ends_partition(fault, world):
+                line = Line(at, "", "Ended the earlier partition.", faults=(fault,))
+                self.tell(fired(line, world.firing))
+            self._log_fault(at, fault)
+
+    def _on_crash(self, crash: Crashed) -> None:
+        self.episode.note_action(crash.at, restarts_recovery=True)
+        text = f"{crash.node} crashed: {crash.reason}."
+        self.tell(Line(crash.at, "", text, (crash.node,), Health.DOWN, actor="node"))
+
+    def _on_boot(self, boot: Booted) -> None:
+        """Log a node that was added during the run. Restarts and the initial boot at time 0 are ignored."""
+        is_new_node = boot.life == 1 and boot.at > 0 and boot.at == self._world.node(boot.node).booted_at
+        if not is_new_node:
+            return
+
+        self.episode.note_action(boot.at)
+        has_cut_links = any(link.blocked for link in self._world.network.links())
+        connectivity = ", connected to all nodes" if has_cut_links else ""
+        text = f"Added node {boot.node}{connectivity}."
+        self.tell(Line(boot.at, "", text, (boot.node,), kind=LineKind.MACHINE_ADDED))
+
+    def _halt_reason(self, fault: StopService) -> str:
+        """Return why a service stopped by itself (a full disk or a failed start); empty if neither applies."""
         node = self._world.node(fault.node)
-        return "its disk is full" if node.must_halt(fault.service) else node.failed_starts.get(fault.service, "")
-
-    def _is_action(self, fault: Fault) -> bool:
-        """Whether a command changes anything. A needless `heal` must leave the figures on the screen."""
-        return not self._world.is_exiting and not is_void(fault, self._world)
+        if node.must_halt(fault.service):
+            return "its disk is full"
+        return node.failed_starts.get(fault.service, "")
 
     def _end_command(self) -> None:
-        links = worth_telling(self._links)
-        self._links = {}
-        if links:
-            self.tell(action_line(self._world.now, links, self._servers()))
-        before = self._load
-        self._load = load_of(self._world, self._spec)
-        if self._load != before:
+        """Log a finished command's link faults as one line, and any change that it made to the load."""
+        link_faults = worth_telling(self._pending_link_faults)
+        self._pending_link_faults = {}
+        if link_faults:
+            self.tell(action_line(self._world.now, link_faults, self._servers()))
+
+        previous_factor = self._load_factor
+        self._load_factor = load_of(self._world, self._spec)
+        if self._load_factor != previous_factor:
             self.episode.note_action(self._world.now)
-            level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual level"
-            verb, way = ("Raised", "up") if self._load > before else ("Lowered", "down")
-            brief = f"load {way} to {self._load:g}x"
-            self.tell(Line(self._world.now, "", f"{verb} the load to {level}.", brief=brief))
+            self.tell(_load_change_line(self._world.now, previous_factor, self._load_factor))
 
     def _servers(self) -> list[str]:
         return [name for name in self._world.names if name not in self._clients]
 
-    def _tell_of(self, at: int, fault: Fault) -> None:
-        done = self._faults
+    def _log_fault(self, at: int, fault: Fault) -> None:
+        """Add a line for a fault, or merge it into the last line if that has similar faults of the same instant."""
         trigger = self._world.firing
-        is_same_moment = bool(self._lines) and (self._lines[-1].at, self._trigger) == (at, trigger)
-        if done and is_same_moment and continues(done[-1], fault):
+        group = [fault]
+        if self._can_merge(at, fault, trigger):
+            group = [*self._last_line_faults, fault]
             self._lines.pop()
             self.told -= 1
-        else:
-            done = []
-        self.tell(fired(action_line(at, [*done, fault], self._servers()), trigger))
-        self._faults = [*done, fault]
-        self._trigger = trigger
+
+        self.tell(fired(action_line(at, group, self._servers()), trigger))
+        self._last_line_faults = group
+        self._last_line_trigger = trigger
+
+    def _can_merge(self, at: int, fault: Fault, trigger: When | None) -> bool:
+        """Return whether the story's last line can be extended to include this fault."""
+        if not self._lines or not self._last_line_faults:
+            return False
+        is_same_occasion = self._lines[-1].at == at and self._last_line_trigger == trigger
+        return is_same_occasion and continues(self._last_line_faults[-1], fault)
 
 
-def _sets_link_fault(seen: Observation) -> bool:
-    return (
-        type(seen) is Injected and isinstance(seen.fault, LinkFault) and not isinstance(seen.fault, HealLink | Release)
-    )
+def _degrades_link(fault: Fault) -> bool:
+    """Return whether a fault impairs a link, as opposed to repairing one or targeting something else."""
+    return isinstance(fault, LinkFault) and not isinstance(fault, HealLink | Release)
+
+
+def _load_change_line(at: int, previous_factor: float, factor: float) -> Line:
+    """Describe a change of load. The factors are multiples of the usual load."""
+    level = "the usual level" if factor == 1 else f"{factor:g} times the usual level"
+    verb, direction = ("Raised", "up") if factor > previous_factor else ("Lowered", "down")
+    return Line(at, "", f"{verb} the load to {level}.", brief=f"load {direction} to {factor:g}x")
