@@ -1,6 +1,13 @@
-"""The profiles of random faults. Each is a record of weights and lengths, as in TigerBeetle's simulator.
+"""Defines the profiles that control random fault injection.
 
-A seed keeps its run under a released profile, so a better mix gets a new name.
+`Chaos` holds a scenario's settings for random faults, and names a `Profile`: a table of weights and durations, as in
+TigerBeetle's simulator. From the profile, each seed *draws* (picks at random) the faults and often the cluster of its
+run. Most profiles use *swarm testing*: a seed enables only a few kinds of faults, because faults can mask one another.
+The profiles for *programs* target the user's own code, running on simulated nodes.
+
+`PROFILES` lists all profiles by name, and `with_profile` parses the argument of `--profile`.
+
+Never change a released profile: a seed must keep producing the same run. Add an improved mix under a new name.
 """
 
 from __future__ import annotations
@@ -35,14 +42,16 @@ CHOICES = (
     "nodes", "clients", "network", "disk", "workload", "settings", "kinds", "victims", "gap", "longest", "aim", "core",
     "duration",
 )  # fmt: skip
-"""What a scenario can keep from being drawn."""
+"""The aspects of a run that a seed can draw. A scenario can pin any of them with `Chaos.fixed`."""
 VICTIMS = ("one", "leader", "minority", "majority", "all")
+"""The groups of servers that a fault can target."""
 
 
 class Chaos(Record, frozen=True):
-    """The settings of random faults. Times are microseconds.
+    """A scenario's settings for random faults. Times are microseconds.
 
-    Faults begin at random, on average one per `gap`, and last up to `longest`. `kinds` are the permitted ones.
+    Faults start at random times, on average one per `gap`, and each lasts up to `longest`. Injection starts at `start`
+    and continues for `duration`. `kinds` lists the permitted kinds of faults.
     """
 
     start: int = 1 * SECOND
@@ -55,32 +64,40 @@ class Chaos(Record, frozen=True):
     fixed: tuple[str, ...] = ()
     """The items of `CHOICES` that are not drawn."""
     unfair: bool = False
-    """Whether any number of servers may be out at once. Liveness is not checked then."""
+    """Whether any number of servers may be unavailable at the same time. If so, liveness is not checked."""
     like: tuple[int, ...] = ()
-    """Seeds whose draws are kept for the most part. Each is a variation of the one before."""
+    """Seeds whose draws this run mostly reuses. Each seed is a variation of the previous one."""
     nemesis: Nemesis | None = None
-    """If there is one, it makes the partitions of the profile `uniform`."""
+    """If set, generates the network partitions of the `uniform` profile."""
     spare: tuple[str, ...] = ()
     """Nodes that the profiles for programs never kill."""
     stated: tuple[str, ...] = ()
-    """The items of `CHOICES` that a file states, if it names a profile. Other files have them in `fixed`."""
+    """The items of `CHOICES` that a file sets explicitly. If the file names no profile, they are in `fixed` instead."""
     varied: tuple[str, ...] = ()
-    """The items of `CHOICES` that are drawn although a system's `FaultModel.fixed` has them."""
+    """The items of `CHOICES` that are drawn even though a system's `FaultModel.fixed` lists them."""
     is_served: bool = False
-    """Whether real clients use the cluster. Faults then aim at what those have made, and add nothing to it."""
+    """Whether real clients use the cluster. If so, faults target what those clients created, and create nothing."""
     ends_in_disorder: bool = False
-    """Whether, in the profile `uniform`, all messages but those of clients may overtake each other from the end of the
-    other faults to that of the run. A later write hides one that was overtaken, so only the last ones can show it."""
+    """Whether the `uniform` profile reorders messages, except those of clients, from the last fault to the run's end.
+
+    A later write hides a reordered one, so only the final writes of a run can expose the reordering.
+    """
     fitted: tuple[str, ...] = ()
-    """Which of `duration`, `gap` and `longest` follow from the timeouts of the cluster `production`."""
+    """Which of `duration`, `gap` and `longest` were derived from the timeouts of the `production` cluster."""
 
 
 class WeightedFault(NamedTuple):
-    """A kind of fault, what it hits in a test of programs, and how often it is chosen.
+    """A kind of fault in a profile for programs, with its target (`hits`) and its relative frequency (`weight`).
 
-    `peer` is the node that a program talks to, and `link` the link between them. `majority` and `servers` go down
-    together, `everything` includes the programs, and `in turn` is a rolling restart. `service` stands for the faults
-    that a system aims at its own topics or groups. Among servers that are programs, `minority` includes the `leader`.
+    The less obvious targets are:
+
+    - `peer`: the node that a program communicates with;
+    - `link`: the link between the program and that peer;
+    - `majority`, `servers`: a majority of the servers, or all of them, at the same time;
+    - `everything`: the servers and the programs;
+    - `in turn`: one server after another, as in a rolling restart;
+    - `service`: a system's own topics or groups, with faults that the system defines;
+    - `minority`: where the servers are programs, a minority that includes the `leader`.
     """
 
     kind: str
@@ -101,103 +118,114 @@ class WeightedFault(NamedTuple):
 
 
 class Profile(NamedTuple):
-    """Which faults come, how often and for how long.
+    """A recipe for random faults: which kinds occur, how often, and for how long. Times are microseconds.
 
-    A seed draws one value of each tuple; a value that is listed twice is twice as likely. Times are microseconds.
+    For tuples of alternatives, such as `gaps` and `sizes`, each seed draws one value. A value that is listed twice is
+    twice as likely. Fields that end in `_runs`, except `shorter_runs`, are fractions between 0 and 1.
     """
 
     summary: str
+    """A short description for users."""
     schedule: Literal["uniform", "swarm", "recovery", "outages", "retries", "rounds", "programs", "peers"]
+    """The algorithm that generates the sequence of faults."""
     times: Chaos = Chaos()
-    """The `start`, `duration`, `gap` and `longest` of a scenario that states none."""
+    """The defaults for a scenario's `start`, `duration`, `gap` and `longest`."""
     weight: int = 1
-    """Its share of the work in a sweep that mixes profiles."""
+    """The profile's relative amount of work in a sweep (a search over many seeds) that mixes profiles."""
     light_weight: int = 0
-    """That share where it may lighten the load, if it always does so. Its faults are then far cheaper than others."""
+    """If nonzero, replaces `weight` unless the workload is fixed. For profiles that are cheap due to a light load."""
 
-    # What a seed draws. Faults hide one another, so each seed leaves most kinds out.
+    # What a seed draws. Faults mask one another, so each seed omits most kinds.
     kinds: tuple[str, ...] = ()
     """The kinds to draw from; empty for all that the scenario permits."""
     sure_kinds: tuple[str, ...] = ()
-    """Every seed has these."""
+    """The kinds that are enabled in every seed."""
     own_runs: float = 0.65
-    """The share of seeds that have faults of the systems themselves, such as a change of members."""
+    """The fraction of seeds that include system-specific faults, such as a membership change."""
     own_kinds: float = 0.7
-    """The share of those kinds that such a seed has."""
+    """The fraction of the system-specific kinds that such a seed enables."""
     calm_runs: float = 0.0
-    """The share of seeds with nothing but late messages. Some races need a cluster that works at full speed."""
+    """The fraction of seeds that only delay messages. Some races need a cluster that works at full speed."""
     victims: tuple[str, ...] = (
         "one", "leader", "leader one", "leader minority", "leader one one majority", " ".join(VICTIMS),
     )  # fmt: skip
-    """Each fault of a seed hits one of the words of its value. If `victims` is fixed, the value is the first."""
+    """Space-separated lists of `VICTIMS`. A seed draws one list (the first, if fixed), and each fault one entry."""
     gaps: tuple[int, ...] = (10 * MS, 30 * MS, 60 * MS, 100 * MS, 100 * MS, 200 * MS, 300 * MS, 1 * SECOND)
     """The mean time between two faults."""
     shorter_faults: tuple[int, ...] = (1, 1, 2, 2, 2, 4, 4, 8, 8, 100)
-    """What the scenario's `longest` is divided by."""
+    """Divisors for the scenario's `longest`."""
     shorter_runs: tuple[int, ...] = (1,)
-    """What the time for faults is divided by."""
+    """Divisors for the period during which faults are injected."""
     aims: tuple[int, ...] = (3, 10, 20, 30, 50)
     """The percentage of critical moments at which a fault strikes."""
     sizes: tuple[int, ...] = (3, 3, 3, 3, 5, 5, 5, 7)
     """The number of servers."""
     sizes_for_changes: tuple[int, ...] = ()
-    """Replaces `sizes` in a seed with the systems' own faults: a change of members needs more than three."""
+    """Replaces `sizes` in seeds with system-specific faults, since a membership change needs over three servers."""
     light_loads: tuple[bool, ...] = (False,)
     """Whether a light workload replaces the scenario's. Requests cost more to simulate than faults."""
     core: Literal["never", "in the end", "between rounds"] = "never"
-    """When only a majority is healed, which must then serve clients."""
+    """When to heal only a majority of the servers (the *core*), which must then be able to serve clients."""
     is_thorough: bool = False
-    """Whether it draws rare settings and requests too. It then keeps what a guarantee may depend on: the `nodes`,
-    `network` and `disk` that a file states, and the clients that a system spares."""
+    """Whether seeds also draw rare settings and requests.
+
+    Such a profile preserves what a guarantee may depend on: the `nodes`, `network` and `disk` that a file sets, and
+    the clients that a system exempts from faults.
+    """
     outlasts_timeouts: bool = False
-    """Whether faults may be longer than `longest`, unless a file states that."""
+    """Whether faults may last longer than `longest`, unless a file sets `longest` explicitly."""
     crashes_tests: bool = False
     """Whether clients crash even if an async test runs on one, which cannot crash with it."""
 
     # Faults for programs.
     targets: tuple[WeightedFault, ...] = ()
+    """The faults to choose from. Empty unless the profile is for programs."""
     counts: tuple[int, ...] = ()
-    """How many faults a run has."""
+    """The number of faults in a run."""
     wide_runs: float = 0.0
-    """The share of seeds in which several servers may be out at once, and `wide_targets` take part."""
+    """The fraction of seeds in which several servers may be down together, and `wide_targets` are enabled."""
     wide_targets: tuple[WeightedFault, ...] = ()
     race_runs: float = 0.0
-    """The share of seeds that stage one of the general races among the servers, in place of the other faults."""
+    """The fraction of seeds that stage one of the general races among the servers, instead of other faults."""
     varied_runs: float = 0.0
-    """The share of seeds that draw the latencies, the sync times and the servers' settings."""
+    """The fraction of seeds that draw the latencies, the sync times and the servers' settings."""
     graceful_runs: float = 0.0
-    """The share of seeds in which a program gets SIGTERM where it would be killed; for `peers`, of the kills."""
+    """The fraction of seeds in which a program gets SIGTERM instead of being killed; for `peers`, of kills."""
     outlasts_programs: bool = False
     """Whether faults also outlast the timeouts on which the programs' own code waits."""
     commit_every: int = 0
-    """The multiples of this seed kill a consumer just after it has committed, in place of the other faults. They are
-    not drawn, so that even a test with few seeds has some."""
+    """If nonzero, seeds that are multiples of this kill a consumer just after it commits, instead of other faults.
+
+    These seeds are not chosen at random, so that even a test with few seeds includes some.
+    """
     commit_fault: str = "kill"
     """The kind of fault in those seeds. A power loss also discards writes that were flushed but not synced."""
     lease_every: int = 0
-    """The multiples of this seed pause lock holders until their leases expire, in place of the other faults."""
+    """If nonzero, multiples of this seed pause lock holders until their leases expire, instead of other faults."""
 
     @property
     def is_for_programs(self) -> bool:
+        """Whether the profile is meant for testing the user's own programs."""
         return bool(self.targets)
 
     @property
     def draws_a_cluster(self) -> bool:
-        """Whether each seed has settings and kinds of faults of its own."""
+        """Whether each seed draws its own cluster settings and kinds of faults."""
         return self.schedule not in ("uniform", "programs", "peers")
 
     @property
     def is_general(self) -> bool:
-        """Whether it says nothing about what a system survives, so that a sweep may mix others in."""
+        """Whether the profile implies nothing about which faults a system tolerates, so a sweep may mix in others."""
         return self.schedule in ("uniform", "swarm") and not self.kinds
 
 
-def _narrow(summary: str, kinds: str) -> Profile:
-    """A swarm of a few related kinds."""
+def _focused_swarm(summary: str, kinds: str) -> Profile:
+    """Create a swarm profile that is restricted to a few related `kinds`, given as a space-separated list."""
     return Profile(summary, "swarm", kinds=tuple(kinds.split()), own_runs=0.0, core="in the end")
 
 
-_SEQUENCES = Profile("", "recovery", light_loads=(True, False), is_thorough=True)
+_SEQUENCES = Profile(summary="", schedule="recovery", light_loads=(True, False), is_thorough=True)
+"""The common base of the profiles `recovery`, `outages`, `retries` and `rounds`."""
 
 _PROGRAMS = Profile(
     "A few long faults hit your programs, their links and one server at a time.",
@@ -255,27 +283,27 @@ PROFILES: dict[str, Profile] = {
         calm_runs=0.1,
         core="in the end",
     ),
-    "calm": _narrow(
+    "calm": _focused_swarm(
         "Messages are delayed, duplicated and reordered. Nothing crashes.",
         "delay duplicate reorder slow-disk slow-kind hold-kind echo",
     )._replace(core="never"),
-    "leaders": _narrow(
+    "leaders": _focused_swarm(
         "Faults hit the leader, so that a new one must be elected.",
         "kill bounce power-loss pause halves isolate mute deafen",
     )._replace(victims=("leader",)),
-    "partitions": _narrow(
+    "partitions": _focused_swarm(
         "The network splits, and nodes become unable to send or to receive.",
         "halves bridge isolate cut one-way-cut mute deafen swizzle lose-kind hold",
     ),
-    "disks": _narrow(
+    "disks": _focused_swarm(
         "Nodes lose power. Disks become slow, fill up, fail, or lie about syncing.",
         "power-loss bounce slow-disk failing-disk lying-disk full-disk",
     ),
-    "clocks": _narrow("Clocks drift and jump, among pauses and partitions.", "skew drift strobe pause halves"),
-    "clients": _narrow(
+    "clocks": _focused_swarm("Clocks drift and jump, among pauses and partitions.", "skew drift strobe pause halves"),
+    "clients": _focused_swarm(
         "Clients crash, pause or are cut off.", "client-crash client-pause client-cut duplicate bounce"
     )._replace(crashes_tests=True),
-    "membership": _narrow(
+    "membership": _focused_swarm(
         "Members change and partitions of topics move, among crashes and network partitions.", "kill halves"
     )._replace(own_runs=1.0, own_kinds=1.0),
     RECOVERY: _SEQUENCES._replace(
@@ -301,7 +329,7 @@ PROFILES: dict[str, Profile] = {
         schedule="rounds",
         weight=2,
         light_weight=6,
-        # Only the last fault of a run can leave the cluster stuck for good, so some runs are short.
+        # Only the last fault of a run can leave the cluster permanently stuck, so some runs are short.
         shorter_runs=(1, 1, 3, 8),
         sizes=(3, 3, 3, 5),
         sizes_for_changes=(3, 5),
@@ -348,29 +376,47 @@ PROFILES: dict[str, Profile] = {
         ),
     ),
 }  # fmt: skip
+"""All profiles, by the name that `--profile` and `Chaos.profile` use."""
 
 
 def profile_of(chaos: Chaos) -> Profile:
+    """Return the profile that these settings name."""
     return PROFILES[chaos.profile]
 
 
 def with_profile(chaos: Chaos, text: str) -> Chaos:
-    """Read a profile with its options, as in `swarm,unfair,fixed=aim,like=7`. Raises BadInput."""
+    """Return `chaos` with the profile and the options in `text`, such as `swarm,unfair,fixed=aim,like=7`.
+
+    Raises BadInput if the profile or an option is unknown, or if the profile does not support an option.
+    """
     name, *options = text.split(",")
     if name not in PROFILES:
         raise BadInput(no_such("profile", name, list(PROFILES), list(PROFILES)))
-    if PROFILES[name].is_for_programs and options:
+    profile = PROFILES[name]
+    if profile.is_for_programs and options:
         raise BadInput(f'the profile "{name}" has no options')
-    known = ["unfair", "like=SEED", *(f"fixed={choice}" for choice in CHOICES)]
+
     for option in options:
-        if re.fullmatch(r"like=-?[0-9]{1,19}", option):
-            chaos = replace(chaos, like=(*chaos.like, int(option.removeprefix("like="))))
-        elif option in known[2:]:
-            chaos = replace(chaos, fixed=(*chaos.fixed, option.removeprefix("fixed=")))
-        elif option == "unfair":
-            chaos = replace(chaos, unfair=True)
-        else:
-            raise BadInput(no_such("profile option", option, known, known))
-    if not PROFILES[name].draws_a_cluster and {*options} - {"unfair"}:
+        chaos = _with_option(chaos, option)
+
+    controls_draws = any(option != "unfair" for option in options)
+    if controls_draws and not profile.draws_a_cluster:
         raise BadInput(f'the profile "{name}" makes no random choices that could be fixed or varied; use "{SWARM}"')
     return replace(chaos, profile=name)
+
+
+def _with_option(chaos: Chaos, option: str) -> Chaos:
+    """Return `chaos` with one profile option applied. Raises BadInput if the option is unknown."""
+    if option == "unfair":
+        return replace(chaos, unfair=True)
+
+    if re.fullmatch(r"like=-?[0-9]{1,19}", option):
+        seed = int(option.removeprefix("like="))
+        return replace(chaos, like=(*chaos.like, seed))
+
+    fixed_options = [f"fixed={choice}" for choice in CHOICES]
+    if option in fixed_options:
+        return replace(chaos, fixed=(*chaos.fixed, option.removeprefix("fixed=")))
+
+    valid_options = ["unfair", "like=SEED", *fixed_options]
+    raise BadInput(no_such("profile option", option, valid_options, valid_options))

@@ -1,8 +1,12 @@
-"""Answers the questions in conditions.
+"""Evaluates the functions that a script's conditions can call, such as the role of a node or the health of a service.
 
-A few questions apply to any cluster. They are answered here, or in `history_questions` if they are about the run so
-far. The others are declared in the forms of a system's package, and the catalogue of systems finds their answers.
-Answering a question changes nothing.
+Such a function is called a *question*, and `Inquiry.answer` is the entry point for all of them. It dispatches to:
+
+- `ANSWERS` in this module, for the current state of any cluster;
+- `history_questions`, for the run so far;
+- the catalogue of systems, for the questions that one system, such as Raft, declares in its own package.
+
+Evaluating a question never changes the simulation.
 """
 
 from __future__ import annotations
@@ -12,7 +16,7 @@ from typing import TYPE_CHECKING
 
 from algorithms import kv
 from algorithms.machine import Failed, Ok, Record
-from playground.runs.conditions.history_questions import ANSWERS as OF_THE_HISTORY
+from playground.runs.conditions.history_questions import ANSWERS as HISTORY_ANSWERS
 from playground.runs.conditions.subjects import Subjects
 from playground.session.language.namesakes import question_meant
 from playground.session.language.table import language, question_for
@@ -27,8 +31,11 @@ if TYPE_CHECKING:
 
 
 class Nodes(Record, frozen=True):
-    """The nodes with a certain role. If there are several leaders, only the first, with the newest term, equals a
-    name."""
+    """The nodes that have a certain role, as the value of a question.
+
+    If `single` is set, as it is for leaders, only the first node (the one with the newest term) compares equal to a
+    node name in a condition.
+    """
 
     names: tuple[str, ...]
     single: bool = False
@@ -38,54 +45,73 @@ class Nodes(Record, frozen=True):
 
 
 Value = kv.Value | Nodes
+"""The result of a question."""
 
 Answer = Callable[..., Value]
-"""(inquiry, *arguments): the current answer, or None if there is none. The arguments are strings.
+"""The implementation of a question. It takes an `Inquiry` and string arguments, and returns the current value or None.
 
-Raises BadInput if they name something that does not exist.
+It raises BadInput if the arguments name something that does not exist.
 """
 
 
 def tell(value: Value) -> str:
-    """A value as text for display."""
+    """Format a value for display."""
     if isinstance(value, bool):
         return "true" if value else "false"
     return "nothing" if value is None else str(value)
 
 
 class Inquiry(Subjects):
-    """A question about a session and its world; about the service `meant`, if one was named."""
+    """The context in which questions are evaluated: a session, optionally narrowed to one of its services."""
 
     def answer(self, function: str, arguments: list[Value]) -> Value:
-        """The current answer, or None if there is none. Raises BadInput."""
+        """Evaluate the question named `function`, and return its current value; None if it has none.
+
+        Raises BadInput if an argument names something that does not exist.
+        """
         words = [tell(argument) for argument in arguments]
-        function = question_meant(function, words, self._kinds)  # The parser may not have known the cluster.
+        # A plug-in may override a built-in question, and the parser may not have known the cluster's plug-ins.
+        function = question_meant(function, words, self._kinds)
+
         if function == "count":
-            counted = arguments[0]
-            return len(counted.names) if isinstance(counted, Nodes) else None
+            nodes = arguments[0]
+            return len(nodes.names) if isinstance(nodes, Nodes) else None
         if function in EXTREMES:
             numbers = [argument for argument in arguments if isinstance(argument, int | float)]
             return EXTREMES[function](numbers) if len(numbers) == len(arguments) else None
+
         question = question_for(function, words)
         if question is None:
-            return self._of_service(function.rpartition(":")[2], *words)
-        if not _is_of_a_system(question):
-            return (ANSWERS.get(function) or OF_THE_HISTORY[function])(self, *words)
-        names_one = len(words) > question.most or (len(words) > question.least and words[-1] in self._kinds)
-        inquiry = Inquiry(self.session, self.service(words.pop())) if names_one else self
-        answer: Answer = answer_to(function)
-        return answer(inquiry, *words)
+            _, _, unqualified_name = function.rpartition(":")
+            return self._answer_by_inspection(unqualified_name, *words)
+        if _is_system_specific(question):
+            return self._answer_from_catalogue(function, question, words)
+        implementation = ANSWERS.get(function) or HISTORY_ANSWERS[function]
+        return implementation(self, *words)
 
-    def _of_service(self, function: str, service: str) -> Value:
-        """A question of a system from another package, or the nodes in a role."""
-        system = self.system(self.service(service))
-        if function in system.inspection.questions:
-            return system.inspection.questions[function](self.world, service)
-        return Nodes(system.inspection.meant_by(self.world, service, function), function == "leader")
+    def _answer_from_catalogue(self, function: str, question: Question, words: list[str]) -> Value:
+        """Evaluate a system-specific question. An extra last argument selects the service."""
+        has_extra_argument = len(words) > question.most
+        ends_with_service = len(words) > question.least and words[-1] in self._kinds
+
+        inquiry = self
+        if has_extra_argument or ends_with_service:
+            *words, service = words
+            inquiry = Inquiry(self.session, self.service(service))
+        implementation: Answer = answer_to(function)
+        return implementation(inquiry, *words)
+
+    def _answer_by_inspection(self, function: str, service: str) -> Value:
+        """Evaluate a plug-in's question, or else return the service's nodes in the role named `function`."""
+        inspection = self.system(self.service(service)).inspection
+        if function in inspection.questions:
+            return inspection.questions[function](self.world, service)
+        names = inspection.meant_by(self.world, service, function)
+        return Nodes(names, single=function == "leader")
 
 
 @cached_per_language
-def _is_of_a_system(question: Question) -> bool:
+def _is_system_specific(question: Question) -> bool:
     return question in language().of_systems
 
 
@@ -93,76 +119,95 @@ def _is_of_a_system(question: Question) -> bool:
 
 
 def _role(inquiry: Inquiry, node: str, service: str = "") -> str | None:
-    """The node's role in `service`, or in the first service whose servers have roles."""
-    inquiry.node(node)
+    """Return the node's role in `service`, or by default in the first service in which it has one."""
+    inquiry.node(node)  # Raises BadInput for an unknown node.
     services = [name for name in inquiry.services(service) if inquiry.system(name).inspection.roles]
-    found = (inquiry.system(name).inspection.current_role(inquiry.world, name, node) for name in services)
-    return next((role for role in found if role is not None), None)
+    roles = (inquiry.system(name).inspection.current_role(inquiry.world, name, node) for name in services)
+    return next((role for role in roles if role is not None), None)
 
 
 def _term(inquiry: Inquiry, subject: str, service: str = "") -> int | None:
-    """The term of a node in `service`, or in its first service with terms; for a service, the newest term."""
-    if inquiry.subject(subject) in inquiry.world.names:
-        found = [
-            inquiry.system(name).inspection.term(inquiry.world, name, subject) for name in inquiry.services(service)
-        ]
-        return next((term for term in found if term is not None), None)
-    found = [inquiry.system(subject).inspection.term(inquiry.world, subject, name) for name in inquiry.world.names]
-    return max((term for term in found if term is not None), default=None)
+    """Return the term of `subject`, which is a node or a service.
+
+    For a node, this is its term in `service`, or by default in the first service in which it has one. For a service,
+    it is the highest term of any node.
+    """
+    world = inquiry.world
+    is_node = inquiry.subject(subject) in world.names
+    if is_node:
+        terms = [inquiry.system(name).inspection.term(world, name, subject) for name in inquiry.services(service)]
+        return next((term for term in terms if term is not None), None)
+
+    terms = [inquiry.system(subject).inspection.term(world, subject, node) for node in world.names]
+    return max((term for term in terms if term is not None), default=None)
 
 
 def _health(inquiry: Inquiry, service: str = "") -> str:
-    found = (inquiry.session.state(name).status.health for name in inquiry.services(service))
-    return max(found, key=list(Health).index).value
+    """Return the health of `service`, or by default the worst health of any service."""
+    healths = (inquiry.session.state(name).status.health for name in inquiry.services(service))
+    return max(healths, key=list(Health).index).value
 
 
 def _up(inquiry: Inquiry, node: str) -> bool:
+    """Return whether the node is up."""
     return inquiry.world.node(inquiry.node(node)).up
 
 
 def _paused(inquiry: Inquiry, node: str) -> bool:
+    """Return whether the node is paused."""
     return inquiry.world.node(inquiry.node(node)).paused
 
 
 def _linked(inquiry: Inquiry, source: str, target: str) -> bool:
+    """Return whether the link from `source` to `target` is not blocked."""
     return not inquiry.world.network.blocked(inquiry.node(source), inquiry.node(target))
 
 
 def _peers(inquiry: Inquiry, node: str, service: str = "") -> int:
-    inquiry.node(node)
+    """Return the number of other servers with which the node can exchange messages in both directions."""
+    inquiry.node(node)  # Raises BadInput for an unknown node.
     servers = Servers(inquiry.world, inquiry.services(service)[0], inquiry.session.spec.clients)
     return sum(servers.talk(node, other) for other in servers if other != node)
 
 
 def _acknowledged(inquiry: Inquiry, key: str) -> kv.Value:
+    """Return the value of the session's latest successful write to `key`; None if there is none."""
     answers = inquiry.session.answers
     answers.look(inquiry.world)
-    for number, ask in reversed(answers.requests.items()):
-        match ask.request, answers.outcome(number):
-            case (kv.Put(written, value), Ok()) | (kv.CompareAndSet(written, _, value), Ok(True)) if written == key:
+    for request_id, ask in reversed(answers.requests.items()):
+        match ask.request, answers.outcome(request_id):
+            case kv.Put(written_key, value), Ok() if written_key == key:
+                return value
+            case kv.CompareAndSet(written_key, _, value), Ok(True) if written_key == key:
                 return value
     return None
 
 
-def _newest(inquiry: Inquiry, client: str) -> tuple[Ask | None, Record | None]:
-    return inquiry.session.answers.newest(inquiry.world, client=inquiry.node(client) if client else "")
+def _latest_request(inquiry: Inquiry, client: str) -> tuple[Ask | None, Record | None]:
+    """Return the latest request of `client` (of any client, if empty) and its outcome. Either may be None."""
+    if client:
+        inquiry.node(client)  # Raises BadInput for an unknown node.
+    return inquiry.session.answers.newest(inquiry.world, client=client)
 
 
 def _answer(inquiry: Inquiry, client: str = "") -> kv.Value:
-    """The result of the newest request: a value, `done`, `failed` or `unknown`."""
-    ask, outcome = _newest(inquiry, client)
+    """Return the result of the latest request: a value, `done`, `failed` or `unknown`; None if there is none yet."""
+    ask, outcome = _latest_request(inquiry, client)
     if ask is None or ask.service is None or outcome is None:
         return None
     return comparable(ask, outcome, inquiry.system(ask.service))
 
 
 def _reason(inquiry: Inquiry, client: str = "") -> str | None:
-    """Why the newest request failed, or why its outcome is unknown."""
-    return reason_of(_newest(inquiry, client)[1])
+    """Return why the latest request failed, or why its outcome is unknown."""
+    _, outcome = _latest_request(inquiry, client)
+    return reason_of(outcome)
 
 
 def _refused(inquiry: Inquiry, client: str = "") -> bool:
-    return isinstance(_newest(inquiry, client)[1], Failed)
+    """Return whether the latest request definitely failed."""
+    _, outcome = _latest_request(inquiry, client)
+    return isinstance(outcome, Failed)
 
 
 ANSWERS: dict[str, Answer] = {
@@ -178,6 +223,7 @@ ANSWERS: dict[str, Answer] = {
     "reason": _reason,
     "refused": _refused,
 }
+"""The questions about the current state of any cluster, by their names in a script."""
 
 EXTREMES: dict[str, Callable[[list[int | float]], int | float]] = {"max": max, "min": min}
-"""Questions about numbers, which are answers themselves."""
+"""The functions whose arguments are numbers, such as the results of other questions."""

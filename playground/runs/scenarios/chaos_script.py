@@ -1,4 +1,4 @@
-"""Reads a chaos script: a file that holds nothing but steps, one on each line.
+"""Parses a chaos script: a plain text file that describes a scenario with one step per line.
 
     seed 7              # The header. It is optional, and comes before the first step.
     set nodes=5
@@ -6,10 +6,11 @@
     wait 2s
 
 In the header, `use` chooses the cluster, `set` changes a setting and `seed` fixes the seed. `compare` gives a setting
-several values. `read_script` builds the cluster from the header, parses the steps against that cluster, and adds the
-waits that a script may leave out. It refuses what could never work, so that a mistake shows before anything runs.
+several values. `read_script` builds the cluster's `Spec` from the header, parses the steps against that cluster, and
+adds the waits that a script may omit. It rejects steps that could never work, so that errors appear before the run.
 
-The `steps` of a TOML scenario are read here too, with fewer conveniences unless its cluster has `script_rules`.
+`read_steps` also parses the `steps` of a TOML scenario, with fewer conveniences unless its cluster has `script_rules`.
+Throughout, `where` and `place` are locations for error messages, and times are microseconds.
 """
 
 from __future__ import annotations
@@ -77,11 +78,11 @@ from playground.session.variation import (
 )
 
 MOST_MISTAKES = 5
-"""How many mistakes in a script's steps are reported at once."""
+"""The maximum number of errors in a script's steps that are reported together."""
 WARM_UP = 1 * SECOND
-"""The wait before a script that begins without one. At time 0 there is no leader to kill, and no client is sending."""
+"""The wait added before a script that starts without one. At time 0 there is no leader to kill, and no traffic."""
 AFTERMATH = 2 * SECOND
-"""The wait after a script that ends without one. Otherwise its last fault would be healed in the same instant."""
+"""The wait added after a script that ends without one. Otherwise its last fault would be healed immediately."""
 SETTLE = "expect.settle"
 """The setting for the time that the healed cluster has to recover. It belongs to the scenario, not to the cluster."""
 
@@ -92,16 +93,17 @@ _BARE_SET = re.compile(
 )
 """A `set` without `=`, such as `set nodes 3` or `set nodes to 3`. The groups are the name and the value."""
 _STEPS_FOR_SETTINGS = {"traffic": "load 3", "capacity": "capacity all 200"}
+"""For settings that a step can change during the run, an example of that step."""
 _SEED = re.compile(r"-?[0-9]{1,20}")
 
-_BETWEEN_STEPS = re.compile(
+_STEP_SEPARATOR = re.compile(
     r"(?:(?<!\s)\s++)?;\s*"  # a semicolon
     r"|,?(?<!\s)\s++then\s+(?=(?:wait|expect)\b)"  # `then` before `wait` or `expect`
     r"|(?:(?<=\ds)|(?<=\dms)),?\s+then\s+"  # `then` after a time
 )
-"""What separates several steps in one line."""
-_GOVERNS_ITS_LINE = re.compile(r"\b(every|when|whenever)\b", re.IGNORECASE)
-"""These steps apply to all that follows them in their line, so it is not taken apart."""
+"""The separators between several steps on one line."""
+_WHOLE_LINE_KEYWORD = re.compile(r"\b(every|when|whenever)\b", re.IGNORECASE)
+"""Keywords that apply to the rest of their line, which must therefore not be split into steps."""
 
 _TOML_TITLE = re.compile(r"""^[ \t]*["']?title["']?[ \t]*=""", re.MULTILINE)
 _TOML_OR_JSON_START = re.compile(r"\s*([\[{]|[\w.-]+\s*=)")
@@ -111,17 +113,17 @@ NumberedText = tuple[int, str]
 
 
 class ChaosScript(NamedTuple):
-    """A script that has been read: its cluster, its seed and its steps."""
+    """A parsed script: its cluster, its seed and its steps."""
 
     spec: Spec
     seed: int
     lines: tuple[Line, ...]
     settle: int | None = None
-    """The time to recover (us), from `set expect.settle=TIME`."""
+    """The time that the healed cluster has to recover, as from `set expect.settle=TIME`; None for the default."""
     alternatives: tuple[Alternatives, ...] = ()
     """The settings of `compare`. The spec has the first value of each."""
     cluster: str = FOR_SCRIPTS
-    """The name of the cluster that it starts from."""
+    """The name of the preset cluster on which the spec is based."""
     remarks: tuple[str, ...] = ()
     """Warnings about settings that do less than they seem to."""
     settings: tuple[str, ...] = ()
@@ -129,7 +131,10 @@ class ChaosScript(NamedTuple):
 
 
 def is_script(source: str, path: str) -> bool:
-    """Tell a chaos script from a TOML file. Editors add suffixes such as .txt, so the content counts too."""
+    """Return whether a file is a chaos script, as opposed to a TOML scenario.
+
+    The content is considered as well as the path, because editors may add a suffix such as `.txt`.
+    """
     if _TOML_TITLE.search(source):
         return False
     if path.lower().endswith(SCRIPT_SUFFIX):
@@ -148,9 +153,9 @@ def is_script(source: str, path: str) -> bool:
 
 
 def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosScript:
-    """Read the cluster, the seed and the steps of a script. `settings` overrule those in it.
+    """Parse the cluster, the seed and the steps of a script. `settings` override those in its header.
 
-    `where` names the file in error messages. Raises BadInput, with the line of the first mistake.
+    `where` names the file in error messages. Raises BadInput, with the line number of the first error.
     """
     settings = list(map(ascii_setting, settings))
     texts = list(_lines_of(source))
@@ -167,8 +172,10 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         raise BadInput(f"{where} has no commands; {advice}")
 
     bare_set_remarks = tuple(_check_bare_sets(texts, where, is_strict=has_single_fault))
-    last_line = source.count("\n") + 1
-    first_step_line = step_texts[0][0] if step_texts else last_line
+    if step_texts:
+        first_step_line, _ = step_texts[0]
+    else:
+        first_step_line = source.count("\n") + 1  # The last line, so that the whole file counts as header.
     header = _read_header(texts, first_step_line, where)
 
     alternatives = undecided(header.alternatives, settings)
@@ -180,7 +187,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     lines = with_fault(lines, spec, settings, where)
     lines = tuple(with_time_to_follow(lines, spec))
     lines = with_waits(lines, spec)
-    _refuse_unknown_names(lines, spec, place)
+    _reject_unknown_names(lines, spec, place)
     refuse_unevaluable(lines, spec, place)
 
     settle = header.settle
@@ -242,11 +249,11 @@ def _without_header(texts: Iterable[NumberedText]) -> list[NumberedText]:
 
 
 class _Header(NamedTuple):
-    """What the lines before the first step say."""
+    """The parsed contents of the lines before the first step."""
 
     cluster: str
     spec: Spec
-    """The named cluster, still without the `settings`."""
+    """The preset cluster, before `settings` are applied."""
     seed: int
     settle: int | None
     settings: dict[int, str]
@@ -255,13 +262,13 @@ class _Header(NamedTuple):
 
 
 def _read_header(texts: list[NumberedText], first_step_line: int, where: str) -> _Header:
-    """Read the header's lines among `texts`. Raises BadInput if one is wrong, or stands below the first step."""
+    """Parse the header lines among `texts`. Raises BadInput if one is invalid, or comes after the first step."""
     cluster = FOR_SCRIPTS
     specs = {cluster: named_cluster(cluster, where)}
     seed = 1
     settle = None
     settings: dict[int, str] = {}
-    compared: dict[int, str] = {}
+    comparisons: dict[int, str] = {}
 
     for number, text in texts:
         header_line = _HEADER.fullmatch(text)
@@ -283,15 +290,18 @@ def _read_header(texts: list[NumberedText], first_step_line: int, where: str) ->
         elif keyword == "set":
             settings[number] = argument
         elif keyword == "compare":
-            compared[number] = argument
+            comparisons[number] = argument
         else:
             seed = _read_seed(argument, place)
 
-    alternatives = read_alternatives(compared.values(), _place_of_lines(compared, where)) if compared else ()
+    alternatives: tuple[Alternatives, ...] = ()
+    if comparisons:
+        alternatives = read_alternatives(comparisons.values(), _format_line_range(comparisons, where))
     return _Header(cluster, specs[cluster], seed, settle, settings, alternatives)
 
 
 def _misplaced_header_line(keyword: str, name: str, place: str, first_step_line: int) -> BadInput:
+    """Build the error for a header line that comes after the first step, with advice on what to write instead."""
     message = f'{place}: "{keyword}" applies to the whole run, so move it above line {first_step_line}'
     if step := _STEPS_FOR_SETTINGS.get(name):
         message += f'. To change the {name} during the run, use a step such as "{step}".'
@@ -307,65 +317,68 @@ def _read_settle(text: str, place: str) -> int:
 
 
 def _read_seed(text: str, place: str) -> int:
+    """Parse the argument of `seed`. Raises BadInput unless it is a 64-bit integer."""
     if _SEED.fullmatch(text) and int(text) in WHOLE:
         return int(text)
     raise BadInput(f'{place}: the seed must be a 64-bit integer, as in "seed 7"')
 
 
-def _place_of_lines(numbers: Collection[int], where: str) -> str:
-    """Name a range of lines for an error message."""
+def _format_line_range(numbers: Collection[int], where: str) -> str:
+    """Format the location of a range of lines for an error message."""
     first = min(numbers)
     last = max(numbers)
     return f"{where}, line {first}" if first == last else f"{where}, lines {first} to {last}"
 
 
 def _build_cluster(header: _Header, overrides: Sequence[str], place: str) -> tuple[Spec, tuple[str, ...]]:
-    """Apply the header's settings, and then the `overrides`, to its cluster. Returns the cluster and the settings."""
+    """Apply the header's settings and then the `overrides` to its cluster. Return the spec and the applied settings."""
     settings = (*header.settings.values(), *overrides)
     if not settings:
         return header.spec, ()
 
     # Settings depend on each other, as a ring's n and w do, so they are checked together.
-    place_of_each = {setting: f"{place}, line {number}" for number, setting in header.settings.items()}
-    place_of_all = place if overrides else _place_of_lines(header.settings, place)
-    spec = varied(header.spec, settings, place_of_all, place_of_each)
+    place_by_setting = {setting: f"{place}, line {number}" for number, setting in header.settings.items()}
+    overall_place = place if overrides else _format_line_range(header.settings, place)
+    spec = varied(header.spec, settings, overall_place, place_by_setting)
     return spec, tuple(without_products(spec, settings))
 
 
 def _check_bare_sets(texts: Sequence[NumberedText], where: str, *, is_strict: bool) -> Iterator[str]:
-    """Catch a setting that lacks its `=`. Raises BadInput where that is certain, and yields a remark where it is not.
+    """Detect settings that are missing their `=`. Raise BadInput for a definite error, and yield a warning otherwise.
 
-    `set` is also a word for `put`, so `set nodes 3` would write a key, and leave the cluster as it is. Below another
-    step, or with a name that no setting has, that is what it is taken for. The names of our own settings are refused.
-    Their other names, such as `retention.ms`, may be keys in older scripts, so they are refused only if `is_strict`.
+    `set` is also a synonym of `put`, so `set nodes 3` would write a key and leave the cluster unchanged. Such a line is
+    accepted as a write if it follows another step, or if no setting has that name. A native setting name is rejected.
+    An alias such as `retention.ms` may be a key in an older script, so it is rejected only if `is_strict`.
     """
-    opening: list[NumberedText] = []
-    suspects: list[tuple[int, str, str]] = []
+    leading_lines: list[NumberedText] = []
+    bare_sets: list[tuple[int, str, str]] = []
     for number, text in texts:
         if bare_set := _BARE_SET.fullmatch(text):
-            suspects.append((number, bare_set[1], bare_set[2]))
+            name, value = bare_set.groups()
+            bare_sets.append((number, name, value))
         elif not _HEADER.fullmatch(text):
             break
-        opening.append((number, text))
-    if not suspects:
+        leading_lines.append((number, text))
+    if not bare_sets:
         return
 
     # Which settings exist depends on the cluster that the header describes.
-    last_opening_line, _ = opening[-1]
-    header = _read_header(opening, last_opening_line, where)
+    last_leading_line, _ = leading_lines[-1]
+    header = _read_header(leading_lines, last_leading_line, where)
     spec = header.spec
-    with suppress(BadInput):  # It is reported later, with its lines.
+    with suppress(BadInput):  # An invalid setting is reported later, with its line number.
         spec = varied(spec, tuple(header.settings.values()))
 
-    for number, name, value in suspects[:MOST_EXAMINED]:
-        as_setting = f'"set {name}={brief(to_ascii(value).removeprefix("="))}"'
+    for number, name, value in bare_sets[:MOST_EXAMINED]:
+        setting_value = to_ascii(value).removeprefix("=")
+        as_setting = f'"set {name}={brief(setting_value)}"'
         as_request = f'"put {name} {brief(value)}"'
-        is_other_name = is_other_name_of_setting(spec, name)
-        is_own_name = name == SETTLE or is_setting(spec, name, value)
-        if is_own_name or (is_other_name and is_strict):
+        is_alias = is_other_name_of_setting(spec, name)
+        is_native_name = name == SETTLE or is_setting(spec, name, value)
+        if is_native_name or (is_alias and is_strict):
             advice = f"missing equals sign; use {as_setting} to change the setting, or {as_request} to write a key"
             raise BadInput(f"{where}, line {number}: {advice}")
-        if is_other_name:
+        if is_alias:
             yield f"Line {number} writes a key. To change the setting, use {as_setting}"
 
 
@@ -373,15 +386,16 @@ def _check_bare_sets(texts: Sequence[NumberedText], where: str, *, is_strict: bo
 
 
 def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Names | None = None) -> Iterator[Line]:
-    """Parse lines of steps. Each may use the `names`, by default the cluster's, and those from earlier steps.
+    """Parse lines of steps. A step may use `names` (by default the cluster's) and any that earlier steps introduce.
 
-    Raises BadInput. In a script, its notes are the next few mistakes, so that one run shows them all.
+    Raises BadInput. With `script_rules`, parsing continues after an error and up to `MOST_MISTAKES` errors are raised
+    together, so that the user can fix them in one pass.
     """
-    __tracebackhide__ = True  # pytest leaves this frame out of a traceback.
+    __tracebackhide__ = True  # Makes pytest omit this frame from tracebacks.
     if names is None:
         names = names_of(spec)
 
-    mistakes: list[str] = []
+    errors: list[str] = []
     for number, text in texts:
         is_followed = False
         if spec.script_rules:
@@ -390,28 +404,28 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
         try:
             steps, names = _parse_line(text, spec, where, number, names)
             lines = followed_lines(number, steps, is_followed, where)
-        except BadInput as mistake:
+        except BadInput as error:
             if not spec.script_rules:
                 raise
-            mistakes.append(_with_advice(mistake, text, spec, names))
+            errors.append(_with_advice(error, text, spec, names))
         else:
             place = f"{where}, line {number}"
             if spec.script_rules and len(spec.nodes) + len(names.added) > NODES.most:
-                mistakes.append(f"{place}: this step would exceed the limit of {NODES.most} nodes")
+                errors.append(f"{place}: this step would exceed the limit of {NODES.most} nodes")
                 break
-            if reason := _first_hopeless_step(steps, spec):
-                mistakes.append(f"{place}: {reason}")
+            if reason := _first_semantic_error(steps, spec):
+                errors.append(f"{place}: {reason}")
             yield from lines
 
-        if len(mistakes) == MOST_MISTAKES:
+        if len(errors) == MOST_MISTAKES:
             break
 
-    if mistakes:
-        raise together(mistakes)
+    if errors:
+        raise together(errors)
 
 
 def _parse_line(text: str, spec: Spec, where: str, number: int, names: Names) -> tuple[list[Step], Names]:
-    """Parse a line as one step, or else as several. Returns the steps and the names after them. Raises BadInput."""
+    """Parse a line as one step, or else as several. Return the steps and the updated names. Raises BadInput."""
     try:
         step = parse_step(text, where, number, names)
     except BadInput:
@@ -430,19 +444,20 @@ def _parse_line(text: str, spec: Spec, where: str, number: int, names: Names) ->
 
 
 def _split_into_steps(text: str) -> list[str]:
-    """Split a line such as `kill n1; wait 2s`. Returns an empty list unless it has several parts, and all are steps."""
+    """Split a line such as `kill n1; wait 2s`. Return an empty list unless it has several parts that are all steps."""
     has_quotes = '"' in text
-    if has_quotes or _GOVERNS_ITS_LINE.search(text):
+    if has_quotes or _WHOLE_LINE_KEYWORD.search(text):
         return []
 
     before_comment = text.partition(" #")[0]
-    parts = _BETWEEN_STEPS.split(before_comment.strip().removesuffix(";"))
+    parts = _STEP_SEPARATOR.split(before_comment.strip().removesuffix(";"))
     if len(parts) > 1 and all(_is_step(part) for part in parts):
         return parts
     return []
 
 
 def _is_step(text: str) -> bool:
+    """Return whether the text parses as a single step."""
     try:
         parse_step(text)
     except BadInput:
@@ -451,7 +466,7 @@ def _is_step(text: str) -> bool:
 
 
 def names_after(step: Step, names: Names, spec: Spec) -> Names:
-    """Add to `names` those that the step introduces. An `add node` without a name takes the next that is free."""
+    """Return `names` plus those that the step introduces. An `add node` without a name takes the next free one."""
     if isinstance(step, Let):
         return names.and_nodes(introduced(step))
 
@@ -466,20 +481,20 @@ def names_after(step: Step, names: Names, spec: Spec) -> Names:
     return replace(names.and_nodes(added), added=(*names.added, *added))
 
 
-# ---------------------------------------------------------------- steps that parse, and still cannot work
+# ---------------------------------------------------------------- steps that parse but cannot work
 
 
-def _first_hopeless_step(steps: Iterable[Step], spec: Spec) -> str:
-    """Explain the first of a script's steps that is hopeless. Returns an empty string if there is none."""
+def _first_semantic_error(steps: Iterable[Step], spec: Spec) -> str:
+    """Return the error for the first of the steps that cannot work; empty if all can, or without `script_rules`."""
     if spec.script_rules:
         for step in steps:
-            if reason := _why_hopeless(step, spec):
+            if reason := _semantic_error(step, spec):
                 return reason
     return ""
 
 
-def _why_hopeless(step: Step, spec: Spec) -> str:
-    """Explain why a step can never happen, or does not mean what it seems to. The text is empty if it is sound."""
+def _semantic_error(step: Step, spec: Spec) -> str:
+    """Explain why a step can never happen, or does not mean what it seems to. Return an empty string if it is valid."""
     if isinstance(step, Every) and step.duration < step.period:
         period = write_duration(step.period)
         duration = write_duration(step.duration)
@@ -492,47 +507,48 @@ def _why_hopeless(step: Step, spec: Spec) -> str:
     return why_impossible(step, spec)
 
 
-def _with_advice(mistake: BadInput, text: str, spec: Spec, names: Names) -> str:
-    from playground.runs.advice.for_scripts import advise  # A correct script needs none of it.
+def _with_advice(error: BadInput, text: str, spec: Spec, names: Names) -> str:
+    """Return the message of a parse error in the line `text`, with advice on how to fix it."""
+    from playground.runs.advice.for_scripts import advise  # Imported lazily: a valid script needs no advice.
 
-    return advise(text, mistake, spec, names)
+    return advise(text, error, spec, names)
 
 
-def _refuse_unknown_names(lines: Sequence[Line], spec: Spec, where: str) -> None:
-    """Raise BadInput for the first condition that asks about a name which neither the cluster nor a request has."""
+def _reject_unknown_names(lines: Sequence[Line], spec: Spec, where: str) -> None:
+    """Raise BadInput for the first condition that uses a name found neither in the cluster nor in any request."""
     words_in_requests = words_of_requests([line.step for line in lines])
     for line in lines:
-        mistake = next(unknown_names(line.step, spec, words_in_requests), "")
-        if mistake:
-            raise BadInput(f"{where}, line {line.number}: {mistake}")
+        error = next(unknown_names(line.step, spec, words_in_requests), "")
+        if error:
+            raise BadInput(f"{where}, line {line.number}: {error}")
 
 
 def refuse_unevaluable(lines: Sequence[Line], spec: Spec, where: str) -> None:
     """Raise BadInput for the first condition that cannot be evaluated, since its step would fail in every run."""
     names = names_of(spec)
     for line in lines:
-        mistake = wrong_kinds(line.step, names)
-        if not mistake:
-            mistake = next(wrong_arguments(line.step, spec), "")
-        if mistake:
-            raise BadInput(f"{where}, line {line.number}: {mistake}")
+        error = wrong_kinds(line.step, names)
+        if not error:
+            error = next(wrong_arguments(line.step, spec), "")
+        if error:
+            raise BadInput(f"{where}, line {line.number}: {error}")
         names = names_after(line.step, names, spec)
 
 
-# ---------------------------------------------------------------- the waits that a script may leave out
+# ---------------------------------------------------------------- implicit waits
 
 
 def with_waits(lines: tuple[Line, ...], spec: Spec | None = None) -> tuple[Line, ...]:
-    """Add `WARM_UP` before the steps and `AFTERMATH` behind them, where they have no wait of their own.
+    """Add `WARM_UP` before the steps and `AFTERMATH` after them, unless the script already waits there.
 
-    In production, the last wait is as long as the services take to react.
+    On the `production` cluster, the final wait is extended to the longest time that a service takes to react.
     """
     aftermath = AFTERMATH
     if spec and spec.production:
         aftermath = max(AFTERMATH, longest_reaction(spec))
 
-    begins_at_once = bool(lines) and isinstance(lines[0].step, Now | RollingRestart | Let | Expect | ExpectFor | Show)
-    if begins_at_once:
+    first_step = lines[0].step if lines else None
+    if isinstance(first_step, Now | RollingRestart | Let | Expect | ExpectFor | Show):
         lines = (_generated_wait(WARM_UP), *lines)
 
     timed_steps = [line.step for line in lines if not isinstance(line.step, Let | Expect | Show)]
@@ -545,7 +561,10 @@ def with_waits(lines: tuple[Line, ...], spec: Spec | None = None) -> tuple[Line,
 
 
 def _with_wait_for_loop(lines: tuple[Line, ...], loop: Every) -> tuple[Line, ...]:
-    """Let questions about figures wait for the end of the loop above them. The run lasts that long anyway."""
+    """Insert a wait for the end of `loop`, if it is followed only by steps that query metrics.
+
+    The run lasts until the loop ends in any case, so the wait does not lengthen it.
+    """
     loop_index = max(index for index, line in enumerate(lines) if line.step is loop)
     up_to_loop = lines[: loop_index + 1]
     after_loop = lines[loop_index + 1 :]
@@ -555,17 +574,17 @@ def _with_wait_for_loop(lines: tuple[Line, ...], loop: Every) -> tuple[Line, ...
 
 
 def _generated_wait(duration: int) -> Line:
-    """Make a `wait` that stands in no line of the file."""
+    """Create an implicit `wait` step. Its line number is 0, because it does not appear in the file."""
     return Line(number=0, step=Wait(duration))
 
 
 def has_real_start(spec: Spec, settings: Iterable[str]) -> bool:
-    """Return whether these settings give a script real timings, with which its servers take seconds to start."""
+    """Return whether the settings enable `real_timings` for a script, so that its servers take seconds to start."""
     return spec.script_rules and not spec.production and asked_by(settings).get("real_timings") is True
 
 
 def after_real_start(lines: tuple[Line, ...]) -> tuple[Line, ...]:
-    """Put off all steps by the same time, if the first would come before servers with real timings are ready."""
+    """Delay all steps equally, if the first would otherwise run before servers with real timings are ready."""
     delay = REAL_START - _first_instant(lines)
     if delay <= 0:
         return lines
@@ -580,7 +599,7 @@ def after_real_start(lines: tuple[Line, ...]) -> tuple[Line, ...]:
 
 
 def _first_instant(lines: tuple[Line, ...]) -> int:
-    """Return when the first step other than a wait begins (us)."""
+    """Return the time at which the first step other than a `wait` starts."""
     now = 0
     for line in lines:
         match line.step:

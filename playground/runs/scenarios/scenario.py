@@ -1,13 +1,13 @@
-"""Defines a `Scenario`, finds one by its name, and reads it from a TOML file or a chaos script.
+"""Defines `Scenario`, finds a scenario by name, and reads it from a TOML file or a chaos script.
 
-A scenario is a cluster, what happens to it, and the verdict that is expected. What happens is a list of *steps*, such
-as `kill leader`, and perhaps *chaos*: random faults, drawn from the seed according to a *profile*.
+A scenario consists of a cluster, what happens to it, and the expected verdict. What happens is a list of *steps*, such
+as `kill leader`, and optionally *chaos*: random faults, generated from the seed according to a *profile*. A cluster can
+start from a preset. The preset `production` has *editions*: numbered versions that keep older runs reproducible.
 
-`load` is the entry point. It finds the text that a name stands for, and `read_file` tells the two formats apart.
-`script_scenario` reads a script with the help of `chaos_script`, and `read_scenario` a TOML file with that of
-`toml_tables`.
+`load` is the entry point. It locates the text for a name, and `read_file` detects the format. A script goes to
+`script_scenario` (see `chaos_script`), and a TOML file to `read_scenario` (see `toml_tables`).
 
-The whole file is checked before anything runs. Whatever is not understood is refused with its file, line and column.
+The whole file is validated before anything runs. Errors are raised as `BadInput`, with their location in the file.
 """
 
 from __future__ import annotations
@@ -87,10 +87,10 @@ from playground.session.variation import USE, as_options, asked_by, in_words, ke
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_chaos", "read_scenario"]
 
 SETTLE = 5_000_000
-"""Microseconds that a healed cluster has to make progress, unless its scenario says otherwise."""
+"""The default time within which a healed cluster must make progress, in microseconds."""
 
 SIMILAR = 0.65
-"""How alike a scenario's name must be to be suggested. Among so many names, some have half the letters of any word."""
+"""The minimum similarity for suggesting a scenario name. With so many names, a lower cutoff matches almost any word."""
 
 
 class Expectations(Record, frozen=True):
@@ -106,17 +106,17 @@ class Expectations(Record, frozen=True):
     may_fail: tuple[str, ...] = ()
     because: str = ""
     shows: tuple[str, ...] = ()
-    """The checks that the scenario is about. A brief report has their results even if they pass."""
+    """The checks that the scenario is about. A brief report shows their results even if they pass."""
 
 
 class ScriptSource(Record, frozen=True):
-    """The text of a chaos script that has no single cluster to start from, and so is read again for other settings."""
+    """The text of a chaos script that must be parsed again when settings change, as it has no single base cluster."""
 
     text: str
     settings: tuple[str, ...]
-    """The settings that have been added to it so far."""
+    """The settings that have been applied to the script so far."""
     alternatives: tuple[Alternatives, ...]
-    """What it compares, unless those settings have decided it."""
+    """The script's `compare` settings, except those that `settings` have fixed to one value."""
 
 
 class Change(Record, frozen=True):
@@ -127,9 +127,9 @@ class Change(Record, frozen=True):
 
 
 class Recipe(Record, frozen=True):
-    """How a scenario on `production` was made, so that it can be made again in another edition.
+    """The inputs from which a scenario on `production` was built, kept to rebuild it in another edition.
 
-    An edition decides waits, derived settings and the times of random faults, which all are fixed during reading.
+    The edition determines waits, derived settings and the times of random faults, all of which are fixed at parse time.
     """
 
     text: str
@@ -139,7 +139,7 @@ class Recipe(Record, frozen=True):
     changes: tuple[Change, ...] = ()
 
     def then(self, change: Change) -> Recipe:
-        """Return the recipe with one more change at its end."""
+        """Return a copy of the recipe with `change` appended."""
         return replace(self, changes=(*self.changes, change))
 
 
@@ -154,10 +154,14 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     where: str
     title: str
     story: str
+    """A description of the scenario for its readers."""
     seed: int
     spec: Spec
+    """The cluster and its workloads."""
     lines: tuple[Line, ...]
+    """The steps, with their line numbers."""
     chaos: Chaos | None
+    """The settings for random faults; None if there are no random faults."""
     expect: Expectations
     compare: bool = False
     """Whether the report has a table that compares all services."""
@@ -165,40 +169,44 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     swarm_draw: SwarmDraw | None = field(default=None, name="climate")
     """The settings and kinds of faults that a seed has drawn; None until `under` has been called."""
     is_edited: bool = False
-    """Whether it has other settings than those for which its labels and reasons were written."""
+    """Whether the settings differ from those for which the scenario's labels and reasons were written."""
     source: ScriptSource | None = None
+    """The script's text, if it has to be parsed again for other settings."""
     cluster: str = ""
-    """The named cluster that it starts from, if it does."""
+    """The name of the preset on which the cluster is based; empty if there is none."""
     remarks: tuple[str, ...] = ()
     """Warnings about settings that do less than they seem to."""
     is_script: bool = False
-    """Whether it was read from a chaos script, so that advice must be lines of one."""
+    """Whether the scenario came from a chaos script, so that advice must use script syntax."""
     stated: tuple[str, ...] = ()
-    """The settings of a script, or those of a file that uses real names, as `--set` takes them."""
+    """The settings of a script, or of a file that uses a real product's setting names, in the syntax of `--set`."""
     recipe: Recipe | None = None
-    """How it was made, if it is a file on the cluster `production`."""
+    """How the scenario was built, if it is a file that uses the `production` cluster."""
     is_lean: bool = False
-    """Whether its runs have neither a digest nor the check of protocol invariants, `lemmas`."""
+    """Whether runs skip both the digest and the check of protocol invariants (`lemmas`)."""
     brief_fault: SingleFault | None = None
-    """The fault of its last wait, if that wait may end once the outcome is steady."""
+    """The fault before the final wait, if that wait may end early once the run reaches a steady state."""
     is_edition_typed: bool = False
-    """Whether the user has asked for the edition in `typed` with an option."""
+    """Whether the edition in `typed` came from an option that the user gave, instead of being added automatically."""
     question: str = ""
-    """What a script asks in its first line. Its title then begins with that, and not with its name."""
+    """The question in a script's first line, if any. It replaces the script's name at the start of the title."""
     eases_at_once: bool = False
-    """Whether the settle phase begins by lowering the load, as it would for a service that was left out."""
+    """Whether the settle phase starts by lowering the load, as it would for a service that was omitted."""
 
     @classmethod
     def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
-        """Make a scenario of a bare cluster, without steps and without random faults."""
+        """Create a scenario for a bare cluster, with no steps and no random faults."""
         expect = Expectations(settle)
-        where = name if name else "recording"
+        where = name or "recording"
         return cls(
             name=name, where=where, title=title, story="", seed=1, spec=spec, lines=(), chaos=None, expect=expect
         )
 
     def with_profile(self, profile: str | None) -> Scenario:
-        """Apply `--profile`, if it is given. A scenario without random faults gets some. Raises BadInput."""
+        """Return the scenario with `--profile` applied, or unchanged if `profile` is None.
+
+        A scenario without random faults gains them. Raises BadInput if the profile is invalid for this scenario.
+        """
         if profile is None:
             return self
 
@@ -211,7 +219,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         return replace(self, chaos=chaos, recipe=recipe, typed=typed)
 
     def under(self, seed: int | str) -> Scenario:
-        """Draw the settings and the kinds of faults for this seed, if the profile varies them (swarm testing)."""
+        """Return the scenario with the settings and fault kinds that this seed draws, if the profile varies them."""
         if self.chaos is None or self.swarm_draw is not None:
             return self
 
@@ -229,7 +237,9 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         """Generate the random faults of this seed. There are none if the scenario has no chaos."""
         if self.chaos is None:
             return iter(())
-        from playground.runs.chaos.schedule import random_faults  # Most runs need none of the schedules.
+
+        # Imported lazily, because most runs have no random faults.
+        from playground.runs.chaos.schedule import random_faults
 
         step_requests: list[Ask] = []
         for line in self.lines:
@@ -238,7 +248,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
 
 
 def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
-    """Make the random faults of `--profile`, fitted to a scenario that has none of its own."""
+    """Create the random-fault settings for `--profile`, fitted to a scenario that has none of its own."""
     spec = scenario.spec
     profile = profile_of(with_profile(Chaos(), profile_name))
     kinds = kinds_for(spec) if profile.is_for_programs else survived_kinds(spec)
@@ -246,16 +256,17 @@ def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
     if spec.production and not spec.rules.fits_profile:
         return chaos
 
-    # The profile's draws must not overrule a setting that the scenario states.
-    neutral_keys = [USE, "services"]
+    # The profile's draws must not override a setting that the scenario specifies, apart from these keys.
+    ignored_keys = [USE, "services"]
     if spec.production:
-        neutral_keys.append(PRODUCTION_EDITION)
-    # Saved scripts pin these editions. A script that asks for the first one keeps the draws that it has always had.
+        ignored_keys.append(PRODUCTION_EDITION)
+    # Saved scripts pin these editions. A script that requests the first edition must keep its original draws.
     if spec.fault_edition != FAULTS_1:
-        neutral_keys.append(FAULT_EDITION)
+        ignored_keys.append(FAULT_EDITION)
     if spec.zone_edition != ZONES_1:
-        neutral_keys.append(ZONE_EDITION)
-    chaos = keeping(chaos, [setting for setting in scenario.stated if key_of(setting) not in neutral_keys])
+        ignored_keys.append(ZONE_EDITION)
+    pinned_settings = [setting for setting in scenario.stated if key_of(setting) not in ignored_keys]
+    chaos = keeping(chaos, pinned_settings)
 
     if spec.production and not profile_of(chaos).is_for_programs:
         return for_production(chaos, spec, scenario.lines)
@@ -263,15 +274,18 @@ def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
 
 
 def typed_with(scenario: Scenario, options: str, spec: Spec) -> str:
-    """Extend the scenario's `typed` by further options, which give it the cluster `spec`.
+    """Return the scenario's command-line argument (`typed`) extended by `options`, which result in the cluster `spec`.
 
-    On `production` it ends with the edition, so that a printed command gives the same run after an upgrade.
+    On `production` the result ends with the edition, so that a printed command gives the same run after an upgrade.
     """
     return _typed_without_edition(scenario) + options + _edition_option(spec)
 
 
 def name_for_ci(scenario: Scenario) -> str:
-    """Return a scenario's name in JSON and JUnit: only what the user typed, because CI follows a test by its name."""
+    """Return a scenario's name for JSON and JUnit output.
+
+    The name contains only what the user typed, because CI systems track a test by its name.
+    """
     return scenario.typed if scenario.is_edition_typed else _typed_without_edition(scenario)
 
 
@@ -280,7 +294,10 @@ def _typed_without_edition(scenario: Scenario) -> str:
 
 
 def _edition_option(spec: Spec) -> str:
-    return as_options([f"{PRODUCTION_EDITION}={spec.production_edition}"]) if spec.production else ""
+    """Return the command-line option that pins the edition of `production`; empty for other clusters."""
+    if not spec.production:
+        return ""
+    return as_options([f"{PRODUCTION_EDITION}={spec.production_edition}"])
 
 
 # ---------------------------------------------------------------- finding a scenario
@@ -289,15 +306,15 @@ def _edition_option(spec: Spec) -> str:
 def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     """Load a scenario by its built-in name, from a script, a TOML file, or a Python file with the code of a server.
 
-    The current `NodeOptions` apply to it. This does not apply the `settings`; `what_if.load_edited` does. They only
-    let a script be read that names nodes or zones which they create. Raises BadInput.
+    The current `NodeOptions`, such as `--node`, are applied. The `settings` are not (`what_if.load_edited` does that):
+    they are used only to parse a script that refers to nodes or zones which they create. Raises BadInput.
     """
     options = OPTIONS.get()
     node = options.node
     changes = options.changes
 
     if name.lower().endswith(".py"):
-        # The user's server takes the place of those in the scenario that it declares.
+        # The Python file declares a scenario, and its code replaces that scenario's servers.
         if node:
             raise BadInput(f"{visible(name)} and --node both specify the server code; use only one")
         declared_scenario, declared_changes = hosting().declared(name, changes)
@@ -313,12 +330,16 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     if node:
         spec = hosting().with_node(spec, node, None, options.lockstep, options.real_time)
 
-    recipe = None if node or changes else scenario.recipe  # The file alone does not give that cluster.
+    recipe = None if node or changes else scenario.recipe  # The file alone cannot rebuild a modified cluster.
     return replace(scenario, spec=spec, recipe=recipe, typed=typed_with(scenario, str(options), spec))
 
 
 def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
-    """Read what a name stands for: a lab's test by its path, a built-in scenario, a system's first, or a file."""
+    """Locate and read the scenario for a name. Raises BadInput.
+
+    In order of precedence, the name can be `-` for standard input, the path of a test in a lab (a programming
+    exercise), a built-in scenario, a system (meaning its introductory scenario), or a file.
+    """
     if name == "-":
         return _from_standard_input(settings)
 
@@ -346,7 +367,7 @@ def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
 
 
 def _from_file(path: str, settings: Sequence[str]) -> Scenario:
-    """Read a user's file, and tell the user of any code that it will run."""
+    """Read a user's file, and print a notice about any code that it will run."""
     scenario = read_file(read_text(path), path, settings)
     if programs := programs_of(scenario.spec):
         inform(f"{visible(path)} starts {describe_programs(programs)}")
@@ -359,7 +380,7 @@ def _from_file(path: str, settings: Sequence[str]) -> Scenario:
 
 
 def _from_standard_input(settings: Sequence[str]) -> Scenario:
-    """Read standard input. A script is saved in the user's own folder, so that a report's commands can name it."""
+    """Read a scenario from standard input. A script is saved to a file, so that a report's commands can refer to it."""
     source = read_standard_input()
     scenario = read_file(source, "stdin", settings)
     if programs := programs_of(scenario.spec):
@@ -367,8 +388,7 @@ def _from_standard_input(settings: Sequence[str]) -> Scenario:
 
     path = "-"
     if is_script(source, path):
-        title = scenario.question if scenario.question else "A chaos script"
-        scenario = replace(scenario, title=title)
+        scenario = replace(scenario, title=scenario.question or "A chaos script")
         with suppress(BadInput):
             path = str(keep_new(state_folder() / "saved", "stdin", SCRIPT_SUFFIX, source.encode()))
     return replace(scenario, typed=as_argument(path))
@@ -388,21 +408,24 @@ def _with_lab_rules(scenario: Scenario, folder: str) -> Scenario:
 
 
 def _spelling_hint(name: str) -> str:
-    """Suggest a scenario for an unknown name. Products count as their systems, so `kafka-…` suggests `broker-…`."""
-    known = (*all_names(), *other_names())
+    """Return a suggestion to append to the error for an unknown scenario name.
+
+    Product names are mapped to their systems, so `kafka-…` suggests `broker-…`.
+    """
+    known_names = (*all_names(), *other_names())
     first_word, dash, rest = name.partition("-")
     system = system_called(first_word)
-    meant = f"{system}{dash}{rest}" if system else name
+    normalized = f"{system}{dash}{rest}" if system else name
 
-    if meant in known:
-        return did_you_mean(meant)
+    if normalized in known_names:
+        return did_you_mean(normalized)
     if system and rest in EXAMPLES:
         return did_you_mean(rest)
 
     # A name that contains the typed words is a better guess than one with similar letters.
-    candidates = [candidate for candidate in known if f"-{meant}-" in f"-{candidate}-"]
+    candidates = [candidate for candidate in known_names if f"-{normalized}-" in f"-{candidate}-"]
     if not candidates:
-        candidates = get_close_matches(brief(meant), known, cutoff=SIMILAR)
+        candidates = get_close_matches(brief(normalized), known_names, cutoff=SIMILAR)
     if not candidates:
         return '; run "playground list" to see the scenarios'
     return did_you_mean(candidates[0])
@@ -412,7 +435,10 @@ def _spelling_hint(name: str) -> str:
 
 
 def read_file(source: str, path: str, settings: Sequence[str] = (), edition: int | None = None) -> Scenario:
-    """Read a script or a TOML scenario, as if it stated this `edition` of `production`. Raises BadInput."""
+    """Parse a chaos script or a TOML scenario, detecting the format. Raises BadInput.
+
+    If `edition` is given, the file is read as if it specified that edition of `production`.
+    """
     is_recording = source.startswith("{") and f'"{FORMAT}"' in source
     if is_recording:
         file = as_argument(path)
@@ -430,14 +456,15 @@ def read_file(source: str, path: str, settings: Sequence[str] = (), edition: int
 
 
 def _read_script_file(source: str, path: str, settings: Sequence[str], edition: int | None) -> Scenario:
-    """Read a script without the `settings` if it can be, since the caller applies them later."""
+    """Parse a script, without the `settings` if possible, since the caller applies them later."""
     name = visible(Path(path).name)
     where = visible(path)
     edition_settings = () if edition is None else (f"{PRODUCTION_EDITION}={edition}",)
 
     try:
         # With `use`, even the script's own settings apply to another cluster. With `fault`, it needs other waits.
-        needs_settings = not {USE, FAULT}.isdisjoint(asked_by(settings))
+        requested = asked_by(settings)
+        needs_settings = USE in requested or FAULT in requested
         if not needs_settings:
             return script_scenario(source, name, where, edition_settings)
     except BadInput:
@@ -451,13 +478,13 @@ def _read_script_file(source: str, path: str, settings: Sequence[str], edition: 
 
 
 def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = ()) -> Scenario:
-    """Read a chaos script as a scenario. One that compares designs gets the first of them. Raises BadInput."""
+    """Parse a chaos script into a scenario. Each `compare` setting takes its first value. Raises BadInput."""
     script = read_script(text, where, settings)
     settle = time_to_settle(script.spec, SETTLE) if script.settle is None else script.settle
     source = ScriptSource(text, tuple(settings), script.alternatives) if script.alternatives else None
 
     question, description = map(visible, question_of(text))
-    title = question if question else name
+    title = question or name
     if overrides := (*first_design(script.alternatives), *settings):
         title += f" (with {in_words(overrides)})"
 
@@ -477,7 +504,7 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
 
 
 def read_scenario(source: str, name: str, where: str, edition: int | None = None) -> Scenario:
-    """Read a TOML scenario, as if it stated this `edition` of `production`. Raises BadInput."""
+    """Parse a TOML scenario, as if it specified this `edition` of `production` if one is given. Raises BadInput."""
     root = read_toml(source, where)
     if edition is not None:
         root.values = merged(root.values, {"cluster": {PRODUCTION_EDITION: edition}})
@@ -485,19 +512,19 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
     description = visible_lines(root.text("story", "")).strip()
     seed = root.whole("seed", 1)
 
-    # Rewrite the tables in our own names, and complete them from the cluster that `use` names.
-    base = named_cluster(root.one_of("use", CLUSTERS), where) if root.has("use") else None
-    translate_products(root, base)
-    stated = translate_table(root.table("cluster"), base)
-    switches = fill_in_cluster(root, base, stated) if base else []
+    # Translate product and setting names to the playground's own, and fill in defaults from the preset in `use`.
+    preset = named_cluster(root.one_of("use", CLUSTERS), where) if root.has("use") else None
+    translate_products(root, preset)
+    stated = translate_table(root.table("cluster"), preset)
+    switches = fill_in_cluster(root, preset, stated) if preset else []
 
     spec = _read_cluster(root)
     starts_slowly = has_real_start(spec, switches)
     lines = _read_lines(root, spec, where, starts_slowly=starts_slowly)
     chaos = read_chaos_table(root, spec, lines) if root.has("chaos") else None
 
-    usual_settle = REAL_SETTLE if starts_slowly else time_to_settle(spec, SETTLE)
-    expect = _read_expectations(root.table("expect"), checks_of(spec), usual_settle)
+    default_settle = REAL_SETTLE if starts_slowly else time_to_settle(spec, SETTLE)
+    expect = _read_expectations(root.table("expect"), checks_of(spec), default_settle)
     steps_may_fail = "steps" in (*expect.fails, *expect.may_fail)
     if not steps_may_fail:
         refuse_unevaluable(lines, spec, where)
@@ -532,7 +559,7 @@ def _read_cluster(root: Table) -> Spec:
 
 
 def _read_lines(root: Table, spec: Spec, where: str, *, starts_slowly: bool) -> tuple[Line, ...]:
-    """Read `steps`. On a named cluster, they get the same waits as those of a chaos script."""
+    """Read `steps`. On a preset cluster, they get the same implicit waits as those of a chaos script."""
     lines = tuple(read_steps(step_texts(root), spec, where))
     if root.has("use"):
         lines = with_waits(lines, spec)
@@ -542,10 +569,10 @@ def _read_lines(root: Table, spec: Spec, where: str, *, starts_slowly: bool) -> 
     return lines
 
 
-def _read_expectations(table: Table, checks: tuple[str, ...], usual_settle: int) -> Expectations:
-    """Read the table [expect]. The id of a retired check stands for its successors."""
+def _read_expectations(table: Table, checks: tuple[str, ...], default_settle: int) -> Expectations:
+    """Read the table [expect]. The id of a retired check is replaced by the ids of its successors."""
     expect = Expectations(
-        settle=table.duration("settle", usual_settle),
+        settle=table.duration("settle", default_settle),
         fails=successors(table.texts("fails", ()), checks),
         may_fail=successors(table.texts("may_fail", ()), checks),
         because=visible(" ".join(table.text("because", "").split())),

@@ -1,17 +1,18 @@
-"""Carries out the steps of a scenario on a session.
+"""Executes the steps of a scenario, such as `kill leader` or `wait 2s`, on a `Session` (a simulated cluster).
 
-A script is sans-IO and deterministic. It never lets time pass, but tells its caller when it next needs to act:
+A script is sans-IO and deterministic. It never advances time itself, but reports when it next needs to run:
 
     while (at := script.next_at()) is not None:
         session.run_until(at)
         script.advance()
 
-Inside, it is a small cooperative scheduler. A *thread* is a generator that yields the virtual time at which it wants to
-resume. One thread runs the steps in sequence. Each `every` and each line of a fault schedule runs beside it as a thread
-of its own. Threads due at the same instant run in the order in which they were started.
+Internally it is a small cooperative scheduler. A *thread* is a generator that yields the virtual time at which to
+resume it. One thread runs the steps in sequence. Each `every` loop and each line of a *fault schedule* (a list of timed
+faults, usually random) runs concurrently in its own thread. Threads that are due at the same instant run in the order
+in which they were queued.
 
-A step that can fail, such as an `expect`, records its result as a *claim*. The run's check `steps` passes if all claims
-hold. `ScriptState` has the data, and the modules beside this one carry out the different kinds of step.
+A step that can fail, such as an `expect`, records its result as a *claim*. The run's `steps` check passes if all claims
+hold. `ScriptState` holds the data, and the sibling modules implement the different kinds of step.
 """
 
 from __future__ import annotations
@@ -59,10 +60,10 @@ if TYPE_CHECKING:
 
 
 class Script(ScriptState):
-    """Runs `lines` in sequence, and beside them the fault `schedule`, whose lines are sorted by time.
+    """A scenario's steps in execution: `lines` run in sequence, concurrently with the fault `schedule`.
 
-    `where` names the script in error messages. A caller that passes a dict as `names` finds the names of `let` in it
-    afterwards.
+    The schedule must be sorted by time. `where` identifies the script in error messages. If a dict is passed as
+    `names`, the script adds the names that `let` steps define to that dict.
     """
 
     def __init__(
@@ -76,10 +77,10 @@ class Script(ScriptState):
         if names is None:
             names = {}
         super().__init__(session, lines, where, names)
-        self._showing = ShowEvaluator(session)
+        self._show_evaluator = ShowEvaluator(session)
 
         self.schedule = schedule if isinstance(schedule, ObservingFaults) else ObservingFaults()
-        """The fault schedule if it reacts to the cluster's state, and otherwise an empty stand-in."""
+        """The fault schedule if it reacts to the cluster's state, and otherwise an empty placeholder."""
         self.schedule.session = session
 
         self.begin(self.start, self._run_in_sequence(lines))
@@ -111,21 +112,21 @@ class Script(ScriptState):
                 self.begin(resume_at, thread)
 
     def end_wait(self) -> None:
-        """Cut the current `wait` short, so that the next `advance` goes on after it. Requires `is_alone`."""
+        """Cut the current `wait` short, so that the next `advance` continues after it. Requires `is_alone`."""
         _, _, thread = heappop(self.threads)
         self.begin(self.now, thread)
 
     def add_schedule(self, schedule: Iterable[Line]) -> None:
-        """Begin another fault schedule now. Its times count from the script's start."""
+        """Start another fault schedule now. Its times are relative to the script's start."""
         if isinstance(schedule, ObservingFaults):
             schedule.session = self.session
         self.begin(self.now, play_schedule(self, schedule))
 
     def move_to(self, session: Session) -> None:
-        """Continue in another session, which has replayed everything that happened in this script's own."""
+        """Continue in another session, which must have replayed everything that happened in the current one."""
         session.choose_like(self.session)
         self.session = session
-        self._showing.session = session
+        self._show_evaluator.session = session
         self.schedule.session = session
         self.step_warnings.session = session
         self.inquiry = Inquiry(session)
@@ -137,7 +138,7 @@ class Script(ScriptState):
             self.advance()
 
     def play_to(self, until: int, run_until: Callable[[int], object]) -> None:
-        """Carry out the steps that are due up to the instant `until`. `run_until` takes the session to each of them."""
+        """Execute the steps that are due at or before `until`, calling `run_until` to advance the session to each."""
         at = self.next_at()
         while at is not None and at <= until:
             run_until(at)
@@ -147,9 +148,9 @@ class Script(ScriptState):
     # ------------------------------------------------------------ the steps
 
     def _run_in_sequence(self, lines: tuple[Line, ...]) -> Thread:
-        """Run the steps one after another. An impossible step fails its claim, and the script goes on."""
+        """Run the steps one after another. A step that cannot be executed fails its claim, and the script continues."""
         for line in lines:
-            # After `kill n1 for 2s`, the next step waits for the fault's end, unless it has a time of its own.
+            # After `kill n1 for 2s`, the next step waits until the fault ends, unless it specifies its own time.
             if self.undone_at > self.now and not isinstance(line.step, At):
                 yield self.undone_at
                 self.since = self.now
@@ -158,18 +159,18 @@ class Script(ScriptState):
                 yield from self._run_step(line)
             except BadInput as error:
                 claim(self, line, held=False, detail=str(error))
-            self._note_end_of_step()
+            self._finish_step()
         self.has_ended = True
 
-    def _note_end_of_step(self) -> None:
-        """Move the record of the script's progress on to the next step."""
+    def _finish_step(self) -> None:
+        """Record that the current step has ended, and reset the progress for the next one."""
         self.left.popleft()
         self.ended_at.append(self.now)
         self.actions_done = 0
         self.since = self.now
 
     def _run_step(self, line: Line) -> Thread:
-        """Run one step. A loop or a trigger only starts its own thread, so the next step follows at once."""
+        """Run one step. A loop or a trigger only starts its own thread, so the next step follows immediately."""
         match line.step:
             case Now(actions):
                 yield from act(self, actions, self.names, line)
@@ -193,7 +194,7 @@ class Script(ScriptState):
     def _run_passive_step(
         self, line: Line, step: Wait | WaitUntil | Expect | ExpectFor | Sometimes | Let | Show
     ) -> Thread:
-        """Run a step that only waits or looks, and gives the cluster no command."""
+        """Run a step that only waits or reads state, and sends no command to the cluster."""
         match step:
             case Wait(duration):
                 yield self.now + duration
@@ -213,38 +214,37 @@ class Script(ScriptState):
                 assert_never(step)
 
     def _sleep_until(self, line: Line, offset: int) -> Thread:
-        """Wait until `offset` after the script's start. If the steps above took longer, note that this one is late."""
+        """Wait until `offset` microseconds after the script's start. Record a warning if that time has passed."""
         due_at = self.start + offset
         if self.now > due_at:
-            elapsed = f"{(self.now - self.start) / SECOND:.3f} s"
-            self.step_warnings.note(
-                line.number, "late", f"this step ran late, at {elapsed}, after earlier steps finished"
-            )
+            elapsed_seconds = (self.now - self.start) / SECOND
+            warning = f"this step ran late, at {elapsed_seconds:.3f} s, after earlier steps finished"
+            self.step_warnings.note(line.number, "late", warning)
         yield max(self.now, due_at)
 
     def _restart_one_by_one(self, line: Line, nodes: Group) -> Thread:
-        """Carry out a rolling restart. The step fails if the restart has to halt."""
+        """Perform a rolling restart. The step fails if the restart has to halt."""
         shutdown = bind(OnNodes("shut down", nodes), self.names)
-        carry_out = partial(act, self, names=self.names, line=line)
-        # The session is looked up each time, because `move_to` may replace it while the restart is under way.
-        why_halted = yield from roll(lambda: self.session, shutdown, carry_out)
-        if why_halted:
-            claim(self, line, held=False, detail=why_halted)
+        execute = partial(act, self, names=self.names, line=line)
+        # The session is looked up each time, because `move_to` may replace it while the restart is in progress.
+        halt_reason = yield from roll(lambda: self.session, shutdown, execute)
+        if halt_reason:
+            claim(self, line, held=False, detail=halt_reason)
 
     def _name_node(self, line: Line, name: str, who: Who) -> None:
-        """Carry out a `let`: bind `name` to the node that the selector `who` denotes now."""
+        """Execute a `let`: bind `name` to the node that the selector `who`, such as `leader`, currently matches."""
         node = self.node_meant_by(who)
         self.session.note_name(name, bind_node(who, self.names), node)
         self.names[name] = (Named(node),)
         self.note_reading(line)
 
     def _show(self, line: Line, step: Show) -> None:
-        """Carry out a `show`: keep its answer for the report, and a single value for the timeline as well."""
-        self.shown += self._showing.show(step, self.now - self.start, self.bound)
+        """Execute a `show`: store its result for the report and, if it fits in one line, for the timeline too."""
+        self.shown += self._show_evaluator.show(step, self.now - self.start, self.bound)
 
         block = self.shown[-1]
         is_table = bool(block.columns)
-        is_sentence = GAP in step.label
+        is_sentence = GAP in step.label  # The label has a placeholder for the value.
         if block.summary:
             self.note_reading(line, shown=block.summary)
         elif not is_table and not is_sentence:
@@ -254,7 +254,7 @@ class Script(ScriptState):
     # ------------------------------------------------------------ the results
 
     def miss(self) -> None:
-        """Fail each `when` step whose point was never reached. A `whenever` may wait in vain."""
+        """Fail each `when` step whose trigger never fired. A `whenever` step is allowed not to fire."""
         world = self.session.world
         for line, command_text in self.awaited:
             faults = faults_of(parse(command_text))
@@ -262,22 +262,22 @@ class Script(ScriptState):
                 claim(self, line, held=False, detail="the trigger never fired")
 
     def reconsider(self, line: Line) -> None:
-        """Evaluate an `expect` again after the final healing, and fail it if it no longer holds."""
+        """Evaluate an `expect` again after all faults have been healed, and fail it if it no longer holds."""
         assert isinstance(line.step, Expect), f"Only an expectation can be evaluated again, not {line.step}."
         condition = line.step.condition
-        has_held = all(earlier.held for earlier in self.claims if earlier.line == line.number)
-        if has_held and not self.holds(condition):
+        held_earlier = all(earlier.held for earlier in self.claims if earlier.line == line.number)
+        if held_earlier and not self.holds(condition):
             claim(self, line, held=False, detail=f"after all faults were cleared, {self.explain(condition)}")
 
     def checked_claims(self) -> list[Claim]:
-        """Return all claims so far, and one for each request whose outcome its step either forbids or requires.
+        """Return all claims so far, plus one for each request whose step requires or forbids a certain outcome.
 
-        They are sorted by time. A request counts from when it ended, or from now if it has not.
+        The claims are sorted by time. A request's time is when it ended, or the current time if it is still pending.
         """
         return with_requests(self)
 
     def not_done(self) -> tuple[NotDone, ...]:
-        """Return the requests of steps that did not succeed."""
+        """Return the client requests that were issued by steps and did not succeed."""
         answers = self.session.answers
         answers.look(self.session.world)
         failures = (not_done(request, answers) for request in self.asked)

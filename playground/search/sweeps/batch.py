@@ -1,4 +1,12 @@
-"""What a worker does: it runs one scenario under a few seeds. The result of a seed does not depend on the others."""
+"""Runs one scenario with a batch of seeds, on a worker of a *sweep* (a search for failures over many seeds).
+
+The sweep serializes the scenario with `pack` and sends it along with each batch, so that a remote worker does not need
+the scenario's file. The worker calls `run_batch`, or `run_mixed` if each seed has its own fault profile, and returns
+one `SeedResult` per seed. The result of a seed does not depend on the other seeds.
+
+A failure is only useful if it can be reproduced elsewhere. So a worker first verifies that it has the same code as the
+sweep: `version` identifies the playground, and `identity` the scenario and the user's programs.
+"""
 
 from __future__ import annotations
 
@@ -7,6 +15,7 @@ import pickle
 import platform
 from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
+from itertools import chain
 from socket import gethostname
 from time import process_time
 from typing import Literal, NamedTuple
@@ -15,6 +24,7 @@ import msgspec
 
 from nodes.observation import Observer
 from playground.checks.evidence import Evidence, Remark
+from playground.checks.verdict import CheckResult
 from playground.debug.reports.cases import complaint_of
 from playground.debug.travel.differences import RunFigures
 from playground.figures.record import ServiceFigures
@@ -23,6 +33,7 @@ from playground.io.escaping import visible_lines
 from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
 from playground.runs.playing.evidence import ProgramWatcher, evidence_of
+from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.weaknesses import DesignFinding
 from playground.runs.scenarios.scenario import Scenario
@@ -32,91 +43,109 @@ from playground.session.failure import EXCEPTION, Crash
 from playground.session.own_code import SECRET
 from playground.session.plugin.registry import system_of
 
+_IDENTITY_LENGTH = 16
+"""The number of characters that `identity` keeps of its hash."""
+
 
 class Details(NamedTuple):
-    """What a sweep sums up of a run, and does not store."""
+    """The data of a run that a sweep aggregates for its summary, but does not store."""
 
     causes: tuple[str, ...] = ()
-    """The causes of its failed checks, the most telling first."""
+    """The causes of the failed checks, most informative first."""
     evidence: Evidence = Evidence()
     virtual_time: int = 0
+    """The simulated duration of the run, in microseconds."""
     sometimes: tuple[tuple[str, bool], ...] = ()
+    """Each situation that should occur in some runs, and whether it occurred in this one."""
     gap: Remark | None = None
-    """A request that is not simulated, and may be why the programs have failed."""
+    """A request that the simulator does not support, which may be why the user's programs failed."""
     is_undecided: bool = False
-    """Whether it has not passed although no check has failed."""
+    """Whether the run did not pass even though no check failed."""
     figures: Mapping[str, ServiceFigures] = {}
+    """The metrics of each service, by name; empty if the result has no overview."""
     by_design: tuple[DesignFinding, ...] = ()
+    """The documented weaknesses of the configuration that explain failures."""
     run: RunFigures = RunFigures()
-    """What a comparison of designs shows of it."""
+    """The metrics that a comparison of configurations shows for the run."""
     exceptions: tuple[str, ...] = ()
-    """The names of those that users' code has raised."""
+    """The names of the exceptions that the user's code raised."""
 
 
 class SeedResult(NamedTuple):
-    """The result of one run. The verdict is `error` if a bug of the playground has ended it."""
+    """The result of running one seed. The verdict is `error` if a bug in the playground ended the run."""
 
     scenario: str
-    """As `playground run` finds it: `Scenario.typed`."""
+    """The argument with which `playground run` finds the scenario (see `Scenario.typed`)."""
     seed: int
     verdict: Literal["pass", "fail", "error"]
     digest: str = ""
+    """A hash of everything that happened in the run."""
     checks: str = ""
-    """The names of those that did not pass, separated by spaces."""
+    """The names of the checks that did not pass, separated by spaces."""
     complaint: str = ""
+    """A description of the failed checks or of the error."""
     cpu_seconds: float = 0.0
     python: str = ""
+    """The worker's Python version."""
     host: str = ""
     missed: str = ""
-    """The `sometimes` steps that did not hold, a line each."""
+    """The `sometimes` steps that did not hold, one per line."""
     profile: str = ""
-    """The one that the sweep has chosen for this seed, as `--profile` takes it; empty for the scenario's own."""
+    """The fault profile that the sweep chose for this seed, as `--profile` takes it; empty for the scenario's own."""
     details: Details = Details()
 
     @property
     def repeat(self) -> str:
-        """The command that repeats the run."""
+        """The shell command that reproduces the run."""
         profile = f" --profile {self.profile}" if self.profile else ""
         return f"playground run {self.scenario}{profile} --seed {self.seed}"
 
 
 SeedRunner = Callable[[Scenario, int], SeedResult]
+"""A function that runs and checks a scenario with one seed, like `run_seed`."""
 
 
 def run_batch(packed: bytes, seeds: range, wanted: str, runner: SeedRunner | None = None) -> list[SeedResult]:
-    """Run a packed scenario. It travels with each batch, so that other machines need not have its file.
+    """Run a scenario from `pack` with each of the seeds, using `runner` or by default `run_seed`.
 
-    Raises BadInput if this worker does not have the `wanted` version; it may have joined after the sweep began.
+    `wanted` is the sweep's `version`. Raises BadInput if this worker has a different version or different programs.
+    Every batch checks the version, because a worker may have joined after the sweep started.
     """
-    scenario = _received(packed, wanted)
+    scenario = _prepare_worker(packed, wanted)
     runner = runner or run_seed
     return [runner(scenario, seed) for seed in seeds]
 
 
 def run_mixed(packed: bytes, seeds: range, wanted: str, profiles: Sequence[str]) -> list[tuple[SeedResult, Reach]]:
-    """Like `run_batch`, with a profile for each seed. It also returns what each run has reached."""
-    scenario = _received(packed, wanted)
+    """Run a batch like `run_batch`, with one profile per seed. Return each result with the behaviours it reached."""
+    scenario = _prepare_worker(packed, wanted)
     return [run_profile(scenario, seed, profile) for seed, profile in zip(seeds, profiles, strict=True)]
 
 
-def _received(packed: bytes, wanted: str) -> Scenario:
-    if version() != wanted:
-        raise BadInput(f"a worker on {gethostname()} has the playground {version()}, and this is {wanted}")
-    scenario, variables = _unpacked(packed)
+def _prepare_worker(packed: bytes, expected_version: str) -> Scenario:
+    """Check this worker's version, unpack the scenario, and apply the sweep's environment variables to this process."""
+    if version() != expected_version:
+        raise BadInput(f"a worker on {gethostname()} has the playground {version()}, and this is {expected_version}")
+    scenario, variables = _unpack(packed)
     os.environ.update(variables)
     return scenario
 
 
 def pack(scenario: Scenario) -> bytes:
-    """A scenario for `run_batch`, with the playground's environment variables, which say whose code it may run."""
+    """Serialize a scenario for `run_batch`.
+
+    The `PLAYGROUND_` environment variables are included, except for the secret, because they control whose code the
+    scenario may run.
+    """
     variables = {name: value for name, value in os.environ.items() if name.startswith("PLAYGROUND_") and name != SECRET}
     return pickle.dumps((scenario, identity(scenario), variables))
 
 
 @lru_cache(maxsize=256)
-def _unpacked(packed: bytes) -> tuple[Scenario, dict[str, str]]:
-    scenario, wanted, variables = pickle.loads(packed)
-    if identity(scenario) != wanted:
+def _unpack(packed: bytes) -> tuple[Scenario, dict[str, str]]:
+    """Return the scenario and the environment variables from `pack`. Raises BadInput if the local programs differ."""
+    scenario, expected_identity, variables = pickle.loads(packed)
+    if identity(scenario) != expected_identity:
         where = f"the worker on {gethostname()}, in {os.getcwd()},"
         name = scenario.typed or "this test"
         raise BadInput(f"{where} does not have the same programs for {name}; copy their folder there")
@@ -124,12 +153,12 @@ def _unpacked(packed: bytes) -> tuple[Scenario, dict[str, str]]:
 
 
 def forget_scenarios() -> None:
-    """Compare the files of each scenario with those of its sweep again."""
-    _unpacked.cache_clear()
+    """Clear the cache of unpacked scenarios, so that the next batch verifies the programs' files again."""
+    _unpack.cache_clear()
 
 
 def run_profile(scenario: Scenario, seed: int, profile: str) -> tuple[SeedResult, Reach]:
-    """Run and check one seed under this profile, or under the scenario's own if it is empty."""
+    """Run and check one seed with a fault profile (if empty, the scenario's own), and record the behaviours reached."""
     behaviours = Behaviours(scenario.spec)
     result = run_seed(scenario.with_profile(profile or None), seed, (behaviours,))
     return result._replace(scenario=scenario.typed, profile=profile), behaviours.reach()
@@ -139,69 +168,90 @@ def run_profile(scenario: Scenario, seed: int, profile: str) -> tuple[SeedResult
 def run_seed(
     scenario: Scenario, seed: int, observers: Sequence[Observer] = (), on_start: Callable[[Run], None] | None = None
 ) -> SeedResult:
-    """Run and check one seed. `on_start` receives the run before its first step."""
-    began = process_time()
+    """Run and check one seed. A `RunFailed` exception becomes a result with the verdict `error`.
+
+    `on_start` is called with the run before its first step.
+    """
+    cpu_start = process_time()
     try:
-        found = _checked(scenario, seed, observers, on_start)
+        result = _run_and_check(scenario, seed, observers, on_start)
     except RunFailed as failure:
-        found = SeedResult(scenario.typed, seed, "error", complaint=f"{failure}\n  {failure.again}")
+        result = SeedResult(scenario.typed, seed, "error", complaint=f"{failure}\n  {failure.again}")
         if isinstance(failure, Crash):
-            found = found._replace(details=Details((f"{EXCEPTION}: {failure.as_check().rule}",)))
-    took = round(process_time() - began, 6)
-    return found._replace(cpu_seconds=took, python=platform.python_version(), host=gethostname())
+            cause = f"{EXCEPTION}: {failure.as_check().rule}"
+            result = result._replace(details=Details(causes=(cause,)))
+
+    cpu_seconds = round(process_time() - cpu_start, 6)
+    return result._replace(cpu_seconds=cpu_seconds, python=platform.python_version(), host=gethostname())
 
 
-def _checked(
+def _run_and_check(
     scenario: Scenario, seed: int, observers: Sequence[Observer], on_start: Callable[[Run], None] | None = None
 ) -> SeedResult:
-    with Run.guarded(scenario, seed, observers=observers) as running:
-        programs = ProgramWatcher(running)
+    """Run one seed, and condense its result. A run that ended early and went wrong is repeated in full."""
+    with Run.guarded(scenario, seed, observers=observers) as run:
+        programs = ProgramWatcher(run)
         if on_start is not None:
-            on_start(running)
-        result = running.play().result()
+            on_start(run)
+        result = run.play().result()
+
     failed = [check for check in result.checks if check.verdict != "pass"]
-    if running.has_ended_early and (failed or any(metrics.lost_writes for metrics in result.figures.values())):
-        # The failure must be that of the run which the printed command repeats.
-        return _checked(msgspec.structs.replace(scenario, is_lean=False, brief_fault=None), seed, observers)
-    causes = tuple(map(cause_of, failed_checks(failed)))
-    evidence = evidence_of(running, result, programs)
-    failed_names = " ".join(check.name for check in failed)
-    missed = "\n".join(step for step, held in result.sometimes if not held)
-    figures = result.overview.figures if result.overview else {}
-    exceptions = tuple(finding.exception for check in failed for finding in check.findings if finding.exception)
+    has_lost_writes = any(metrics.lost_writes for metrics in result.figures.values())
+    if run.has_ended_early and (failed or has_lost_writes):
+        # The printed command takes no shortcuts, and must reproduce exactly the failure that is reported.
+        full_scenario = msgspec.structs.replace(scenario, is_lean=False, brief_fault=None)
+        return _run_and_check(full_scenario, seed, observers)
+
+    details = _collect_details(run, result, failed, programs)
+    complaints = "\n  ".join(map(complaint_of, failed))
+    missed_steps = [step for step, held in result.sometimes if not held]
+    failed_names = [check.name for check in failed]
     return SeedResult(
-        scenario.typed,
-        seed,
-        "fail" if failed else "pass",
-        result.digest,
-        failed_names,
-        visible_lines("\n  ".join(map(complaint_of, failed))),
-        missed=missed,
-        details=Details(
-            causes=causes,
-            evidence=evidence,
-            virtual_time=result.virtual_time,
-            sometimes=result.sometimes,
-            gap=programs.gap(result),
-            is_undecided=result.is_undecided,
-            figures=figures,
-            by_design=result.by_design,
-            run=RunFigures.of(result),
-            exceptions=exceptions,
-        ),
+        scenario=scenario.typed,
+        seed=seed,
+        verdict="fail" if failed else "pass",
+        digest=result.digest,
+        checks=" ".join(failed_names),
+        complaint=visible_lines(complaints),
+        missed="\n".join(missed_steps),
+        details=details,
     )
 
 
-# ---------------------------------------------------------------- which runs are equal
+def _collect_details(run: Run, result: RunResult, failed: list[CheckResult], programs: ProgramWatcher) -> Details:
+    """Collect what the sweep's summary needs from a finished run. `failed` lists the checks that did not pass."""
+    exceptions: list[str] = []
+    for check in failed:
+        exceptions += [finding.exception for finding in check.findings if finding.exception]
+
+    return Details(
+        causes=tuple(map(cause_of, failed_checks(failed))),
+        evidence=evidence_of(run, result, programs),
+        virtual_time=result.virtual_time,
+        sometimes=result.sometimes,
+        gap=programs.gap(result),
+        is_undecided=result.is_undecided,
+        figures=result.overview.figures if result.overview else {},
+        by_design=result.by_design,
+        run=RunFigures.of(result),
+        exceptions=tuple(exceptions),
+    )
+
+
+# ---------------------------------------------------------------- identifying the code and the scenario
 
 
 def version() -> str:
-    """The playground's version with a hash of its code, as in `0.2.0+3fa2c1d9`: a checkout changes between releases."""
+    """Return the playground's version with a hash of its code, as in `0.2.0+3fa2c1d9`.
+
+    The hash is needed because the code in a checkout changes between releases.
+    """
     return str(this_release())
 
 
 def identity(scenario: Scenario) -> str:
-    """A hash of everything in a scenario that decides its runs, with the files that its services run."""
-    decisive = scenario.spec, [line.step for line in scenario.lines], scenario.chaos, scenario.expect.settle
-    files = (path for service in scenario.spec.services for path in system_of(service.kind).user_code.files(service))
-    return hash_of_files(msgspec.json.encode(decisive), files)[:16]
+    """Return a hash of everything that determines a scenario's runs, including the files that its services execute."""
+    steps = [line.step for line in scenario.lines]
+    definition = (scenario.spec, steps, scenario.chaos, scenario.expect.settle)
+    files_by_service = (system_of(service.kind).user_code.files(service) for service in scenario.spec.services)
+    return hash_of_files(msgspec.json.encode(definition), chain.from_iterable(files_by_service))[:_IDENTITY_LENGTH]
