@@ -120,7 +120,7 @@ def test_a_long_run_needs_no_more_memory_than_a_short_one() -> None:
         log(turn(number * 1_000_000, "n1", Note(f"note {number}"), event=Received("n2", BEAT)))
     assert len(log.lines) == MAX_LINES
     assert log.total == 20_000
-    assert len(log.happenings().lines) == SHOWN
+    assert len(log.log_excerpt().lines) == SHOWN
 
 
 def test_marks_are_what_is_loud() -> None:
@@ -131,16 +131,16 @@ def test_marks_are_what_is_loud() -> None:
 def test_a_filter_looks_at_node_words_and_paper_in_any_case() -> None:
     log = log_of(turn(1, "n1", Note("votes", "Raft 5.2")), turn(2, "n2", Note("waits")))
     for words, numbers in (("VOTE", [1]), ("n2", [2]), ("raft 5.2", [1]), ("zebra", []), ("", [1, 2])):
-        assert [line.number for line in log.happenings(words).lines] == numbers
+        assert [line.number for line in log.log_excerpt(words).lines] == numbers
 
 
 def test_lines_are_the_same_object_while_nothing_is_new() -> None:
     log = log_of(turn(1, "n1", Note("votes for n9")))
-    first = log.happenings()
-    assert log.happenings() is first
+    first = log.log_excerpt()
+    assert log.log_excerpt() is first
     log(turn(2, "n2", Note("votes for n9")))
-    assert log.happenings() is not first
-    assert log.happenings().lines[0].node == "n1 n2"
+    assert log.log_excerpt() is not first
+    assert log.log_excerpt().lines[0].node == "n1 n2"
 
 
 def test_somebody_else_may_have_a_line() -> None:
@@ -152,10 +152,10 @@ def test_somebody_else_may_have_a_line() -> None:
 def test_routine_is_shown_only_when_the_key_or_the_filter_asks_for_it() -> None:
     commit = rules.COMMIT.note(index=7)
     log = log_of(turn(1, "n1", commit), turn(2, "n2", Note("waits")))
-    assert [each.node for each in log.happenings().lines] == ["n2"]
-    assert [each.node for each in log.happenings(routine=True).lines] == ["n1", "n2"]
-    assert [each.node for each in log.happenings("commits").lines] == ["n1"]
-    assert log.happenings("n1").lines == ()
+    assert [each.node for each in log.log_excerpt().lines] == ["n2"]
+    assert [each.node for each in log.log_excerpt(routine=True).lines] == ["n1", "n2"]
+    assert [each.node for each in log.log_excerpt("commits").lines] == ["n1"]
+    assert log.log_excerpt("n1").lines == ()
 
 
 def test_merging_keeps_the_times_and_the_order_of_faults() -> None:

@@ -48,7 +48,7 @@ def paused() -> PlaygroundApp:
         run.run_to(at)
         run.do(line)
     run.run_to(ELECTION)
-    run.patience = inf
+    run.max_blocking_time = inf
     return PlaygroundApp(main_screen(run, Config()))
 
 
@@ -101,7 +101,7 @@ def electing_in_own_code() -> PlaygroundApp:
     while not run.session.state("maelstrom").in_role("candidate"):
         run.run_to(run.now + 1_000)
     run.run_to(run.now + VOTING)
-    run.patience = inf
+    run.max_blocking_time = inf
     return PlaygroundApp(MainScreen(run, Config()))
 
 

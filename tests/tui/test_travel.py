@@ -172,7 +172,7 @@ async def test_a_line_typed_during_a_jump_acts_at_its_end_and_undoes_nothing() -
     async with PlaygroundApp(main).run_test(size=(120, 36)):
         main.console.enter("go 300ms")
         main.console.enter("kill n1")
-        main.run.patience = 0
+        main.run.max_blocking_time = 0
         main.console.enter("go +500ms")
         assert main.run.rushing_to == 800_000
         main.console.enter("kill n2")
@@ -185,7 +185,7 @@ def test_a_long_jump_from_the_past_first_leaves_the_past_and_then_goes_on() -> N
     first.run_to(400_000)
     first.do("kill n1")
     run = moment(first, 100_000)
-    run.patience = 0
+    run.max_blocking_time = 0
     run.rush_to(60 * SECOND)
     assert run.is_past
     run.do("kill n2")
@@ -213,7 +213,7 @@ def test_a_jump_forwards_never_shows_an_earlier_time(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(live, "FEWEST_TURNS", 10**9)
     first = fresh(Spec(), 1, Pace(1.0), paused=True)
     first.run_to(400_000)
-    first.patience = 0
+    first.max_blocking_time = 0
     run = moment(first, 60 * SECOND)
     assert (run.now, run.rushing_to) == (400_000, 60 * SECOND)
     run.close()

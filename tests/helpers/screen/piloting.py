@@ -37,7 +37,7 @@ async def opened(
 ) -> AsyncIterator[tuple[PlaygroundApp, Pilot[int]]]:
     """The app, paused at `at` (us)."""
     app = PlaygroundApp(main_screen(fresh(spec or Spec(), 7, Pace(1.0), paused=True), config or Config()))
-    app.main.run.patience = inf
+    app.main.run.max_blocking_time = inf
     async with app.run_test(size=size) as pilot:
         app.main.run.run_to(at)
         app.main.paint()
@@ -49,7 +49,7 @@ def newcomer(spec: Spec | None = None) -> PlaygroundApp:
     """The app as `playground` opens it, but paused."""
     main = MainScreen(at_work(spec or showcase(), 1, AUTOMATIC), STEADY)
     main.start_when_ready(coached=True)
-    main.run.patience = inf
+    main.run.max_blocking_time = inf
     return PlaygroundApp(main)
 
 

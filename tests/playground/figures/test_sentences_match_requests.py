@@ -35,7 +35,7 @@ def periods(log, until=10_000):
 
 
 def diagnosis_at(result, at):
-    ((_, found),) = result.overview.experiences["broker"].log.witness.diagnoses.between(at, at + 1)
+    ((_, found),) = result.overview.experiences["broker"].log.context.diagnoses.between(at, at + 1)
     return found
 
 

@@ -236,5 +236,5 @@ def test_a_sandbox_without_fork_confines_and_ends_a_submission(monkeypatch):
     with closing(Sandbox(Code("echo.py", source), patience=300)) as box:
         assert "may not open" in end_of("open('results.json', 'w')")
         assert "ended its process" in end_of("os._exit(0)")
-        box.patience = 0.1
+        box.timeout = 0.1
         assert "did not return" in end_of("threading.Event().wait(999)")

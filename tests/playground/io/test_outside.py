@@ -102,7 +102,7 @@ def test_a_pipe_is_read(folder: Path) -> None:
 
 @needs_unix
 def test_a_pipe_without_a_writer_does_not_wait_for_ever(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("playground.io.input_file.PATIENCE", 0.01)
+    monkeypatch.setattr("playground.io.input_file.PIPE_TIMEOUT", 0.01)
     os.mkfifo("pipe")
     with pytest.raises(BadInput, match="it is a pipe without a writer"):
         read_text("pipe")
@@ -110,7 +110,7 @@ def test_a_pipe_without_a_writer_does_not_wait_for_ever(folder: Path, monkeypatc
 
 @needs_unix
 def test_a_pipe_may_keep_its_reader_waiting(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("playground.io.input_file.PATIENCE", 0.01)
+    monkeypatch.setattr("playground.io.input_file.PIPE_TIMEOUT", 0.01)
     with subprocess.Popen("sleep 0.1; echo late", shell=True, stdout=subprocess.PIPE) as writer:
         assert writer.stdout is not None
         assert read_text(f"/dev/fd/{writer.stdout.fileno()}") == "late\n"

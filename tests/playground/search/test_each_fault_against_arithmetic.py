@@ -109,7 +109,9 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
         for key, replicas in placed.items():
             if key.topic == "orders":
                 name = f"orders/{key.partition}"
-                is_down = any(each.work == "writes" and name in (each.shards or [name]) for each in effect.stoppages)
+                is_down = any(
+                    each.work == "writes" and name in (each.shards or [name]) for each in effect.unavailabilities
+                )
             elif broker_nodes.isdisjoint(set().union(*trial.sides)):  # Without any broker, only the writes are named.
                 continue
             else:
@@ -127,7 +129,7 @@ def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
 def test_brokers_go_on_while_their_only_controller_is_isolated_and_fences_them_all():
     script = 'set services=["broker"]\nset nodes=4\nset controllers=1\nset separate_controllers=true'
     effect = Trial(script, SingleFault("isolate", "n1"), seed=1, zones=0).effect()
-    assert (effect.figures.availability, effect.stoppages) == (100, [])
+    assert (effect.figures.availability, effect.unavailabilities) == (100, [])
 
 
 # ---------------------------------------------------------------- etcd and Cassandra
@@ -157,7 +159,7 @@ def test_etcd_and_cassandra_stay_down_where_no_side_has_a_quorum(seed, system):
     for trial, groups, write, read in system(seed, random, random.randint(1, 7)):
         left = [max(len(side & group) for side in trial.sides) for group in groups]
         effect = trial.effect()
-        said = {each.work: len(each.shards) or len(groups) for each in effect.stoppages}
+        said = {each.work: len(each.shards) or len(groups) for each in effect.unavailabilities}
         assert said.get("writes", 0) == sum(count < write for count in left), trial.told
         assert said.get("reads", 0) == sum(write <= count < read for count in left), trial.told
         requests = trial.run.experiences()[trial.service].requests

@@ -11,7 +11,8 @@ from playground.io.errors import BadInput
 from playground.session import recording
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import System
-from playground.session.recording import Recording, spec_of
+from playground.session.recording import Recording
+from playground.session.table_conversion import spec_of
 from playground.session.workload import WorkloadSpec
 from playground.systems.broker.workload import BrokerWorkload
 from playground.systems.ring.workload import RingWorkload

@@ -11,10 +11,11 @@ from helpers.tiers import cases
 
 from playground.io.errors import BadInput
 from playground.session.default_cluster import side_by_side, working
-from playground.session.recording import Recording, must_be_possible, save
+from playground.session.recording import Recording, save
 from playground.session.recording import load as load_recording
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
+from playground.session.table_conversion import must_be_possible
 from playground.teaching.lessons.library import load as load_lesson
 from playground.teaching.lessons.library import names as lessons
 

@@ -25,14 +25,14 @@ def test_a_healthy_service_has_no_events_but_routine_and_conflicts(kind):
     with alone(kind) as board:
         board.do(then=3 * SECOND)
         board.do("kill n1")
-        lines = [line for line in board.run.log.happenings().lines if line.at > 2 * SECOND]
+        lines = [line for line in board.run.log.log_excerpt().lines if line.at > 2 * SECOND]
         assert [line.node for line in lines if line.words.rule != READ_SIBLINGS] == ["n1"]
 
 
 def test_a_read_is_an_event_where_no_workload_runs():
     with closing(Watched(Spec())) as board:
         board.do("get x", then=SECOND)
-        assert "replicated.6.4.read_index" in [line.rule for line in board.run.log.happenings().lines]
+        assert "replicated.6.4.read_index" in [line.rule for line in board.run.log.log_excerpt().lines]
 
 
 @pytest.mark.slow

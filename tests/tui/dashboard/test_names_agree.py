@@ -20,7 +20,7 @@ def test_the_event_log_and_the_inspector_call_a_partition_what_its_tile_does():
     with alone("broker") as board:
         board.do("kill n3", then=SECOND)
         names = ShortNames(board.run, "broker")
-        board.view.events.shown = board.run.log.happenings(names.undone("p2"))
+        board.view.events.shown = board.run.log.log_excerpt(names.undone("p2"))
         board.view.node = "n4"
         for text in (board.text(part, (120, 30)).partition("\n")[2] for part in (EVENTS, NODE)):
             assert "p2" in text

@@ -71,7 +71,7 @@ async def test_a_jump_past_the_end_stops_on_the_result_and_the_next_one_goes_on(
 
 def test_a_jump_that_takes_several_frames_stops_on_the_result_too():
     with closing(presented(SCENARIO, 1, Pace(1.0))) as run:
-        run.patience = 0.0
+        run.max_blocking_time = 0.0
         run.rush_to(2 * END)
         while not run.standing:
             run.advance(0.03)

@@ -63,7 +63,7 @@ async def test_a_presenter_stops_at_each_outcome_and_steps_between_them(pace):
 async def test_a_scenario_stops_on_its_result_again_after_going_back():
     scenario = load("raft-leader-crash")
     app = without_frames(PlaygroundApp(MainScreen(presented(scenario, 1, Pace(UNLIMITED), from_zero=True), STEADY)))
-    app.main.run.patience = inf
+    app.main.run.max_blocking_time = inf
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "R")
         assert "nothing to replay yet" in shown(app)

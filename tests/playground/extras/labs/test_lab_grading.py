@@ -175,7 +175,7 @@ def test_a_submission_cannot_reach_out(monkeypatch) -> None:
         sandbox.seconds_left = float("inf")
         assert end_of("import dataclasses, decimal, heapq, json, logging, statistics, uuid") == ""
         assert {each: end for each, words in ATTEMPTS.items() if words not in (end := end_of(each))} == {}
-        sandbox.patience = 0.1
+        sandbox.timeout = 0.1
         assert "did not return" in end_of("import select; select.select([], [], [], 999)")
 
 

@@ -69,7 +69,7 @@ def verdict(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("playground.search.sweeps.progress.LOG_EVERY", float("inf"))  # These lines go by the clock.
     skip_shrinking(monkeypatch)
-    monkeypatch.setattr("playground.extras.own_code.sweep.LONG_PATIENCE", 30_000_000)  # No flaw ever heals.
+    monkeypatch.setattr("playground.extras.own_code.sweep.LONG_RECOVERY_TIMEOUT", 30_000_000)  # No flaw ever heals.
 
     def of(way, flaw):
         flaws = tmp_path / "flaws.py"

@@ -221,7 +221,7 @@ def test_thread_switches_are_shown_only_if_the_failure_needs_them(command, wante
 @pytest.mark.slow
 def test_a_thread_that_waits_for_its_own_lock_is_named(command, monkeypatch):
     skip_shrinking(monkeypatch)
-    monkeypatch.setattr(sweep, "LONG_PATIENCE", 30_000_000)
+    monkeypatch.setattr(sweep, "LONG_RECOVERY_TIMEOUT", 30_000_000)
     code, report, _ = command(*raft("relock"), "--seeds", "1")
     assert (code, "a lock that the same thread holds" in report, "--patience" in report) == (1, True, False)
 

@@ -189,7 +189,7 @@ def test_a_change_of_nodes_that_would_do_nothing_stays_refused(text):
 def test_a_removed_node_is_said_to_be_a_controller_if_it_is_one(nodes, remarks):
     removals = "".join(f"remove node {node}\n" for node in nodes.split())
     run = at_last_step(f"{BROKER}set broker.controllers=3\n{removals}wait 10ms")
-    found = run.script.shortfalls.at_last_step()
+    found = run.script.step_warnings.at_last_step()
     assert [each.text.partition(";")[0] for each in found if "controller" in each.text] == remarks
 
 
@@ -235,6 +235,6 @@ def test_a_refused_write_stays_unknown_if_the_network_has_duplicated_it():
 )
 def test_a_wrong_clock_that_stamps_nothing_gets_a_remark(conflicts, line, remark):
     run = at_last_step(f"{RING}set ring.conflicts={conflicts}\nat 0s {line}\nwait 1ms")
-    assert [str(each).partition(' -5s" ')[2].partition(": ")[2] for each in run.script.shortfalls.so_far()] == (
+    assert [str(each).partition(' -5s" ')[2].partition(": ")[2] for each in run.script.step_warnings.so_far()] == (
         [remark] if remark else []
     )

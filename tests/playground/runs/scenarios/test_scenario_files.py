@@ -13,8 +13,8 @@ from playground.runs.scenarios.scenario import Expectations, Scenario, built_in,
 from playground.runs.steps.line import Line
 from playground.session.language import write_step
 from playground.session.language.steps import At, Let, Wait
-from playground.session.recording import must_be_possible
 from playground.session.spec import Spec
+from playground.session.table_conversion import must_be_possible
 
 SOURCE = '''
 title = "A story"

@@ -8,7 +8,7 @@ from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
 from playground.session.default_cluster import showcase
-from playground.session.recording import must_be_possible
+from playground.session.table_conversion import must_be_possible
 from playground.session.variation import varied
 
 

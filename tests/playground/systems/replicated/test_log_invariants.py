@@ -73,7 +73,7 @@ BUGS = [
      "progress.accepted(message.match_index", "progress.accepted(message.match_index + 1"),
     ("that its log does not continue", "raft", SNAPSHOTS, MISS_A_SNAPSHOT, f"{RAFT}.snapshots:_install",
      "log.reset(index, term,", "log.reset(index, 0,"),
-    ("does not replicate its log", "raft", "", "wait 100ms", f"{RAFT}.state:Leading.adopt",
+    ("does not replicate its log", "raft", "", "wait 100ms", f"{RAFT}.state:LeaderState.adopt",
      "if name != self.name]", "if name != self.name][:1]"),
     ("changes the voters before", "raft", "no_op_on_election = false", "members n1 n2\nwait 100ms",
      f"{RAFT}.membership:why_not_yet", "state.commit_index < leading.term_start", "False"),

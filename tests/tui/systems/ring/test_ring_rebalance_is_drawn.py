@@ -148,7 +148,7 @@ def check_line(board):
     if copies[0]:
         assert longest == f"{copies[0]} of {len(keys)} keys have no reachable copy", "a wrong line"
     elif response.stage is Stage.STUCK:
-        assert state.shortage or state.blocked_move, "a wrong line"
+        assert state.missing_quorum or state.blocked_move, "a wrong line"
     elif short and state.missing:
         fewest, most = min(copies), max(count for count in copies if count < wanted)
         left = fewest if fewest == most else f"{fewest}-{most}"

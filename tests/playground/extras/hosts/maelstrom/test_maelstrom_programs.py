@@ -108,7 +108,7 @@ def test_a_program_that_is_never_idle_leaves_lockstep(program) -> None:
     command = Command(program("threading.Thread(target=lambda: all(iter(lambda: 1, 0))).start()"), lockstep=True)
     guest, line = Program(command), '{"src": "c1", "body": {"type": "%s", "msg_id": 1}}'
     assert not guest.react(Input(line % "init", 0, 0)).real_time
-    guest._patience = 0.1
+    guest._timeout = 0.1
     output = guest.react(Input(line % "generate", 0, 0))
     assert (output.end, output.real_time) == ("", True)
 

@@ -257,6 +257,6 @@ def test_patience_follows_the_longest_timeout_that_a_run_can_afford():
         rebalance_timeout: int
 
     timeouts = ClientTimeouts()
-    assert timeouts.patience == 15 * SECOND
+    assert timeouts.recovery_timeout == 15 * SECOND
     timeouts.observe(Turn(0, "a", "s", Received("a", Line("")), (Send("n1", Join(40 * SECOND, 300 * SECOND)),)))
-    assert timeouts.patience == 95 * SECOND
+    assert timeouts.recovery_timeout == 95 * SECOND

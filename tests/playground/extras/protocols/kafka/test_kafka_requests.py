@@ -282,7 +282,7 @@ def test_a_broker_that_withholds_batches_from_a_real_consumer_is_caught(
         return replace(found, batches=found.batches[withheld:])
 
     monkeypatch.setattr(fetch, "_batches", planted)
-    monkeypatch.setattr(stalled_readers, "REAL_PATIENCE", 1_000_000)
+    monkeypatch.setattr(stalled_readers, "REAL_CONSUMER_TIMEOUT", 1_000_000)
     brokers = Brokers(nodes=1)
     talk = brokers.dial()
     assert [talk.produce(batch(each))[1] for each in (b"a", b"b")] == [0, 1]

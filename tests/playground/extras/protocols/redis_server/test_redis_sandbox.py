@@ -137,7 +137,7 @@ def test_a_script_is_stopped_at_the_same_step_in_every_process():
 
 @pytest.mark.slow
 def test_a_pattern_that_backtracks_ends_the_run_with_a_sentence(monkeypatch):
-    monkeypatch.setattr(process, "PATIENCE", 0.3)
+    monkeypatch.setattr(process, "CPU_TIME_LIMIT", 0.3)
     with pytest.raises(BadInput, match=r"Redis on n1 has spent 0\.3 s on one command"):
         Cluster().connect()("EVAL", "return ('a'):rep(99):find(('a*'):rep(30) .. 'b')", 0)
 
