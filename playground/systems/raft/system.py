@@ -1,13 +1,22 @@
-"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs Raft."""
+"""Registers Raft with the playground, as the value `SYSTEM`.
+
+A `System` consists of parts, whose interfaces are documented in `playground.session.plugin`. Raft's parts create its
+servers and clients (`RaftMachines`), describe its messages (`RaftMessaging`), read its state (`RaftInspection`), check
+its runs (`RaftChecking`) and guide random fault injection (`RaftFaultModel`). What Raft shares with Multi-Paxos comes
+from `playground.systems.replicated.system`.
+
+A *machine* is a deterministic state machine that runs on a node, and a `Factory` creates one at each boot. `spec.rules`
+holds the behaviours that differ between editions of the production cluster. Times are microseconds.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any, get_args
+from typing import TYPE_CHECKING, Any, NamedTuple, get_args
 
 from algorithms.connections import Disconnected
-from algorithms.machine import Append, Record, Save, Saved, Trim
+from algorithms.machine import Append, Machine, Record, Save, Saved, Trim
 from algorithms.raft.etcd import request_timeout
 from algorithms.raft.expiry import AnswerSent, ExpiringMachine, ReturningMachine
 from algorithms.raft.machine import RaftMachine
@@ -73,30 +82,65 @@ if TYPE_CHECKING:
     from playground.session.spec import PresetSpec, ServiceSpec, Spec
 
 
-def _last_change(saved: Saved, first: Configuration) -> tuple[tuple[int, int], int]:
-    """The last term and index on a disk, and an index by which it has its last configuration; 0 for the `first`."""
+class _SavedLog(NamedTuple):
+    """A summary of the log on one disk. Summaries are ordered by how up to date their logs are."""
+
+    end: tuple[int, int]
+    """The term and index of the last entry."""
+    reconfigured_by: int
+    """An index by which the log has its latest configuration; 0 if that is the initial configuration."""
+
+
+def _summarize_log(saved: Saved, initial: Configuration) -> _SavedLog:
+    """Summarize the snapshot and the log entries on a disk. `initial` is the cluster's first configuration."""
     snapshot = saved.cell("snapshot")
     log = saved.journal("log")
     end = (0, 0)
-    change = 0
+    reconfigured_by = 0
+
     if isinstance(snapshot, Snapshot):
-        end = snapshot.last_included_term, snapshot.last_included_index
-        change = snapshot.last_included_index if snapshot.configuration != first else 0
-    for index, entry in enumerate(log.records, log.first) if log is not None else ():
-        if isinstance(entry, Entry):
+        end = (snapshot.last_included_term, snapshot.last_included_index)
+        if snapshot.configuration != initial:
+            reconfigured_by = snapshot.last_included_index
+
+    if log is not None:
+        for index, entry in enumerate(log.records, log.first):
+            if not isinstance(entry, Entry):
+                continue
             end = max(end, (entry.term, index))
-            change = max(change, index) if isinstance(entry.payload, Configuration) else change
-    return end, change
+            if isinstance(entry.payload, Configuration):
+                reconfigured_by = max(reconfigured_by, index)
+    return _SavedLog(end, reconfigured_by)
 
 
 def _has_later_client_deadline(service: ServiceSpec, spec: Spec) -> bool:
-    """Whether the deadline of some client comes after a member's own."""
+    """Return whether any client's request timeout is longer than the servers' own."""
     settings: Any = service.settings
-    deadlines = (getattr(service.client_settings(client), "request_timeout", 0) for client in spec.clients)
-    return max(deadlines, default=0) > request_timeout(settings.election_timeout_shortest)
+    client_timeouts = (getattr(service.client_settings(client), "request_timeout", 0) for client in spec.clients)
+    return max(client_timeouts, default=0) > request_timeout(settings.election_timeout_shortest)
+
+
+def _choose_tcp_server(service: ServiceSpec, spec: Spec) -> Callable[..., Machine]:
+    """Return the server class for a cluster with TCP."""
+    rules = spec.rules
+    expires_requests = rules.answers_expired and _has_later_client_deadline(service, spec)
+    if rules.checks_reconfiguration:
+        return StrictReturningMachine if expires_requests else StrictMachine
+    if not expires_requests:
+        return MemberMachine
+    return ReturningMachine if rules.repeats_unproposed else ExpiringMachine
+
+
+def _choose_round_robin_client(spec: Spec) -> Callable[..., Machine]:
+    """Return the class of a client that sends its requests to the servers in turn."""
+    if not spec.has_tcp:
+        return RoundRobinClient
+    return OperatorsClient if spec.rules.changes_voters else GrpcClient
 
 
 class RaftMachines(LogMachines):
+    """Raft's settings, and the factories for its servers and clients."""
+
     settings = RaftSettings
     variables = (
         VOTERS,
@@ -115,46 +159,49 @@ class RaftMachines(LogMachines):
     }
 
     def server(self, name: str, nodes: tuple[str, ...], settings: RaftSettings) -> Factory:
-        """A node that is not in `nodes` is outside the configuration until it is added."""
+        """Return the factory for a server. One that is not in `nodes` is outside the configuration until added."""
         machine = EtcdMachine if imitates_etcd(settings) else RaftMachine
         return partial(machine, name, Configuration(tuple(sorted(nodes))), settings)
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-        """Choose the machines for TCP. A client can ask the servers in turn only if they forward its requests."""
+        """Replace a server or client with the variant that this cluster needs, such as one for TCP."""
         if not isinstance(factory, partial):
             return factory
         if spec.has_tcp and factory.func in (RaftMachine, EtcdMachine):
-            expires = spec.rules.answers_expired and _has_later_client_deadline(service, spec)
-            if spec.rules.checks_reconfiguration:
-                return partial(StrictReturningMachine if expires else StrictMachine, *factory.args)
-            expiring = ReturningMachine if spec.rules.repeats_unproposed else ExpiringMachine
-            return partial(expiring if expires else MemberMachine, *factory.args)
+            return partial(_choose_tcp_server(service, spec), *factory.args)
+
         if factory.func is LogClient:
-            *_, settings = factory.args
-            if settings.round_robin and getattr(service.settings, "forward_requests", False):
-                on_tcp = OperatorsClient if spec.rules.changes_voters else GrpcClient
-                return partial(on_tcp if spec.has_tcp else RoundRobinClient, *factory.args)
+            client_settings = factory.args[-1]
+            # A client can use the servers in turn only if they forward its requests to the leader.
+            if client_settings.round_robin and getattr(service.settings, "forward_requests", False):
+                return partial(_choose_round_robin_client(spec), *factory.args)
         return factory
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
+        """Raise BadInput if the settings of the servers or of the clients contradict each other."""
         super().validate(table, settings, nodes)
         if isinstance(settings, RaftSettings):
             check_election_timeout(table, settings.election_timeout_shortest, settings.election_timeout_longest)
 
     def preset(self, preset: PresetSpec) -> Sequence[Save | Append | Trim]:
-        """A log with these entries, none of which is known to be committed."""
+        """Return the disk writes that create a preset log, none of whose entries is known to be committed."""
         entries = tuple(Entry(term, payload) for _, term, payload in preset_entries(preset))
         return (Save("hard_state", HardState(preset.current_term)), Append("log", 1, entries))
 
     def after_wipe(self, world: World, service: str, node: str) -> Factory:
-        """Tell the server up to which index it must catch up to know the members, by the newest log on any disk."""
-        disks = (world.node(name).disk.saved(service) for name in world.names)
+        """Return the factory for a server whose disk was wiped.
+
+        The server gets the index up to which it must catch up to know the members, from the newest log on any disk.
+        """
         factory: Any = world.node(node).factories[service]
-        _, joins_at = max(_last_change(saved, factory().state.configuration) for saved in disks)
-        return partial(factory, joins_at=joins_at)
+        disks = (world.node(name).disk.saved(service) for name in world.names)
+        newest_log = max(_summarize_log(saved, factory().state.configuration) for saved in disks)
+        return partial(factory, joins_at=newest_log.reconfigured_by)
 
 
 class RaftMessaging(Messaging):
+    """Raft's message types, and how the event log describes them."""
+
     sayings = "playground.systems.raft.narration.messages"
     types = (
         *get_args(Message),
@@ -164,10 +211,13 @@ class RaftMessaging(Messaging):
     log = RaftLog
 
     def term_of(self, message: Record) -> int | None:
+        """Return the term in which the sender leads, or None. Only `AppendEntries` counts as proof of leadership."""
         return message.term if isinstance(message, AppendEntries) else None
 
 
 class RaftInspection(MembersInspection):
+    """Read-only access to a Raft service's state, for conditions, reports and the dashboard."""
+
     roles = ("leader", "follower", "candidate", "pre_candidate")
     state = RaftState
     narrator = RaftNarrator
@@ -175,11 +225,14 @@ class RaftInspection(MembersInspection):
     section = staticmethod(vacancy_section)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
+        """Return one line for each running server, with its role, term and commit index."""
         views = log_views(world, service).items()
         return tuple(f"{node}: {view.role} of term {view.term}, committed {view.commit_index}" for node, view in views)
 
 
 class RaftChecking(LogChecking):
+    """The safety checks for Raft, and the rules for its recovery at the end of a run."""
+
     names = (*CHECKS, INVARIANTS)
     models = "playground.systems.raft.checks.models"
     planted_bugs = "playground.systems.raft.checks.planted_bugs"
@@ -191,6 +244,8 @@ class RaftChecking(LogChecking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        """Create the checkers for one run, in the order of the report."""
+        # Imported here so that the dashboard, which needs only the watcher, starts sooner.
         from playground.systems.raft.checks.invariants import RaftProtocolInvariants
 
         return (
@@ -201,28 +256,37 @@ class RaftChecking(LogChecking):
         )
 
     def last_resort(self, session: Running, service: str) -> bool:
-        """If too many members cannot start, the others go on alone, as with etcd's --force-new-cluster."""
+        """Intervene as an operator when the service has not recovered in time, and return whether anything was done.
+
+        If too many members cannot start, the others continue alone, as with etcd's --force-new-cluster.
+        """
         state = session.state(service)
-        if not (isinstance(state, RaftState) and state.needs_force):
-            return super().last_resort(session, service)
-        session.do(state.removal, "the settle phase")
-        return True
+        if isinstance(state, RaftState) and state.needs_force:
+            session.do(state.removal, "the settle phase")
+            return True
+        return super().last_resort(session, service)
 
     def repair_time(self, world: World, service: str) -> int:
-        """Without `fast_backup`, a leader may go back through its whole log, one entry for each round trip."""
-        machines = (world.machine(name, service) for name in world.names)
-        slow = (
-            machine.state
-            for machine in machines
-            if isinstance(machine, RaftMachine) and not machine.state.settings.fast_backup
-        )
-        return max(
-            ((server.log.last_index - server.log.base_index) * server.settings.heartbeat_interval for server in slow),
-            default=0,
-        )
+        """Return the extra time that recovery may take because `fast_backup` is off.
+
+        A leader may then go back through its whole log, one entry per round trip.
+        """
+        longest = 0
+        for name in world.names:
+            machine = world.machine(name, service)
+            if isinstance(machine, RaftMachine) and not machine.state.settings.fast_backup:
+                state = machine.state
+                entry_count = state.log.last_index - state.log.base_index
+                longest = max(longest, entry_count * state.settings.heartbeat_interval)
+        return longest
 
 
 class RaftFaultModel(LogFaultModel):
+    """The settings that random testing may vary, and the faults that Raft is expected to survive.
+
+    Each inner tuple of the `variations` lists alternatives to the defaults, written as `--set` takes them.
+    """
+
     races = "playground.systems.raft.faults.races"
     variations = (
         ("", "reads=log", "reads=lease lease_drift_bound=50ms", "pre_vote=false leader_stickiness=false"),
@@ -251,20 +315,22 @@ class RaftFaultModel(LogFaultModel):
     unfair_with = (("members", "leader_stickiness=false"),)
 
     def election_timeout(self, settings: RaftSettings) -> int | None:
-        """Without both extensions, one deaf server can stop a majority (Howard and Abraham 2020).
+        """Return the longest election timeout, or None if these settings do not keep a healthy majority available.
 
-        Without `fast_backup`, a leader needs a round trip for each entry that a follower lacks, and no timeout
-        bounds that.
+        Without the pre-vote and check-quorum extensions, one server that receives no messages can stop a majority
+        (Howard and Abraham 2020). Without `fast_backup`, a leader needs a round trip for each entry that a follower is
+        missing, and no timeout bounds that.
         """
         is_live = settings.pre_vote and settings.check_quorum and settings.leader_stickiness and settings.fast_backup
         return settings.election_timeout_longest if is_live else None
 
     def reaction_time(self, service: ServiceSpec) -> int:
+        """Return the time by which every timeout that a fault starts has expired, including the clients'."""
         client: Any = service.client
         return super().reaction_time(service) + int(client.request_timeout)
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
-        """No setting makes up for a majority."""
+        """Return an empty `Cure` if a majority survives any single fault, or None: no setting replaces a majority."""
         return Cure() if exposure.keeps_majority(exposure.members) else None
 
 

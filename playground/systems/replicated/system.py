@@ -1,12 +1,17 @@
-"""What Raft and Multi-Paxos have in common as systems of the playground: a store on a replicated log, and its clients.
+"""The parts of a `System` that Raft and Multi-Paxos share: a key-value store on a replicated log, and its clients.
 
-Nothing here depends on the consensus algorithm.
+Nothing here depends on the consensus algorithm. A system subclasses the parts that it needs to extend, and passes them
+to `store_on_a_log`, which fills in the rest. The parts' interfaces are documented in `playground.session.plugin`.
+
+A *voter* is a server that counts towards a majority. An `Ask` is a parsed client request of the command language. The
+*settle phase* ends a run: all faults are healed, and the service must recover.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
+from itertools import chain
 from typing import TYPE_CHECKING, Any
 
 from algorithms import kv
@@ -52,6 +57,7 @@ if TYPE_CHECKING:
 
 
 VERBS = ("put", "get", "cas", "append", "transfer", "members", "endpoints", "shut down")
+"""The commands that the clients understand."""
 
 RANGES: Ranges = {
     **dict.fromkeys(("max_batch", "snapshot_chunk", "max_sessions"), SOME),
@@ -61,15 +67,22 @@ RANGES: Ranges = {
 CLIENT_RANGES: Ranges = dict.fromkeys(("backoff_shortest", "backoff_longest"), TIME_OR_NONE)
 """The ranges of the clients' settings."""
 DEMO = KvWorkload(keys=3, start=500_000)
+"""The workload of the demo."""
+
+_UNNUMBERED = 0
+"""The placeholder for the number of an administrative request, which the client assigns itself."""
 
 
 def preset_entries(preset: PresetSpec) -> Iterator[tuple[int, int, ClientCommand | NoOp]]:
-    """Index, term and payload of each entry. Every command has a session of its own. Raises BadInput."""
-    for index, its_term, command in preset.entries():
+    """Yield the index, term and payload of each entry of a preset log.
+
+    Each command gets its own client session. Raises BadInput for a command that cannot be in a log.
+    """
+    for index, term, command in preset.entries():
         if command is None:
-            yield index, its_term, NoOp()
+            yield index, term, NoOp()
         elif isinstance(command, kv.Put | kv.CompareAndSet | kv.Append):
-            yield index, its_term, ClientCommand(f"preset.{its_term}.{index}", 1, 1, command)
+            yield index, term, ClientCommand(f"preset.{term}.{index}", 1, 1, command)
         else:
             raise BadInput(f"command {index} cannot be in a log; use put, cas, append, or an empty text for a no-op")
 
@@ -81,16 +94,18 @@ def check_election_timeout(table: Table, shortest: int, longest: int) -> None:
 
 
 class LogMachines(Machines):
-    """The clients of a replicated log. A subclass adds the server."""
+    """The settings and the factory for the clients of a replicated log. A subclass adds the server."""
 
     client_settings = LogClientSettings
     client_ranges = CLIENT_RANGES
     variables: tuple[Variable, ...] = (VOTERS,)
 
     def client(self, name: str, nodes: tuple[str, ...], settings: LogClientSettings) -> Factory:
+        """Return the factory for a client whose initial endpoints are `nodes`."""
         return partial(LogClient, name, nodes, settings)
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
+        """Raise BadInput if client settings name an unknown node or an empty back-off range."""
         if not isinstance(settings, LogClientSettings):
             return
         if settings.stick_to not in (None, *nodes):
@@ -101,26 +116,37 @@ class LogMachines(Machines):
 
 
 class LogRequests(Requests):
+    """The translation of commands into requests for the client of a replicated log."""
+
     verbs = VERBS
     tolerates_resizing = True
 
     def refusal(self, ask: Ask, service: str) -> str:
-        quorums = f"{service} has no --n, --r and --w: a majority of its voters takes part in everything"
-        return super().refusal(ask, service) or (quorums if ask.reach != Reach() else "")
+        """Return why the service can never execute this request, or an empty string if it can."""
+        if reason := super().refusal(ask, service):
+            return reason
+        if ask.reach != Reach():
+            return f"{service} has no --n, --r and --w: a majority of its voters takes part in everything"
+        return ""
 
     def request(self, ask: Ask, session: Running) -> Record:
-        """A client numbers administrators' requests itself, so they come without a number."""
+        """Return the record that the client machine receives for a resolved request.
+
+        A forced membership change goes directly to a surviving server, if there is one.
+        """
         match ask.request:
             case Transfer(Named(target)):
-                return TransferLeadership(0, target)
+                return TransferLeadership(_UNNUMBERED, target)
             case Endpoints(servers):
                 return SetEndpoints(names_in(servers))
             case ShutDown():
                 return terminate(ask.request)
             case Members(voters, force):
                 names = tuple(sorted(names_in(voters)))
-                change = ChangeConfiguration(0, names, force=force)
-                node = survivor(session.world, ask.service or "", names) if force else None
+                change = ChangeConfiguration(_UNNUMBERED, names, force=force)
+                if not force:
+                    return change
+                node = survivor(session.world, ask.service or "", names)
                 return change if node is None else AtServer(node, change)
             case kv.Put() | kv.Get() | kv.CompareAndSet() | kv.Append():
                 return ask.request
@@ -129,7 +155,7 @@ class LogRequests(Requests):
 
 
 class LogInspection(Inspection):
-    """`title` is the algorithm's name in sentences."""
+    """Read-only access to a replicated log's state. `title` is the algorithm's name as sentences show it."""
 
     value = staticmethod(value)
 
@@ -137,92 +163,134 @@ class LogInspection(Inspection):
         self._title = title
 
     def in_role(self, world: World, service: str, role: str) -> tuple[str, ...]:
-        """The view of any replicated log has a role and a term, so this serves one without a `state` too."""
+        """Return the servers that have this role, newest term first.
+
+        Every replicated log's view has a role and a term, so this also works for a system without its own `state`.
+        """
         return self.state.with_role(self.state.members_in(world, service), role)
 
     def term(self, world: World, service: str, node: str) -> int | None:
+        """Return the newest term that the server knows, or None if it is down."""
         return self._member(world, service, node).term
 
     def keys(self, world: World, service: str) -> Iterable[str]:
-        return (pair.key for view in log_views(world, service).values() for pair in view.store.pairs)
+        """Return the keys in the stores of all running servers. A key appears once for each server that has it."""
+        views = log_views(world, service).values()
+        pairs = chain.from_iterable(view.store.pairs for view in views)
+        return (pair.key for pair in pairs)
 
     def welcome(self, world: World, service: str, node: str) -> Welcome:
+        """Return the notice for a newly added node, which explains how to make it a voter."""
         return welcome(self._title, world, service, node)
 
     def left_outside(
         self, world: World, service: str, added: Collection[str], removed: Collection[str]
     ) -> tuple[str, str]:
+        """Return a clause about the `added` nodes that are not voters, and the command that makes them voters.
+
+        Both strings are empty if there are no such nodes, or if no server is running.
+        """
         voters = _voters(world, service)
-        outside = [name for name in added if name not in voters]
-        if not (voters and outside):
+        non_voters = [name for name in added if name not in voters]
+        if not voters or not non_voters:
             return "", ""
-        clause = f"{they(outside, 'was added but is not a voter', 'were added but are not voters')} in {self._title}"
-        members = (name for name in (*voters, *outside) if name not in removed)
-        return clause, f"{service}: members {' '.join(members)}"
+
+        clause = they(non_voters, "was added but is not a voter", "were added but are not voters")
+        members = " ".join(name for name in (*voters, *non_voters) if name not in removed)
+        return f"{clause} in {self._title}", f"{service}: members {members}"
 
     def farewell(self, world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
-        """No vote is taken unasked, just as none is given."""
-        if node not in (voters := _voters(world, service)):
+        """Return the notice that a removed node is still a voter, or None if it is not one.
+
+        Voters are never removed automatically, just as they are never added, so the notice only suggests a command.
+        """
+        voters = _voters(world, service)
+        if node not in voters:
             return None
-        others = " ".join(name for name in voters if name not in removed)
-        gone = [name for name in voters if name in removed]
-        remains = (
-            f"{they(gone, 'was removed but is still a voter', 'were removed but are still voters')} in {self._title}"
-        )
-        return Farewell((), remains, others and f"{service}: members {others}")
+
+        removed_voters = [name for name in voters if name in removed]
+        clause = they(removed_voters, "was removed but is still a voter", "were removed but are still voters")
+        remaining = " ".join(name for name in voters if name not in removed)
+        remedy = f"{service}: members {remaining}" if remaining else ""
+        return Farewell(remains=f"{clause} in {self._title}", remedy=remedy)
 
 
 def _voters(world: World, service: str) -> tuple[str, ...]:
-    """The voters by the newest log; none if no server runs."""
-    newest = max(log_views(world, service).values(), key=lambda view: (view.term, view.last_index), default=None)
+    """Return the voters according to the most up-to-date server; none if no server is running."""
+    views = log_views(world, service).values()
+    newest = max(views, key=lambda view: (view.term, view.last_index), default=None)
     return newest.voters if newest is not None else ()
 
 
 def welcome(title: str, world: World, service: str, node: str) -> Welcome:
-    """A machine is not made a voter unasked: one more voter can raise the majority without tolerating another fault."""
-    members = " ".join((*voters, node)) if (voters := _voters(world, service)) else "NODES"
+    """Return the notice that tells the user how to make a newly added node a voter.
+
+    This is not done automatically, because one more voter can enlarge the majority without tolerating another fault.
+    """
+    voters = _voters(world, service)
+    members = " ".join((*voters, node)) if voters else "NODES"
     return Welcome(f'In {title}, {node} is not a voter until you type "{service}: members {members}".')
 
 
 class LogChecking(Checking):
+    """The recovery rules that replicated logs share. A subclass adds the checkers."""
+
     settling = staticmethod(LogSettling)
 
     def last_resort(self, session: Running, service: str) -> bool:
-        """Give the present voters to each client that knows none of them, as the operator who replaced them would."""
+        """Point each client that knows none of the current voters at them, and return whether there was such a client.
+
+        An operator who had replaced all the servers would do the same.
+        """
         world = session.world
         leaders = session.state(service).leaders
         kind = next(spec.kind for spec in session.spec.services if spec.name == service)
         if not leaders or "endpoints" not in system_of(kind).requests.verbs:  # A plug-in may have its own verbs.
             return False
+
         voters = log_views(world, service)[leaders[0].node].voters
-        clients = {name: client_of(world, name, service) for name in session.spec.clients}
-        stranded = [
-            name for name, client in clients.items() if isinstance(client, LogClient) and client.is_stranded(voters)
-        ]
+        stranded = []
+        for name in session.spec.clients:
+            client = client_of(world, name, service)
+            if isinstance(client, LogClient) and client.is_stranded(voters):
+                stranded.append(name)
+
+        endpoints = " ".join(voters)
         for name in stranded:
-            session.do(f"{service}: endpoints {' '.join(voters)} on {name}", "the settle phase")
+            session.do(f"{service}: endpoints {endpoints} on {name}", "the settle phase")
         return bool(stranded)
 
 
 class LogFaultModel(FaultModel):
+    """The random faults that are specific to replicated logs, and the test for recovery from them."""
+
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
+        """Return the service's own faults, in addition to those of nodes and links."""
         return LogFaults()
 
     def rare_faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
+        """Return the more drastic version of `faults`, for the profiles that draw rare variations."""
         return LogFaults(is_drastic=True)
 
     def has_recovered(self, world: World, service: str) -> bool:
-        """There is a leader, no change of members is half done, and every voter has applied what is committed."""
+        """Return whether there is a leader, no membership change is half done, and every voter has caught up."""
         views = log_views(world, service)
-        for leader in (views[claimant.node] for claimant in Timeline.of(world, service).state().leaders[:1]):
-            applied = (views[name].last_applied if name in views else -1 for name in leader.voters)
-            return len(leader.electorates) == 1 and min(applied) >= leader.commit_index
-        return False
+        leaders = Timeline.of(world, service).state().leaders
+        if not leaders:
+            return False
+
+        leader = views[leaders[0].node]
+        if len(leader.electorates) != 1:
+            return False
+        return all(name in views and views[name].last_applied >= leader.commit_index for name in leader.voters)
 
 
 def store_on_a_log(title: str, **own: Any) -> System:
-    """A system with these parts of its own. The others are those of any store on a replicated log."""
-    usual: dict[str, Any] = {
+    """Build the `System` for a store on a replicated log.
+
+    `title` is the algorithm's name in sentences. `own` holds fields of `System`, which override the shared defaults.
+    """
+    defaults: dict[str, Any] = {
         "guarantee": "linearizable; only the side with a majority of the servers stays available",
         "machines": LogMachines(),
         "requests": LogRequests(),
@@ -233,4 +301,4 @@ def store_on_a_log(title: str, **own: Any) -> System:
         "demo": Demo(workload=DEMO),
         "adapter": "playground.extras.protocols.redis.on_log",
     }
-    return System(**{**usual, **own})
+    return System(**(defaults | own))

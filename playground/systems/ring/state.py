@@ -1,4 +1,13 @@
-"""What a ring store looks like now, and when it counts as settled."""
+"""Describes a ring store at one moment, and decides when it has recovered.
+
+`RingState` supplies the ring's health and status sentence to the dashboard and to reports. `RingSettling` drives the
+*settle phase* that ends a run: all faults are healed, and the ring must become *calm*, with nothing left to repair or
+move. `unrest` explains why a ring is not calm yet.
+
+A key's *home nodes* are its N replicas. A *hint* is a write that a *holder* keeps for an unreachable *target*. A *side*
+is a group of running members that can communicate. A node is *evicted* when it is removed automatically for being dead.
+The *coming* members are those of a membership change in progress. Times are microseconds.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +15,7 @@ from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from functools import cached_property, lru_cache
 from itertools import chain, permutations, product
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -41,68 +50,97 @@ if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
 
 MOST_COPIES = 10_000
-"""In a larger store, it takes too long to count each key's copies at each look."""
+"""The most stored copies for which each key's replicas are counted. More would make every status update too slow."""
 HELD_UP = "rebalance is blocked"
+"""The headline for a membership change that cannot make progress."""
+
+_MOST_HINT_TARGETS = 3
+"""The number of hint targets that a sentence names before it abbreviates the list."""
+
+
+class _Suspicion(NamedTuple):
+    """A running suspicion timer. At `due`, the `watcher` declares the `suspect` dead."""
+
+    due: int
+    watcher: str
+    suspect: str
+    since: int
 
 
 class RingState(ServiceState):
-    """It is degraded while a node is missing, lacks writes, or takes over keys.
+    """The members, hints and health of a ring store at one moment.
 
-    In a partition no side is the ring, so what is said then holds for each of the `sides`. The sentences do not speak
-    of a ring or of ranges, since they also serve for hash mod n.
+    The ring is degraded while a node is missing, is missing writes, or is taking over keys. During a partition no side
+    represents the ring, so statements must hold for each of the `sides`. The sentences avoid the words "ring" and
+    "range" where they can, because they also serve for placement by hash mod n.
     """
 
     title = "the ring"
     shard_noun = "range"
-    blocking = ("file-put", "file-get")  # A large file takes long in a healthy ring; `_transfer` looks at its chunks.
+    # A large file takes long even in a healthy ring, so `_file_transfer_status` checks its chunks instead.
+    blocking = ("file-put", "file-get")
 
     def __init__(self, timeline: Past) -> None:
         super().__init__(timeline)
         self.states = servers(self.world, self.service)
+        """The state of each server that is up, by name."""
         self.ring = table(self.world, self.service) or Ring(0, ())
+        """The newest ring table; an empty one if no server is up."""
+
         everyone = self.ring.everyone
         self.missing = self.servers.missing(everyone)
+        """The members that are not running, or are cut off from the best-connected one."""
         self.present = [name for name in everyone if name not in self.missing]
         self.sides = self.servers.sides(everyone)
-        """The members that run, grouped by who can talk."""
+        """The running members in groups that can communicate, largest first."""
         self.is_split = len(self.sides) > 1
+
         self.suspected: dict[str, str] = {}
+        """By suspected node: the first running member that suspects it."""
         self.dead: dict[str, str] = {}
-        """By node: the first of the running members that thinks so."""
+        """By node: the first running member that considers it dead."""
         self.hints: Counter[tuple[str, str]] = Counter()
-        """By the running member that keeps them, and the one that they are for."""
-        for side in self.sides:
-            for name in side:
-                self._add(self.states[name], everyone)
+        """The number of hints on the running members, by holder and target."""
+        for name in chain.from_iterable(self.sides):
+            self._add_view(self.states[name], everyone)
 
     @classmethod
     def heading_with(cls, settings: Any) -> Heading | None:
+        """Return the heading of the dashboard tile; None for a store that does not place keys on a ring."""
         return Heading("Hash ring", "Dynamo") if settings.placement == "ring" else None
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
+        """Return a `Member` without a role for a ring server, or None for any other machine."""
         return Member() if isinstance(machine, RingMachine) else None
 
-    def _add(self, state: State, everyone: tuple[str, ...]) -> None:
-        for name, known in state.membership.standing.items():
-            if known.status in (SUSPECTED, DEAD) and name in everyone:
-                (self.dead if known.status == DEAD else self.suspected).setdefault(name, state.name)
-        self.hints.update({(state.name, target): count for target, count in state.hints.counts()})
+    def _add_view(self, state: State, everyone: tuple[str, ...]) -> None:
+        """Add one server's view of the other members, and its hints, to `suspected`, `dead` and `hints`."""
+        for name, standing in state.membership.standing.items():
+            if standing.status == DEAD and name in everyone:
+                self.dead.setdefault(name, state.name)
+            elif standing.status == SUSPECTED and name in everyone:
+                self.suspected.setdefault(name, state.name)
+        for target, count in state.hints.counts():
+            self.hints[state.name, target] += count
 
     @property
     def is_estranged(self) -> bool:
-        """Whether each node takes every node of the other sides for dead."""
-        pairs = (pair for sides in permutations(self.sides, 2) for pair in product(*sides))
-        return self.is_split and all(self.states[watcher].membership.status(name) == DEAD for watcher, name in pairs)
+        """Whether the network is split, and each node considers every node of the other sides dead."""
+        for side, other_side in permutations(self.sides, 2):
+            for watcher, name in product(side, other_side):
+                if self.states[watcher].membership.status(name) != DEAD:
+                    return False
+        return self.is_split
 
     @cached_property
     def owed(self) -> Counter[tuple[str, str]]:
-        """The `hints` that can be handed over now."""
+        """The `hints` that can be replayed now, because their holder can reach their target."""
         return Counter({pair: count for pair, count in self.hints.items() if self.servers.talk(*pair)})
 
     @cached_property
     def eviction(self) -> Countdown | HeldBack | None:
-        """What the operator does about dead nodes, on the largest side."""
+        """The state of the automatic removal of dead nodes on the largest side; None if none is pending."""
         if not self.settings.remove_dead_after or not self.sides:
             return None
         side = [self.states[name] for name in max(self.sides, key=len)]
@@ -110,26 +148,27 @@ class RingState(ServiceState):
 
     @property
     def evicted(self) -> list[str]:
-        """The nodes that the operator has removed, or is removing."""
+        """The nodes that have been evicted, or are being evicted."""
         return [member.name for member in self.ring.evicted]
 
     @property
     def copies(self) -> tuple[int, int]:
-        """How many of the copies that the latest change moves have arrived, and how many those are."""
+        """The progress of the latest membership change: the copies that have arrived, and the total to be moved."""
         change = self.timeline.memory
         if not isinstance(change, Change) or change.after != self.ring.goal:
             return 0, 0
         moves = change.movement.moves
-        return sum(name in self.stores and key in self.stores[name].keys for key, name in moves), len(moves)
+        arrived = sum(name in self.stores and key in self.stores[name].keys for key, name in moves)
+        return arrived, len(moves)
 
     @cached_property
     def stores(self) -> dict[str, Store]:
-        """By name: the members, also if they are down, and the other servers that are up."""
+        """The stored data by node, for all members (even those that are down) and all other running servers."""
         names = (name for name in self.world.names if name in self.states or name in self.ring.everyone)
         return {name: store_of(self.world, self.service, name) for name in names}
 
     def change(self) -> Change:
-        """What the coming members lack of the present keys. It hashes every key."""
+        """Compute which copies the membership change in progress must move. This hashes every key, so it is costly."""
         keys = live_keys(self.stores.values(), self.settings)
         before = self.ring.members
         after = self.ring.coming
@@ -137,21 +176,26 @@ class RingState(ServiceState):
 
     @property
     def unsettled(self) -> str:
+        """The first reason why the ring is not calm; empty if it is."""
         return unrest(self.world, self.service)
 
     @property
     def has_stuck_shards(self) -> bool:
+        """Whether writes to some or all key ranges must fail."""
         return self.missing_quorum is not None
 
     @classmethod
     def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
+        """Return the key ranges that a client's request needs."""
         return range_of(timeline.servers.world, timeline.spec, command)
 
     @property
     def shards(self) -> Collection[str]:
+        """The names of all key ranges."""
         return range_names(placement(self.ring.members, self.settings)) if self.ring.members else ()
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
+        """Return the key ranges that cannot serve reads (or writes), each with its cause."""
         if not self.sides:
             return {WHOLE: Cause(Reason.NO_SERVER, missing_among(self.servers, self.ring.everyone), subject="node")}
         if self.world.transport is not None:
@@ -159,145 +203,199 @@ class RingState(ServiceState):
         return down_ranges(self.servers, self.ring, self.sides, self.settings, is_read)
 
     def out_of_reach(self, client: str, is_read: bool) -> Mapping[str, Cause]:
+        """Return the working key ranges whose quorum this client cannot reach, each with its cause."""
         return unreached_ranges(self.servers, self.ring, self.sides, self.settings, client, is_read)
 
     @classmethod
     def inputs(cls, machine: Any) -> object:
+        """Return a cache key that changes whenever this machine's state can change `why_down`."""
         if not isinstance(machine, RingMachine):
             return None
         state = machine.state
         return state.ring, state.serves_clients, tuple(state.membership.dead)
 
     def unavailability_of(self, work: Work, cause: str) -> Unavailability:
+        """Describe an outage of reads or writes, including the number of replicas that they need."""
         needed = self.settings.r if work is Work.READS else self.settings.w
         return Unavailability(work, MissingResource.REPLICAS, cause, replicas=self.settings.n, needed=needed)
 
     @property
     def clients_take_turns(self) -> bool:
+        """Whether clients spread their requests over the servers, as the driver does."""
         return bool(self.timeline.spec.client.retry_policy == "driver")
 
     @property
     def client_timeout(self) -> str:
+        """The name of the setting for how long a client waits for an unresponsive server."""
         return "client.request_timeout" if self.clients_take_turns else super().client_timeout
 
     @property
     def retry_time(self) -> int | None:
-        """The driver gives up a request that has timed out."""
-        return None if self.timeline.spec.client.retry_policy == "driver" else super().retry_time
+        """The time after which a client resends a request; None for the driver, which gives up on a timeout."""
+        return None if self.clients_take_turns else super().retry_time
 
     @cached_property
     def missing_quorum(self) -> Status | None:
-        """Why writes fail, if they must. Reads may still succeed, so the clients' answers need not show it."""
+        """The status that explains why some or all writes must fail; None if they can succeed.
+
+        Reads may still succeed, so the responses that clients get need not reveal this.
+        """
         settings = self.settings
         full = self.servers.full(self.ring.everyone)
-        able = [{*side} - {*full} for side in self.sides]
-        w = settings.w
-        if (most := max(map(len, able), default=0)) < w:
-            sentence = (
-                f"A write needs {w} nodes, but only {most} {'member is' if most == 1 else 'members are'} running."
-            )
-            if full:
-                sentence = f"A write needs {counted(w, 'node')}; {self.servers.full_disks(full)}."
-            elif self.is_split:
-                sentence = f"No side has the {w} nodes that a write needs."
-            return Status(Health.DOWN if most < settings.r else Health.DEGRADED, "no write quorum", sentence)
-        if (settings.sloppy_quorum and settings.hinted_handoff) or not (full or self.missing):
+        writable_sides = [set(side) - set(full) for side in self.sides]
+        most_writable = max(map(len, writable_sides), default=0)
+        if most_writable < settings.w:
+            health = Health.DOWN if most_writable < settings.r else Health.DEGRADED
+            return Status(health, "no write quorum", self._explain_missing_quorum(most_writable, full))
+
+        has_fallback_nodes = settings.sloppy_quorum and settings.hinted_handoff
+        if has_fallback_nodes or not (full or self.missing):
             return None
-        if any(all(len(side & group) < w for side in able) for group in self._groups):
-            sentence = f"Some key ranges do not have the {counted(w, 'working replica')} a write needs."
-            return Status(Health.DEGRADED, "some writes fail", sentence)
+        for replicas in self._replica_groups:
+            if all(len(side & replicas) < settings.w for side in writable_sides):
+                sentence = f"Some key ranges do not have the {counted(settings.w, 'working replica')} a write needs."
+                return Status(Health.DEGRADED, "some writes fail", sentence)
         return None
 
+    def _explain_missing_quorum(self, most_writable: int, full: list[str]) -> str:
+        """Explain why no side has W nodes that can write. `full` lists the members with a full disk."""
+        w = self.settings.w
+        if full:
+            return f"A write needs {counted(w, 'node')}; {self.servers.full_disks(full)}."
+        if self.is_split:
+            return f"No side has the {w} nodes that a write needs."
+        members_are = "member is" if most_writable == 1 else "members are"
+        return f"A write needs {w} nodes, but only {most_writable} {members_are} running."
+
     @property
-    def _groups(self) -> frozenset[frozenset[str]]:
-        return _replica_sets(placement(self.ring.members, self.settings), min(self.settings.n, len(self.ring.members)))
+    def _replica_groups(self) -> frozenset[frozenset[str]]:
+        """The distinct sets of replicas among all key ranges."""
+        members = self.ring.members
+        return _replica_sets(placement(members, self.settings), min(self.settings.n, len(members)))
 
     @property
     def needs_stand_ins(self) -> bool:
-        """Whether some side takes writes for keys of which it has fewer than W replicas."""
+        """Whether some side has enough nodes to accept writes, but fewer than W replicas of some keys."""
         w = self.settings.w
-        return any(len(group & {*side}) < w for side in self.sides if len(side) >= w for group in self._groups)
+        for side in self.sides:
+            if len(side) >= w and any(len(replicas.intersection(side)) < w for replicas in self._replica_groups):
+                return True
+        return False
 
     @property
     def has_offline_keys(self) -> bool:
-        """Whether some keys have no replica that runs."""
-        return not all(any(map(self.servers.runs, group)) for group in self._groups)
+        """Whether some keys have no running replica."""
+        return any(not any(map(self.servers.runs, replicas)) for replicas in self._replica_groups)
 
-    def _clients(self) -> Iterator[RingClientView]:
+    def _client_views(self) -> Iterator[RingClientView]:
         views = (self.world.view(client, self.service) for client in self.servers.clients)
         return (view for view in views if isinstance(view, RingClientView))
 
     @property
     def status(self) -> Status:
+        """The ring's health, with a headline and a sentence. A missing write quorum takes precedence."""
         if not self.present:
             noun = "member" if any(map(self.servers.runs, self.states)) else "node"
             return Status(Health.DOWN, f"no {noun}s running", f"No {noun} is running.")
-        status = self._with_eviction(self._activity())
-        voters = self.ring.names
-        able = {*voters} - {*self.servers.full(voters)}
-        needed = len(voters) // 2 + 1
-        is_blocked = self.settings.membership == "agreed" and all(len(able & {*side}) < needed for side in self.sides)
-        if is_blocked and any(isinstance(it.command, ChangeCommand) for c in self._clients() for it in c.outstanding):
-            status = replace(status, sentence=f"A membership change is pending: {needed} of {len(voters)} must agree.")
-        if self.missing_quorum is not None and status.episode == DETECTING:
-            return replace(status, health=self.missing_quorum.health, headline=self.missing_quorum.headline)
-        return self.missing_quorum or status
 
-    def _with_eviction(self, status: Status) -> Status:
-        """What the operator does replaces the sentence. The picture still counts the hints."""
-        if isinstance(self.eviction, Countdown):
-            due = self.world.now + self.eviction.left if self.eviction.left else 0
-            return Status(status.health, status.headline, self.eviction.sentence, "countdown", due=due)
-        if self.eviction is not None and not status.episode and not self.ring.coming:
-            if self.has_offline_keys:
-                return replace(status, sentence=f"Some keys are offline. No node is removed: {self.eviction.why}.")
-            return replace(status, sentence=self.eviction.sentence)
+        status = self._with_eviction(self._activity_status())
+        status = self._with_pending_change(status)
+        quorum_status = self.missing_quorum
+        if quorum_status is None:
+            return status
+        if status.episode == DETECTING:
+            return replace(status, health=quorum_status.health, headline=quorum_status.headline)
+        return quorum_status
+
+    def _with_pending_change(self, status: Status) -> Status:
+        """Replace the sentence if a client has requested a membership change that no side has the majority for."""
+        if self.settings.membership != "agreed":
+            return status
+        voters = self.ring.names
+        writable = set(voters) - set(self.servers.full(voters))
+        majority = len(voters) // 2 + 1
+        if any(len(writable.intersection(side)) >= majority for side in self.sides):
+            return status
+
+        requests = chain.from_iterable(view.outstanding for view in self._client_views())
+        if any(isinstance(request.command, ChangeCommand) for request in requests):
+            return replace(status, sentence=f"A membership change is pending: {majority} of {len(voters)} must agree.")
         return status
 
-    def _activity(self) -> Status:
-        if self.is_split and self.ring.coming and {*self.ring.everyone} - {*self.evicted} in map(set, self.sides):
-            return self._rebalance()  # Only the node that is being evicted is cut off, and the move does not need it.
+    def _with_eviction(self, status: Status) -> Status:
+        """Replace the sentence with one about a pending eviction, if any. The diagram still shows the hint counts."""
+        eviction = self.eviction
+        if isinstance(eviction, Countdown):
+            due = self.world.now + eviction.left if eviction.left else 0
+            return Status(status.health, status.headline, eviction.sentence, "countdown", due=due)
+
+        if eviction is None or status.episode or self.ring.coming:
+            return status
+        if self.has_offline_keys:
+            return replace(status, sentence=f"Some keys are offline. No node is removed: {eviction.why}.")
+        return replace(status, sentence=eviction.sentence)
+
+    def _activity_status(self) -> Status:
+        """Return the status for the most important thing that is going on. The cases are in order of priority."""
         if self.is_split:
-            return self._split()
-        if undecided := [name for name in self.missing if name not in self.dead]:
-            return self._detection(undecided)
+            # A move does not need the node that it evicts, so isolating only that node does not count as a split.
+            if self.ring.coming and self._is_only_evicted_cut_off():
+                return self._rebalance_status()
+            return self._partition_status()
+
+        undetected = [name for name in self.missing if name not in self.dead]
+        if undetected:
+            return self._detection_status(undetected)
         if not self.missing and (cut := self.servers.broken_link(self.present)):
             return Status(Health.DEGRADED, self.servers.short_cuts(self.present), f"{cut}.")
         if self.ring.coming:
-            return self._rebalance()
+            return self._rebalance_status()
+
         if full := self.servers.full_disks(self.present):
             return Status(Health.DEGRADED, "disk full", f"{full}, and cannot confirm writes.")
-        if closed := [name for name in self.present if not self.states[name].serves_clients]:
+        closed = [name for name in self.present if not self.states[name].serves_clients]
+        if closed:
             sentence = f"{they(closed, 'rejects', 'reject')} clients while starting or stopping."
             return Status(Health.DEGRADED, "closed to clients", sentence)
         if self.owed:
-            return self._hand_off()
-        return self._absence() if self.missing else self._whole()
+            return self._handoff_status()
+        return self._absence_status() if self.missing else self._connected_status()
 
-    def _whole(self) -> Status:
-        """All members run, can talk, and owe each other no hints."""
-        if doubted := [name for name in self.present if name in self.suspected or name in self.dead]:
+    def _is_only_evicted_cut_off(self) -> bool:
+        """Return whether one side consists of exactly the members that are not being evicted."""
+        remaining = set(self.ring.everyone) - set(self.evicted)
+        return any(set(side) == remaining for side in self.sides)
+
+    def _connected_status(self) -> Status:
+        """Return the status when all members are running and connected, and no hints are waiting to be replayed."""
+        doubted = [name for name in self.present if name in self.suspected or name in self.dead]
+        if doubted:
             sentence = f"{they(doubted, 'is', 'are')} up, but not all nodes have detected it yet."
             return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
         if any(state.proposal is not None for state in self.states.values()):
             return Status(Health.OK, "changing members", "The nodes are agreeing on a membership change.", "rebalance")
-        if back := [name for name in self.evicted if self.servers.talk(name, self.present[0])]:
-            sentence = f"{they(back, 'is', 'are')} back and about to rejoin."
+
+        returned = [name for name in self.evicted if self.servers.talk(name, self.present[0])]
+        if returned:
+            sentence = f"{they(returned, 'is', 'are')} back and about to rejoin."
             return Status(Health.OK, "healthy", sentence, "rebalance")
-        if transfer := self._transfer():
+        if transfer := self._file_transfer_status():
             return transfer
+
         copies = min(self.settings.n, len(self.present))
-        nodes = counted(len(self.present), "node")
-        if short := self.keys_short_of_copies:
-            sentence = f"{counted(short, 'key')} {'has' if short == 1 else 'have'} fewer than {copies} copies."
+        if under_replicated := self.keys_short_of_copies:
+            verb = "has" if under_replicated == 1 else "have"
+            sentence = f"{counted(under_replicated, 'key')} {verb} fewer than {copies} copies."
             return Status(Health.DEGRADED, "copies are missing", sentence)
+
         if self.evicted:
             sentence = f"{they(self.evicted, 'was', 'were')} removed as dead, but can rejoin later."
-            return Status(Health.OK, "healthy", sentence, offer=self._way_back())
-        return Status(Health.OK, "healthy", f"Each key belongs on {copies} of the {nodes}.", offer=self._way_back())
+        else:
+            sentence = f"Each key belongs on {copies} of the {counted(len(self.present), 'node')}."
+        return Status(Health.OK, "healthy", sentence, offer=self._offer_to_rejoin())
 
-    def _way_back(self) -> Offer | None:
-        """The key that brings a former member into the ring again."""
+    def _offer_to_rejoin(self) -> Offer | None:
+        """Return the dashboard's offer of a key press that brings a former member back, if there is one."""
         for name in self.ring.departed:
             if name not in self.evicted and self.servers.runs(name):
                 hint = f"select {name}, {{key}}: add it"
@@ -310,317 +408,426 @@ class RingState(ServiceState):
 
     @cached_property
     def keys_short_of_copies(self) -> int:
-        """The live keys with too few copies, as after a wiped disk. It is 0 if writes under way explain them all."""
-        copies = min(self.settings.n, len(self.present))
-        stores = [state.storage.keys for state in self.states.values()]
-        counts = Counter(chain(*stores) if sum(map(len, stores)) <= MOST_COPIES else ())
-        if min(counts.values(), default=copies) >= copies:
-            return 0
-        busy = {
-            operation.key
-            for state in self.states.values()
-            for operation in state.operations.values()
-            if operation.is_write
-        }
-        short = {key for store in stores for key in store if counts[key] < copies and alive(store[key])}
-        return len(short) if short - busy else 0
+        """The number of live keys that are under-replicated, as after a disk was wiped.
 
-    def _transfer(self) -> Status | None:
-        """A client is writing or reading a file. It is stuck if it has had to ask for a chunk again."""
-        for view in self._clients():
-            if chunks := [
-                request for request in view.outstanding if getattr(request.command, "key", "").startswith(FILES)
-            ]:
-                if any(chunk.tries > 1 for chunk in chunks):
-                    sentence = f"{view.name} is waiting for a file chunk."
-                    return Status(Health.DEGRADED, f"{view.name} is stuck", sentence)
-                verb = "reads" if isinstance(chunks[0].command, Read) else "writes"
-                return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
+        It is 0 if writes in progress explain all of them, or if the store has more than `MOST_COPIES` copies.
+        """
+        stores = [state.storage.keys for state in self.states.values()]
+        if sum(map(len, stores)) > MOST_COPIES:
+            return 0
+        required = min(self.settings.n, len(self.present))
+        counts = Counter(chain(*stores))
+        if min(counts.values(), default=required) >= required:
+            return 0
+
+        being_written: set[str] = set()
+        for state in self.states.values():
+            being_written.update(operation.key for operation in state.operations.values() if operation.is_write)
+        under_replicated: set[str] = set()
+        for store in stores:
+            under_replicated.update(key for key in store if counts[key] < required and alive(store[key]))
+        return 0 if under_replicated <= being_written else len(under_replicated)
+
+    def _file_transfer_status(self) -> Status | None:
+        """Return the status while a client is reading or writing a file. A retried chunk means that it is stuck."""
+        for view in self._client_views():
+            chunks = [request for request in view.outstanding if getattr(request.command, "key", "").startswith(FILES)]
+            if not chunks:
+                continue
+            if any(chunk.tries > 1 for chunk in chunks):
+                sentence = f"{view.name} is waiting for a file chunk."
+                return Status(Health.DEGRADED, f"{view.name} is stuck", sentence)
+            verb = "reads" if isinstance(chunks[0].command, Read) else "writes"
+            return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
         return None
 
-    def _verdicts(self, names: list[str]) -> list[tuple[int, str, str]]:
-        """When each suspicion of one of these nodes ends, who has it, and of whom; the earliest first."""
-        pairs = ((watcher, name) for side in self.sides for watcher in side for name in names)
-        timers = ((self.world.timer(observer, self.service, f"suspicion {it}"), observer, it) for observer, it in pairs)
-        return sorted((timer.due, watcher, name) for timer, watcher, name in timers if timer is not None)
+    def _suspicions_of(self, suspects: list[str]) -> list[_Suspicion]:
+        """Return the running members' suspicions of these nodes, with the first to expire first."""
+        suspicions = []
+        for watcher, suspect in product(chain.from_iterable(self.sides), suspects):
+            timer = self.world.timer(watcher, self.service, f"suspicion {suspect}")
+            if timer is not None:
+                suspicions.append(_Suspicion(timer.due, watcher, suspect, since=timer.set_at))
+        return sorted(suspicions)
 
-    def _split(self) -> Status:
-        running = [name for side in self.sides for name in side]
-        due = max((due for due, _, _ in self._verdicts(running)), default=0)
-        if any(self.servers.hears(speaker, listener) for listener, speaker in self.servers.cuts(running)):
+    def _partition_status(self) -> Status:
+        """Return the status during a network partition."""
+        running = list(chain.from_iterable(self.sides))
+        due = max((suspicion.due for suspicion in self._suspicions_of(running)), default=0)
+
+        cuts = self.servers.cuts(running)
+        has_one_way_link = any(self.servers.hears(speaker, listener) for listener, speaker in cuts)
+        if has_one_way_link:
             sentence = f"{self.servers.broken_link(running)}."
-            episode = DETECTING if due else ""  # Gossip crosses one way, so a verdict may never come.
+            episode = DETECTING if due else ""  # Gossip crosses one way, so a node may never be declared dead.
             return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
-        if any({*running} - {*self.states[name].everyone} for name in running):  # Nobody probes a stranger.
+
+        # A node does not probe those that are missing from its ring table, so it would never declare them dead.
+        if any(not set(running).issubset(self.states[name].everyone) for name in running):
             return Status(Health.DEGRADED, SPLIT, "The nodes disagree about the ring's membership.")
         if not self.is_estranged:
             other_sides = "other sides" if len(self.sides) > 2 else "other side"
             sentence = f"Some nodes have not yet declared the {other_sides} dead."
             return Status(Health.DEGRADED, SPLIT, sentence, DETECTING, due=due)
-        kept = [sum(count for (holder, _), count in self.hints.items() if holder in side) for side in self.sides]
-        shares = ", ".join(f"{count} on {'+'.join(side)}" for count, side in zip(kept, self.sides, strict=True))
-        sentence = f"Hints kept on each side: {shares}."
-        is_shown = self.hints and len(sentence) <= SENTENCE
-        return Status(Health.DEGRADED, SPLIT, sentence if is_shown else "The sides consider each other dead.")
 
-    def _detection(self, undecided: list[str]) -> Status:
-        """Each node has its own view, and one that restarts begins anew. So the sentence says whose view it is."""
-        idle = [name for name in undecided if not self.servers.runs(name)]
-        due, watcher, name = next(iter(self._verdicts(idle)), (0, "", ""))
-        if due > self.world.now and (timer := self.world.timer(watcher, self.service, f"suspicion {name}")):
-            spent = lasting(self.world.now - timer.set_at)
-            limit = lasting(due - timer.set_at)
-            sentence = f"{watcher} has suspected {name} for {spent}; the suspicion timeout is {limit}."
-        elif idle != undecided:
-            return self._absence()  # Other nodes vouch for it, so it may never count as dead.
+        sentence = self._describe_hints_by_side()
+        if not self.hints or len(sentence) > SENTENCE:
+            sentence = "The sides consider each other dead."
+        return Status(Health.DEGRADED, SPLIT, sentence)
+
+    def _describe_hints_by_side(self) -> str:
+        parts = []
+        for side in self.sides:
+            total = sum(count for (holder, _), count in self.hints.items() if holder in side)
+            parts.append(f"{total} on {'+'.join(side)}")
+        return f"Hints kept on each side: {', '.join(parts)}."
+
+    def _detection_status(self, undetected: list[str]) -> Status:
+        """Return the status while some missing nodes have not yet been declared dead.
+
+        Each node has its own view, which a restart resets, so the sentence names the node whose suspicion it shows.
+        """
+        stopped = [name for name in undetected if not self.servers.runs(name)]
+        suspicions = self._suspicions_of(stopped)
+        due = suspicions[0].due if suspicions else 0
+
+        if due > self.world.now:
+            _, watcher, suspect, since = suspicions[0]
+            elapsed = lasting(self.world.now - since)
+            timeout = lasting(due - since)
+            sentence = f"{watcher} has suspected {suspect} for {elapsed}; the suspicion timeout is {timeout}."
+        elif stopped != undetected:
+            return self._absence_status()  # Other nodes vouch for a running node, so it may never be declared dead.
+        elif any(name in self.suspected for name in undetected):
+            sentence = f"{self.servers.absence(undetected)}."
         else:
-            is_noticed = any(name in self.suspected for name in undecided)
-            sentence = f"{self.servers.absence(undecided)}{'' if is_noticed else ' but not yet suspected'}."
+            sentence = f"{self.servers.absence(undetected)} but not yet suspected."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, DETECTING, due=due)
 
-    def _absence(self) -> Status:
-        kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})
-        sentence = f"{self.servers.absence(self.missing)}."
+    def _absence_status(self) -> Status:
+        """Return the status while members are missing, and no failure detection is pending."""
+        hints: Counter[tuple[str, str]] = Counter()
+        for (holder, target), count in self.hints.items():
+            if target in self.missing:
+                hints[holder, target] = count
+
         if self.has_offline_keys:
             sentence = "Some key ranges have no running replicas."
-        elif hints := kept.total():
-            what = "a write" if hints == 1 else "writes"
-            who = "nodes" if any(holder in self.missing for holder, _ in self.hints) else "others"
-            sentence = f"The {who} hold {counted(hints, 'hint')} ({what} saved for {listed(self.targets(kept), 3)})."
-            if hints < (total := self.hints.total()):
-                sentence = f"The {who} hold {total:,} hints, {hints:,} of them for {listed(self.targets(kept), 3)}."
+        elif hints.total():
+            sentence = self._describe_hints_for_missing(hints)
+        else:
+            sentence = f"{self.servers.absence(self.missing)}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence)
 
+    def _describe_hints_for_missing(self, hints: Counter[tuple[str, str]]) -> str:
+        """Describe the `hints` that are kept for missing members, and the total if there are others too."""
+        count = hints.total()
+        total = self.hints.total()
+        targets = listed(self.targets(hints), _MOST_HINT_TARGETS)
+        is_holder_missing = any(holder in self.missing for holder, _ in self.hints)
+        holders = "nodes" if is_holder_missing else "others"
+        if count < total:
+            return f"The {holders} hold {total:,} hints, {count:,} of them for {targets}."
+        writes = "a write" if count == 1 else "writes"
+        return f"The {holders} hold {counted(count, 'hint')} ({writes} saved for {targets})."
+
     def holders(self, hints: Iterable[tuple[str, str]]) -> list[str]:
-        """The nodes that keep these hints."""
+        """Return the holders of these (holder, target) pairs, in the cluster's order of nodes."""
         names = {holder for holder, _ in hints}
         return [name for name in self.world.nodes if name in names]
 
     def targets(self, hints: Iterable[tuple[str, str]]) -> list[str]:
-        """The nodes that these hints are for."""
+        """Return the targets of these (holder, target) pairs, in the cluster's order of nodes."""
         return self.holders((target, holder) for holder, target in hints)
 
     def writes_in(self, hints: Iterable[tuple[str, str]]) -> int:
-        """How many different writes these hints hold. Several nodes keep one write, each for several others."""
-        held = (hint for holder, target in hints for hint in self.states[holder].hints.of(target))
-        return len({(hint.key, version.dot) for hint in held for version in hint.versions.siblings})
+        """Count the distinct writes in the hints of these (holder, target) pairs. One write can be in many hints."""
+        writes = set()
+        for holder, target in hints:
+            for hint in self.states[holder].hints.of(target):
+                for version in hint.versions.siblings:
+                    writes.add((hint.key, version.dot))
+        return len(writes)
 
-    def _hand_off(self) -> Status:
+    def _handoff_status(self) -> Status:
+        """Return the status while hints are waiting to be replayed to reachable nodes."""
         timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.owed))
         due = max((timer.due for timer in timers if timer is not None), default=0)
-        hints = counted(self.owed.total(), "hint")
-        targets = listed(self.targets(self.owed))
-        rest = f"; {self.servers.absence(self.missing)}" if self.missing else ""
-        sentence = f"{hints} must still be replayed to {targets}{rest}."
-        return Status(Health.DEGRADED, "hints to replay", sentence, "hand-off", due=due)
 
-    def _rebalance(self) -> Status:
-        (arrived, total) = self.copies
-        servers = self.servers
+        sentence = f"{counted(self.owed.total(), 'hint')} must still be replayed to {listed(self.targets(self.owed))}"
+        if self.missing:
+            sentence += f"; {self.servers.absence(self.missing)}"
+        return Status(Health.DEGRADED, "hints to replay", f"{sentence}.", "hand-off", due=due)
+
+    def _rebalance_status(self) -> Status:
+        """Return the status during a membership change: its progress, or what is blocking it."""
         ring = self.ring
-        count = f"{arrived:,} of {copies_of(total)} {'has' if 1 in (arrived, total) else 'have'} arrived"
-        full = servers.full(ring.everyone)
-        idle = [name for name in self.missing if not servers.runs(name)]
-        if blocked := blocked_move(ring, self.states, idle, self.settings):
-            return Status(Health.DEGRADED, HELD_UP, blocked.sentence(servers))
-        if full or idle:
+        stopped = [name for name in self.missing if not self.servers.runs(name)]
+        if blocked := blocked_move(ring, self.states, stopped, self.settings):
+            return Status(Health.DEGRADED, HELD_UP, blocked.sentence(self.servers))
+
+        arrived, total = self.copies
+        verb = "has" if arrived == 1 or total == 1 else "have"
+        progress_text = f"{arrived:,} of {copies_of(total)} {verb} arrived"
+        full = self.servers.full(ring.everyone)
+
+        if full or stopped:
             awaits_full_disk = any(name in full for name in unfinished_gainers(ring, self.states, self.settings))
-            voters = {*ring.names} - {*full, *idle}
-            lacks_majority = self.settings.membership == "agreed" and 2 * len(voters) <= len(ring.names)
-            why = servers.full_disks(full) if awaits_full_disk or not idle else servers.absence(idle)
-            sentence = f"{count}; {why}." if arrived < total else f"{why}."
+            working_voters = set(ring.names) - {*full, *stopped}
+            lacks_majority = self.settings.membership == "agreed" and 2 * len(working_voters) <= len(ring.names)
+            blames_disks = awaits_full_disk or not stopped
+            obstacle = self.servers.full_disks(full) if blames_disks else self.servers.absence(stopped)
+            sentence = f"{progress_text}; {obstacle}." if arrived < total else f"{obstacle}."
             if lacks_majority or awaits_full_disk:
                 return Status(Health.DEGRADED, HELD_UP, sentence)
-        elif arrived == total:
-            done = f"All {total:,} copies have arrived; the" if total > 1 else "The"
-            sentence = f"{done} change has not taken effect yet."
+        elif arrived != total:
+            sentence = f"{progress_text}."
+        elif total > 1:
+            sentence = f"All {total:,} copies have arrived; the change has not taken effect yet."
         else:
-            sentence = f"{count}."
+            sentence = "The change has not taken effect yet."
+
         progress = arrived / total if arrived < total else None
         return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=progress)
 
     @property
     def blocked_move(self) -> BlockedMove | None:
-        """The move that the largest side cannot finish alone."""
+        """The move of key ranges that the largest side cannot finish alone, if any."""
         largest_side = self.sides[0] if self.sides else []
         missing = [name for name in self.ring.everyone if name not in largest_side]
         return blocked_move(self.ring, self.states, missing, self.settings)
 
     def blocked_moves(self) -> tuple[str, ...]:
+        """Return a clause that describes the `blocked_move`, if there is one."""
         blocked = self.blocked_move
         return (blocked.clause(self.servers),) if blocked else ()
 
 
 @lru_cache(maxsize=4)
 def _replica_sets(ring: HashRing, n: int) -> frozenset[frozenset[str]]:
+    """Return the distinct sets of `n` replicas among the ring's ranges."""
     return frozenset(frozenset(ring.preference_list_at(number, n)) for number in range(len(ring.bounds)))
 
 
-# ---------------------------------------------------------------- calm
+# ---------------------------------------------------------------- recovery
 
 
 def unrest(world: World, service: str, may_differ: bool = False, hint_age: int = 0) -> str:
-    """The first sign that the ring is not calm yet; empty if it is. With `may_differ`, unequal replicas are none.
+    """Return the first reason why the ring is not calm, or an empty string if it is calm.
 
-    Nor are hints that are younger than `hint_age` (us), unless their node has read them from its disk.
+    With `may_differ`, replicas with different content are ignored. So are hints younger than `hint_age`, unless their
+    holder has read them from its disk.
     """
-    return next(_unrest(world, service, may_differ, hint_age), "")
+    return next(_reasons_for_unrest(world, service, may_differ, hint_age), "")
 
 
-def _unrest(world: World, service: str, may_differ: bool, hint_age: int) -> Iterator[str]:
+def _reasons_for_unrest(world: World, service: str, may_differ: bool, hint_age: int) -> Iterator[str]:
+    """Yield the reasons for `unrest`. Only the first may be consumed: later checks assume that all members are up."""
     states = servers(world, service)
     ring = table(world, service)
     if ring is None:
         yield f"no server of {service} is up"
         return
+
     yield from (f"{name} is a member and is down" for name in ring.everyone if name not in states)
     yield from (f"{name} is not accepting clients" for name, state in states.items() if not state.serves_clients)
     yield from (f"{member.name} has not yet rejoined" for member in ring.evicted if member.name in states)
     if ring.coming:
         yield f"ranges are still moving in epoch {ring.epoch}"
+
     for name, state in states.items():
-        is_out = name not in ring.everyone and name not in state.everyone
-        if state.ring != ring and not is_out:  # A node that knows that it is not a member may have an old table.
+        has_left = name not in ring.everyone and name not in state.everyone
+        if state.ring != ring and not has_left:  # A node that knows that it is not a member may have an old table.
             yield f"{name} is at epoch {state.ring.epoch}, but the latest is {ring.epoch}"
     for name, other in product(ring.names, repeat=2):
         if not states[name].is_alive(other):
             yield f"{name} believes that {other} is {states[name].membership.status(other)}"
-    yield from _leftovers(states, hint_age)
+
+    yield from _outstanding_transfers(states, hint_age)
     if not may_differ:
         yield from differences(states)
 
 
-def _leftovers(states: dict[str, State], hint_age: int) -> Iterator[str]:
+def _outstanding_transfers(states: dict[str, State], hint_age: int) -> Iterator[str]:
+    """Yield the data movement that is outstanding: hints, contacts with previous owners, and misplaced keys."""
     for name, state in states.items():
         for target, count in state.hints.counts():
             if not hint_age or state.hints.age_for(target, state.now) >= min(hint_age, state.now):
-                yield f"{name} keeps {count} hint{'' if count == 1 else 's'} for {target}"
+                noun = "hint" if count == 1 else "hints"
+                yield f"{name} keeps {count} {noun} for {target}"
+
     for name, state in states.items():
         for source in state.unheard:
             yield f"{name} has not yet heard from {source.owner}, a previous owner of its ranges"
+
     for name, state in states.items():
-        if strays := sum(1 for key in state.storage.keys if name not in state.homes(key)):
-            yield f"{name} holds {'1 key that belongs' if strays == 1 else f'{strays} keys that belong'} to others"
+        misplaced = sum(name not in state.homes(key) for key in state.storage.keys)
+        if misplaced == 1:
+            yield f"{name} holds 1 key that belongs to others"
+        elif misplaced:
+            yield f"{name} holds {misplaced} keys that belong to others"
 
 
 def differences(states: dict[str, State]) -> Iterator[str]:
-    """Keys whose home nodes have different content. Deleted keys are not forgotten by all nodes at once."""
-    first: dict[str, Versions] = {}
-    copies: dict[str, int] = {}
+    """Yield a description of each key whose home nodes have different content, or that some of them are missing."""
     reference = max(states.values(), key=lambda state: (state.ring.epoch, state.ring.proposer))
+    first_copies: dict[str, Versions] = {}
+    copy_counts: Counter[str] = Counter()
     for name, state in states.items():
         for key in state.storage.keys:
-            if name in reference.homes(key):
-                copies[key] = copies.get(key, 0) + 1
-                held = state.storage.get(key)
-                if not is_same(first.setdefault(key, held), held, state.settings):
-                    yield f"replicas of {key} differ"
-    for key, count in copies.items():
-        homes = (states[name] for name in reference.homes(key) if name in states)
-        count += sum(home.tombstones.has_forgotten(key, first[key]) for home in homes)
-        if count < len(reference.homes(key)):
-            yield f"{key} has {count} of {len(reference.homes(key))} replicas"
+            if name not in reference.homes(key):
+                continue
+            copy_counts[key] += 1
+            versions = state.storage.get(key)
+            first_copy = first_copies.setdefault(key, versions)
+            if not is_same(first_copy, versions, state.settings):
+                yield f"replicas of {key} differ"
+
+    for key, count in copy_counts.items():
+        homes = reference.homes(key)
+        # Nodes collect a tombstone at different times, so one that has already done so still counts as a replica.
+        running_homes = (states[name] for name in homes if name in states)
+        count += sum(home.tombstones.has_forgotten(key, first_copies[key]) for home in running_homes)
+        if count < len(homes):
+            yield f"{key} has {count} of {len(homes)} replicas"
 
 
 def backlog(world: World, service: str) -> dict[Hashable, int]:
-    """The copies that are missing or misplaced, and the hints. Each epoch has its own counts, as it has its own homes.
+    """Count the missing copies, the misplaced copies and the hints.
 
-    A copy that is merely out of date does not count: under load, some always are.
+    The counts are keyed by epoch, because each epoch has its own home nodes. A copy that is merely out of date is not
+    counted: under load, some always are.
     """
     reference = newest(world, service)
     if reference is None:
         return {}
     states = servers(world, service)
-    epoch = reference.ring.epoch
-    missing = misplaced = 0
-    for key in {key: None for state in states.values() for key in state.storage.keys}:
-        homes = {*reference.homes(key)}
+
+    keys = dict.fromkeys(chain.from_iterable(state.storage.keys for state in states.values()))
+    missing = 0
+    misplaced = 0
+    for key in keys:
+        homes = set(reference.homes(key))
         holders = {name for name, state in states.items() if key in state.storage.keys}
         missing += len(homes - holders)
         misplaced += len(holders - homes)
-    hints = sum(count for state in states.values() for _, count in state.hints.counts())
+
+    hints = 0
+    for state in states.values():
+        hints += sum(count for _, count in state.hints.counts())
+
+    epoch = reference.ring.epoch
     return {(epoch, "missing"): missing, (epoch, "misplaced"): misplaced, (epoch, "hints"): hints}
 
 
 RETRY = 250_000
-"""Virtual time after which another request is tried, microseconds."""
+"""The minimum virtual time between two probe requests (us)."""
 LOOK = 100_000
-"""Virtual time between two comparisons of all keys, microseconds."""
+"""The minimum virtual time between two comparisons of all keys (us)."""
 
 
 class RingSettling:
-    """Waits until a new write can be read, no node is suspected, nothing moves, and all replicas are equal."""
+    """The settle phase of a ring store.
+
+    It waits until a new write can be read, no node is suspected, no data is moving, and all replicas are equal.
+    """
 
     def __init__(self, session: Running, service: str) -> None:
         self._session = session
         self._service = service
-        self._written_at = 0
-        self._written = self._read = False
-        self._probe = Probe(session, service, RETRY)
-        self._looked_at = -LOOK
-        self._unrest = ""
-        self._began = session.world.now
+        self._started_at = session.world.now
         self._overtime_since: int | None = None
 
+        self._probe = Probe(session, service, RETRY)
+        self._has_written = False
+        self._written_at = 0
+        """When the successful probe write was sent. This is also the value that it wrote."""
+        self._has_read = False
+
+        self._compared_at = -LOOK
+        self._unrest = ""
+        """Why the ring was not calm at the last comparison."""
+
     def look(self) -> str | None:
-        if not (self._written and self._read):
-            self._set_clocks()
-            self._request()
+        """Advance the settle phase. Return None while the ring is not calm, and then a summary of what was verified."""
+        if not (self._has_written and self._has_read):
+            self._correct_clocks()
+            self._send_probe()
             return None
-        now = self._session.world.now
-        if now < self._looked_at + LOOK:
+
+        world = self._session.world
+        now = world.now
+        if now < self._compared_at + LOOK:
             return None
-        self._looked_at = now
-        state = self._session.state(self._service)
+        self._compared_at = now
+
+        settings = self._session.state(self._service).settings
         # Healthy writes leave hints too if `replica_timeout` is short, so in overtime only the earlier ones count.
         hint_age = 0 if self._overtime_since is None else now - self._overtime_since
-        self._unrest = unrest(self._session.world, self._service, hint_age=hint_age)
-        # By then, each write that missed a replica during the faults has left its hint.
-        is_hinted = now > self._written_at + max(JUST_NOW, state.settings.operation_timeout)
-        if self._unrest and is_hinted and waits_for_an_operator(state.settings):
-            self._unrest = unrest(self._session.world, self._service, may_differ=True, hint_age=hint_age)
-            return None if self._unrest else "a fresh write could be read, no hints remained and no data was moving"
-        return None if self._unrest else "a fresh write could be read, all replicas matched and no data was moving"
+        self._unrest = unrest(world, self._service, hint_age=hint_age)
+        if not self._unrest:
+            return "a fresh write could be read, all replicas matched and no data was moving"
+
+        # If only a manual repair can make the replicas equal, it is enough that all hints have been replayed. By this
+        # time, each write that missed a replica during the faults has left its hint.
+        all_hints_exist = now > self._written_at + max(JUST_NOW, settings.operation_timeout)
+        if all_hints_exist and waits_for_an_operator(settings):
+            self._unrest = unrest(world, self._service, may_differ=True, hint_age=hint_age)
+            if not self._unrest:
+                return "a fresh write could be read, no hints remained and no data was moving"
+        return None
 
     def begin_overtime(self, spec: ServiceSpec) -> int:
-        """A node is first seen alive again, and then gets its data. Probes and anti-entropy go to one peer in a round,
-        and a parcel of hints that was lost is sent again in the third.
+        """Start *overtime*, when the usual time to settle is up, and return how much longer the settings may require.
 
-        That counts from the healing. Only the hints that the load has made until now get their time anew.
+        A node must first be seen alive again, and then receive its data. That time counts from the healing. Only the
+        hints that the workload has created until now get their full time from now on.
         """
         self._overtime_since = self._session.world.now
         settings: Any = spec.settings
         client: Any = spec.client
-        nodes = len(servers(self._session.world, self._service))
-        detection = 2 * nodes * settings.probe_interval
-        hints = settings.operation_timeout + 3 * settings.hint_interval
-        cycle = nodes * settings.anti_entropy_interval if settings.anti_entropy else 0
-        recovery = client.try_timeout + detection + max(hints, cycle) + 2 * settings.exchange_timeout
-        anew = hints if self._session.spec.work(self._service) is not None else 0
-        return int(max(self._began + recovery - self._overtime_since, anew))
+        node_count = len(servers(self._session.world, self._service))
 
-    def _set_clocks(self) -> None:
-        """Correct clocks that are so wrong that servers would drop each other's writes as expired for ever."""
+        # Probes and anti-entropy reach one peer per round. A lost batch of hints is sent again in the third round.
+        detection_time = 2 * node_count * settings.probe_interval
+        replay_time = settings.operation_timeout + 3 * settings.hint_interval
+        repair_time = node_count * settings.anti_entropy_interval if settings.anti_entropy else 0
+        transfer_time = max(replay_time, repair_time) + 2 * settings.exchange_timeout
+        recovered_at = self._started_at + client.try_timeout + detection_time + transfer_time
+
+        has_workload = self._session.spec.work(self._service) is not None
+        least_time = replay_time if has_workload else 0
+        return int(max(recovered_at - self._overtime_since, least_time))
+
+    def _correct_clocks(self) -> None:
+        """Correct clocks that are so far off that servers would keep dropping each other's writes as expired."""
+        if not self._session.spec.has_tcp:
+            return
         world = self._session.world
-        for name, state in servers(world, self._service).items() if self._session.spec.has_tcp else ():
+        for name, state in servers(world, self._service).items():
             # Two clocks can err in opposite directions, and the write needs time to travel.
-            if abs(world.node(name).clock.offset(world.now)) > state.settings.operation_timeout // 4:
+            tolerance = state.settings.operation_timeout // 4
+            if abs(world.node(name).clock.offset(world.now)) > tolerance:
                 self._session.do(f"skew {name} +0s", "the settle phase")
-                self._session.do("calm", "the settle phase")  # The checks take any jump of a clock for a fault.
+                self._session.do("calm", "the settle phase")  # The checks treat any clock jump as a fault.
 
-    def _request(self) -> None:
-        """Send a write, and then a read that must find it."""
-        if self._written:
+    def _send_probe(self) -> None:
+        """Send the probe write until it succeeds, and then a read until it returns that write."""
+        if self._has_written:
             outcome = self._probe.ask(f"get {PROBE_KEY}")
-            self._read = isinstance(outcome, Found) and str(self._written_at) in outcome.values
-        elif isinstance(self._probe.ask(f'put {PROBE_KEY} "{self._session.world.now}"'), Ok):
-            self._written = True
+            self._has_read = isinstance(outcome, Found) and str(self._written_at) in outcome.values
+            return
+
+        outcome = self._probe.ask(f'put {PROBE_KEY} "{self._session.world.now}"')
+        if isinstance(outcome, Ok):
+            self._has_written = True
             self._written_at = self._probe.asked_at
             self._probe.hurry()
 
     def why_not(self) -> str:
-        if not self._written:
+        """Return what the settle phase is still waiting for."""
+        if not self._has_written:
             return "no client write has succeeded"
-        if not self._read:
+        if not self._has_read:
             return "no client has read the new write"
         return self._unrest or "no check has run"

@@ -1,9 +1,19 @@
-"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs the ring store."""
+"""Registers the ring store (modelled on Dynamo and Cassandra) with the playground, as the value `SYSTEM`.
+
+A `System` consists of parts, whose interfaces are documented in `playground.session.plugin`. The ring's parts create
+its servers and clients (`RingMachines`), translate commands (`RingRequests`), describe its messages (`RingMessaging`),
+read its state (`RingInspection`), check its runs (`RingChecking`) and guide random fault injection (`RingFaultModel`).
+Most of them delegate to the other modules of this package.
+
+A *machine* is a deterministic state machine that runs on a node, and a `Factory` creates one at each boot. A *ring
+table* (`Ring`) lists the members in one epoch. `GLOSSARY` defines the other terms. Times are microseconds.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
+from itertools import chain
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, get_args
 
@@ -70,24 +80,37 @@ if TYPE_CHECKING:
 
 
 def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[str, Save]]:
-    """The writes that put each preloaded key on the disk of each of its owners."""
+    """Yield a node and a disk write for each replica of each preloaded key."""
     for key, versions in preloaded(settings.preloaded_keys).items():
-        for owner in placement(first_ring(members, settings).members, settings).homes(key, settings.n):
+        hash_ring = placement(first_ring(members, settings).members, settings)
+        for owner in hash_ring.homes(key, settings.n):
             yield owner, Save(PREFIX + key, versions)
 
 
 def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-    """Clients know the preloaded values, so that a first write replaces one and does not become its sibling."""
-    assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
-    if isinstance(factory, partial) and factory.func is Driver:
-        return partial(factory, store=_known_to_driver(service, spec))
-    if service.settings.preloaded_keys and isinstance(factory, partial) and factory.func is RingClient:
-        return partial(factory, preloaded_keys=service.settings.preloaded_keys)
+    """Add what a client needs to know about the servers to its factory. Other factories are returned unchanged."""
+    settings = _ring_settings(service)
+    if not isinstance(factory, partial):
+        return factory
+    if factory.func is Driver:
+        return partial(factory, store=_settings_for_driver(service, spec))
+    if factory.func is RingClient and settings.preloaded_keys:
+        # A client must know the preloaded values, so that its first write replaces one instead of adding a sibling.
+        return partial(factory, preloaded_keys=settings.preloaded_keys)
     return factory
 
 
-def _known_to_driver(service: ServiceSpec, spec: Spec) -> Record:
-    """The settings from which the driver works out the replicas. Before tokens were allocated, it ignored `zones`."""
+def _ring_settings(service: ServiceSpec) -> RingSettings:
+    """Return the service's settings, narrowed to `RingSettings`."""
+    assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
+    return service.settings
+
+
+def _settings_for_driver(service: ServiceSpec, spec: Spec) -> Record:
+    """Return the settings from which the driver computes each key's replicas.
+
+    In the editions without token allocation, the driver ignores the cluster's `zones`.
+    """
     settings = server_settings(spec, service)
     assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
     if spec.rules.allocates_tokens or settings.allocate_tokens_for:
@@ -96,17 +119,19 @@ def _known_to_driver(service: ServiceSpec, spec: Spec) -> Record:
 
 
 def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-    """The machine as `situate` gives it, or its counterpart for a cluster with TCP."""
+    """Complete a factory with `situate`, and switch to the machine's TCP variant if the cluster has TCP."""
     factory = situate(factory, service, spec, seed)
     if not spec.has_tcp or not isinstance(factory, partial):
         return factory
-    # The first screen does not need these.
+
+    # Imported here because the dashboard's first screen does not need them.
     from algorithms.ring.cassandra import CassandraMachine, RemovalRules
     from algorithms.ring.pool import PooledDriver
 
     removal = RemovalRules(spec.rules.keeps_replicas, spec.rules.skips_dead_receivers)
-    on_tcp: dict[Any, Any] = {RingMachine: partial(CassandraMachine, removal=removal), Driver: PooledDriver}
-    return partial(on_tcp.get(factory.func, factory.func), *factory.args, **factory.keywords)
+    tcp_variants: dict[Any, Any] = {RingMachine: partial(CassandraMachine, removal=removal), Driver: PooledDriver}
+    machine = tcp_variants.get(factory.func, factory.func)
+    return partial(machine, *factory.args, **factory.keywords)
 
 
 GLOSSARY = {
@@ -128,6 +153,8 @@ GLOSSARY = {
 
 
 class RingMachines(Machines):
+    """The ring's settings, and the factories for its servers and clients."""
+
     settings = RingSettings
     ranges = RANGES
     client_settings = RingClientSettings
@@ -138,28 +165,43 @@ class RingMachines(Machines):
     in_cluster = staticmethod(in_cluster)
 
     def server(self, name: str, nodes: tuple[str, ...], settings: RingSettings) -> Factory:
-        """A node that is not in `nodes` waits until it learns of a ring that contains it."""
+        """Return the factory for a server. One that is not in `nodes` waits for a ring table that includes it."""
         return partial(RingMachine, name, nodes, settings)
 
     def client(self, name: str, nodes: tuple[str, ...], settings: RingClientSettings) -> Factory:
-        return partial(Driver if settings.retry_policy == "driver" else RingClient, name, nodes, settings)
+        """Return the factory for a client, whose class depends on the retry policy."""
+        machine = Driver if settings.retry_policy == "driver" else RingClient
+        return partial(machine, name, nodes, settings)
 
     def own_zones(self, settings: RingSettings, nodes: tuple[str, ...]) -> tuple[str, ...]:
-        return tuple(zone_of(node, settings) for node in nodes) if settings.zones else ()
+        """Return the zone of each node, or an empty tuple if the settings name no zones."""
+        if not settings.zones:
+            return ()
+        return tuple(zone_of(node, settings) for node in nodes)
 
     def in_zones(self, settings: RingSettings, zoning: Zoning) -> RingSettings:
+        """Return a copy of the settings that spreads the replicas over these zones."""
         return replace(settings, zones=zoning)
 
     def after_wipe(self, world: World, service: str, node: str) -> Factory | None:
-        """A founder gets the newest table on any disk, or it would take itself for a member of the first one."""
+        """Return the factory for a server whose disk was wiped, or None if it can start as before.
+
+        A founding member gets the newest ring table on any disk. Otherwise it would assume that the first still holds.
+        """
         factory: Any = world.node(node).factories[service]
         cells = (world.node(name).disk.saved(service).cell("ring") for name in world.names)
         tables = (cell for cell in cells if isinstance(cell, Ring))
-        table = max(tables, key=attrgetter("epoch", "proposer"), default=None)
-        return partial(factory, table=table) if table is not None and node in factory().state.everyone else None
+        newest_table = max(tables, key=attrgetter("epoch", "proposer"), default=None)
+        if newest_table is None:
+            return None
+
+        is_founder = node in factory().state.everyone
+        return partial(factory, table=newest_table) if is_founder else None
 
 
 class RingRequests(Requests):
+    """The translation of commands into requests for the ring's client."""
+
     verbs = VERBS
     reading = RingTranslator()
     refusal = staticmethod(refusal)
@@ -170,12 +212,16 @@ class RingRequests(Requests):
 
 
 class RingMessaging(Messaging):
+    """The ring's message types, and how the event log describes them."""
+
     sayings = "playground.systems.ring.narration.messages"
     types = (*get_args(Message), *get_args(CassandraMessage), RingResponse, ClientAck, Disconnected, ConnectionReset)
     log = RingLog
 
 
 class RingInspection(Inspection):
+    """Read-only access to a ring's state, for conditions, reports and the dashboard."""
+
     selectors = ("owner", "replica", "outsider")
     is_sharded = True
     recovery = ("hints", "copied-keys")
@@ -190,24 +236,31 @@ class RingInspection(Inspection):
     section = staticmethod(section_of)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
-        states = servers(world, service).items()
-        counts = {name: len(store_of(world, service, name).copies) for name, _ in states}
-        return tuple(f"{name}: {counts[name]} keys, epoch {state.ring.epoch}" for name, state in states)
+        """Return one line for each running server, with its number of keys and its epoch."""
+        lines = []
+        for name, state in servers(world, service).items():
+            key_count = len(store_of(world, service, name).copies)
+            lines.append(f"{name}: {key_count} keys, epoch {state.ring.epoch}")
+        return tuple(lines)
 
     def keys(self, world: World, service: str) -> Iterable[str]:
+        """Return the keys on all running servers, except those that hold parts of files."""
         states = servers(world, service).values()
-        return (key for state in states for key in state.storage.keys if not key.startswith(FILES))
+        stored_keys = chain.from_iterable(state.storage.keys for state in states)
+        return (key for key in stored_keys if not key.startswith(FILES))
 
     def completions(self, world: World, service: str, what: str) -> Iterable[str]:
+        """Return the console's completions for the placeholder `what`. Only `NAME`, a stored file, has any."""
         return files(world, service) if what == "NAME" else ()
 
     def why_clock_is_ignored(self, service: ServiceSpec) -> str:
-        assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
-        if service.settings.conflicts != "last_write_wins":
+        """Return why a server's clock does not affect last-write-wins; empty under any other conflict policy."""
+        if _ring_settings(service).conflicts != "last_write_wins":
             return ""
         return f"has no effect on which write wins in {service.name}: clients assign the write timestamps"
 
     def welcome(self, world: World, service: str, node: str) -> Welcome:
+        """Return the command that adds a new node to the ring. The dashboard's version may also set a weight."""
         sentence = f"{node} joins the ring and fetches its share of the keys from their current owners."
         command = f"{service}: add node {node}"
         weight = weight_for(world, service, node)
@@ -216,6 +269,8 @@ class RingInspection(Inspection):
 
 
 class RingChecking(Checking):
+    """The safety checks for the ring, and the rules for its recovery at the end of a run."""
+
     names = (*checks.NAMES, INVARIANTS)
     planted_bugs = "playground.systems.ring.checks.planted_bugs"
     watcher = staticmethod(RingWatcher)
@@ -228,16 +283,24 @@ class RingChecking(Checking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        """Create the checkers for one run, in the order of the report."""
+        # Imported here so that the dashboard, which needs only the watcher, starts sooner.
         from playground.systems.ring.checks.invariants import RingInvariants
 
-        assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
-        return (*checks.checkers(world, service.name, service.settings, clients), RingInvariants(world, service.name))
+        store_checkers = checks.checkers(world, service.name, _ring_settings(service), clients)
+        return (*store_checkers, RingInvariants(world, service.name))
 
     def lost_writes(self, checkers: Sequence[Checker], results: Sequence[CheckResult]) -> int:
+        """Return the number of acknowledged writes that are known to be lost."""
         return sum(count_lost(checker.evidence) for checker in checkers if isinstance(checker, RingChecker))
 
 
 class RingFaultModel(FaultModel):
+    """The settings that random testing may vary, and the faults that the ring is expected to survive.
+
+    Each inner tuple of the `variations` lists alternatives to the defaults, written as `--set` takes them.
+    """
+
     variations = (
         ("sloppy_quorum=false", "sloppy_quorum=false hinted_handoff=false", "tombstone_grace=5s"),
         ("read_repair=false", "blocking_read_repair=true"),
@@ -250,7 +313,7 @@ class RingFaultModel(FaultModel):
         ("sloppy_quorum=false blocking_read_repair=true",),
         ("indirect_probes=0", "suspicion_time=300ms"),
         ("client.try_timeout=100ms",),
-        # Most writes leave a hint, and it stays for long. Without stand-ins, the impatience makes no read stale.
+        # Most writes leave a long-lived hint. With strict quorums, the short timeout makes no read stale.
         ("sloppy_quorum=false replica_timeout=1ms hint_interval=2s",),
     )
     small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"), ("", "transfer_chunk=1"))
@@ -260,39 +323,50 @@ class RingFaultModel(FaultModel):
     unfair_with = (("outages", "tombstone_grace=5s"),)
 
     def reaction_time(self, service: ServiceSpec) -> int:
+        """Return the time by which every timeout that a fault starts has expired, including the clients'."""
         settings: Any = service.settings
         client: Any = service.client
         return int(settings.suspicion_time + 2 * (settings.remove_dead_after + client.request_timeout))
 
     def adjustment_time(self, service: ServiceSpec, is_announced: bool) -> int:
-        """Unless others take its place, a quorum lacks a replica whether or not that has been declared dead."""
+        """Return how long after the loss of a server a timeout may still change what the others can do."""
         settings: Any = service.settings
-        return self.reaction_time(service) if settings.remove_dead_after or settings.sloppy_quorum else 0
+        if settings.remove_dead_after or settings.sloppy_quorum:
+            return self.reaction_time(service)
+        # No other node takes the replica's place, so it makes no difference when the replica is declared dead.
+        return 0
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
+        """Return the changes that should let the ring survive the loss of any one failure domain, or None."""
         return cure(service, exposure)
 
     def caveats(self, service: ServiceSpec, members: tuple[str, ...], stopped: Collection[Work]) -> Iterator[str]:
+        """Return sentences about the risks of this configuration that single faults do not reveal."""
         return caveats(service)
 
     def failover_time(self, settings: RingSettings) -> int:
+        """Return how long a node is suspected before it is declared dead."""
         return settings.suspicion_time
 
     def workload_variations(self, service: str, workload: RingWorkload, clients: tuple[str, ...]) -> Iterator[str]:
+        """Yield workload settings that exercise tombstone collection, if the workload deletes keys."""
         table = f"workload.{service}"
         if workload.delete:
             # Otherwise tombstones are hardly ever collected: the next write of the key comes first.
             yield f"{table}.delete_new_keys=true {table}.delete={3 * workload.delete} {service}.tombstone_grace=200ms"
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
-        assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
-        return RingFaults(service.name, service.settings.n)
+        """Return the ring's own faults, in addition to those of nodes and links."""
+        return RingFaults(service.name, _ring_settings(service).n)
 
     def rare_faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
+        """Return the replacement for `faults` in the profiles that draw rare variations."""
         return HastyRingFaults(service.name, self.faults(service, asked, clients).n)
 
     def budget(self, settings: RingSettings) -> int:
-        return settings.n - max(settings.r, settings.w) + settings.sloppy_quorum
+        """Return how many servers may be unavailable while all reads and writes still succeed."""
+        spare_replicas = settings.n - max(settings.r, settings.w)
+        return spare_replicas + 1 if settings.sloppy_quorum else spare_replicas
 
 
 SYSTEM = System(

@@ -1,13 +1,23 @@
-"""What the reader of a lesson sees at one moment, as a value. The screen, the plain form and the web pages draw it."""
+"""Builds what the reader of a lesson sees at one moment, as plain data.
+
+`sheet` turns the state of a `LessonPlayer` into a `Sheet` of `Passage` paragraphs, which the dashboard, the plain-text
+dialogue and the web pages then draw. The other public functions build single sections of it.
+
+A page may have a *run* (commands that the lesson executes), a question, or a *goal* that the reader must reach. A *bet*
+is the reader's answer to a question, and a *need* is one condition of a goal. The *scene* is the lesson's cluster.
+`say` returns a phrase of the interface by its ID, in the lesson's language.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
+from itertools import chain
 from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
 
+from algorithms.units import SECOND
 from playground.checks.drawing import words
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult
@@ -27,7 +37,7 @@ from playground.session.session import Session
 from playground.session.spec import Spec
 from playground.teaching.lessons.catalogue import Phrases, translated_captions
 from playground.teaching.lessons.free_hint import has_free_hint
-from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Predict, Quiz
+from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Need, Predict, Quiz
 from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
 from playground.teaching.lessons.scene import faults_in
@@ -42,17 +52,22 @@ from playground.teaching.lessons.wording import (
 )
 
 MOST_OPERATIONS = 8
-"""In one drawing."""
+"""The maximum number of operations in one timeline drawing."""
 NO_KEYS: Mapping[str, str] = {}
+"""The default for `keys`, where commands have no keyboard shortcuts."""
 
 Tone = Literal[
     "prose", "code", "step", "drawing", "ask", "option", "chosen", "good", "bad", "plain", "muted", "gap", "met",
     "unmet", "value",
 ]  # fmt: skip
+"""The role of a passage, from which each front end chooses its style."""
 
 
 class Passage(NamedTuple):
-    """A paragraph, with a `label` before it. `prose` is Markdown; the others know only `code spans`."""
+    """One paragraph, with an optional `label` before it.
+
+    Text with the tone `prose` is Markdown. The other tones support only `code spans`.
+    """
 
     tone: Tone
     text: str = ""
@@ -60,240 +75,339 @@ class Passage(NamedTuple):
 
 
 GAP = Passage("gap")
+"""The vertical space between two groups of passages."""
 
 
 class Sheet(NamedTuple):
-    """`body` is to be read; `task` is what runs, what is asked and what is left to do."""
+    """A page as the reader sees it. `body` is the text to read; `task` is what runs, is asked, or is left to do."""
 
     body: tuple[Passage, ...]
     task: tuple[Passage, ...]
 
 
 def sheet(player: LessonPlayer, in_words: bool = False, keys: Mapping[str, str] = NO_KEYS) -> Sheet:
-    """The current page; after the last one, the score.
+    """Return the current page, or the score after the last page.
 
-    `in_words` tells its run by `steps_of`. `keys` has the key for each form of a command that has one.
+    With `in_words`, the page's run is described in sentences instead of commands. `keys` maps the general form of a
+    command, such as `kill NODES`, to its keyboard shortcut.
     """
     verdicts = [verdict(bet, player.say) for bet in player.decided]
     if player.stage is Stage.OVER:
-        return Sheet(_spaced(*verdicts, ending(player)), ())
+        return Sheet(_join_groups(*verdicts, ending(player)), ())
+
+    has_notice = bool(player.lesson.notice) and player.number == 0
+    notice = [Passage("muted", player.lesson.notice)] if has_notice else []
     text = [Passage("prose", player.page.text)] if player.page.text else []
-    notice = [Passage("muted", player.lesson.notice)] if player.lesson.notice and not player.number else []
-    body = _spaced(notice, *verdicts, text, readings(player))
-    task = _spaced(what_runs(player, in_words), task_of(player, keys))
-    return Sheet(body if body or task else (Passage("muted", player.say("look")),), task)
+    body = _join_groups(notice, *verdicts, text, readings(player))
+    task = _join_groups(what_runs(player, in_words), task_of(player, keys))
+    if not body and not task:
+        body = (Passage("muted", player.say("look")),)
+    return Sheet(body, task)
 
 
 def task_of(player: LessonPlayer, keys: Mapping[str, str] = NO_KEYS) -> tuple[Passage, ...]:
-    """The page's question, the bets that its run decides, or its goal."""
-    return _spaced(*_questions(player), _goal(player, keys))
+    """Return the page's question, the bets that its run will decide, or its goal."""
+    return _join_groups(*_question_groups(player), _describe_goal(player, keys))
 
 
-def _spaced(*groups: Iterable[Passage]) -> tuple[Passage, ...]:
-    """The passages of all groups, with a gap between those that have any."""
-    return tuple(passage for group in map(list, groups) if group for passage in (GAP, *group))[1:]
+def _join_groups(*groups: Iterable[Passage]) -> tuple[Passage, ...]:
+    """Concatenate groups of passages, with a gap between those that are not empty."""
+    passages: list[Passage] = []
+    for group in map(list, groups):
+        if passages and group:
+            passages.append(GAP)
+        passages += group
+    return tuple(passages)
 
 
 def in_english(passage: Passage, player: LessonPlayer) -> tuple[Passage, ...]:
-    """A passage whose text has no translation. In a translated lesson, its label gets a line of its own."""
+    """Prepare a passage whose text has no translation. In a translated lesson, its label gets its own line."""
     if player.lesson.language == ENGLISH:
         return (passage,)
     return passage._replace(text=""), passage._replace(label="")
 
 
 def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Group] | None = None) -> list[Passage]:
-    """What a run does, in sentences; as commands if one has no translation, since half a list would mislead.
+    """Describe a run in sentences. `names` holds the names that the lesson has given to nodes so far.
 
-    `names` are those that the lesson has given to nodes so far.
+    If any sentence has no translation, the run is shown as commands instead, because a partial list would mislead.
     """
     steps = [line.step for line in run.lines]
-    anew = [step.name for step in steps if isinstance(step, Let)]
-    nodes = {name: group for name, group in named(names or {}).items() if name not in anew}
-    told = captions(steps, [service.name for service in spec.services], nodes)
-    texts = [caption.text for caption in told if caption.acts or _is_length_of_fault(steps, caption.place)]
+    redefined = [step.name for step in steps if isinstance(step, Let)]
+    nodes = {name: group for name, group in named(names or {}).items() if name not in redefined}
+    services = [service.name for service in spec.services]
+
+    texts = []
+    for caption in captions(steps, services, nodes):
+        if caption.acts or _is_fault_duration(steps, caption.place):
+            texts.append(caption.text)
+
     if language != ENGLISH:
-        known = translated_captions(language)
-        if not all(text in known for text in texts):
+        translations = translated_captions(language)
+        if not all(text in translations for text in texts):
             return [Passage("code", preview(run))]
-        texts = [known[text] for text in texts]
+        texts = [translations[text] for text in texts]
     return [Passage("step", text, "-") for text in texts]
 
 
-def _is_length_of_fault(steps: Sequence[Step], place: int) -> bool:
-    """Whether this step waits between two changes to the cluster. An answer may depend on that, unlike other waits."""
-    if not (isinstance(steps[place], Wait) and 0 < place < len(steps) - 1):
+def _is_fault_duration(steps: Sequence[Step], index: int) -> bool:
+    """Return whether a step waits between two changes to the cluster. Only such a wait can affect an answer."""
+    if not isinstance(steps[index], Wait) or not 0 < index < len(steps) - 1:
         return False
-    neighbours = steps[place - 1], steps[place + 1]
-    return all(any(not isinstance(command, Ask) for command in commands_in(step)) for step in neighbours)
+    return _changes_cluster(steps[index - 1]) and _changes_cluster(steps[index + 1])
+
+
+def _changes_cluster(step: Step) -> bool:
+    """Return whether a step has any command other than a client request."""
+    return any(not isinstance(command, Ask) for command in commands_in(step))
 
 
 # ---------------------------------------------------------------- questions
 
 
 def what_runs(player: LessonPlayer, in_words: bool) -> list[Passage]:
-    """The page's run, or the one that answers its question, below a heading. One that only waits has no words."""
+    """Return a heading and the page's run, or the later run that answers its question.
+
+    With `in_words`, the run is described in sentences. The result is then empty for a run that only waits.
+    """
     lesson = player.lesson
     scene = player.scene
-    if not (isinstance(player.page.task, Demonstration) or isinstance(player.page.question, Predict)):
+    has_run = isinstance(player.page.task, Demonstration) or isinstance(player.page.question, Predict)
+    if not has_run:
         return []
     if in_words and "steps" in lesson.hidden_on(player.number):
         return []
-    run = lesson.next_run(player.number)[1]
-    steps = [Passage("code", preview(run))]
+
+    _, run = lesson.next_run(player.number)
     if in_words:
         steps = steps_of(run, scene.session.spec, lesson.language, scene.names)
-    heading = Passage("muted", player.say("running" if player.stage is Stage.RUNNING else "runs-next"))
-    return [heading, *steps] if steps else []
+    else:
+        steps = [Passage("code", preview(run))]
+    if not steps:
+        return []
+
+    heading = "running" if player.stage is Stage.RUNNING else "runs-next"
+    return [Passage("muted", player.say(heading)), *steps]
 
 
-def _questions(player: LessonPlayer) -> Iterator[Iterable[Passage]]:
+def _question_groups(player: LessonPlayer) -> Iterator[Iterable[Passage]]:
+    """Yield one group of passages for the open question, or one for each bet that this page's run will decide."""
+    say = player.say
     if player.asked is not None:
-        yield question(player.asked, player.say, player.bets.get(player.number))
+        yield question(player.asked, say, player.bets.get(player.number))
         return
     for page, asked in player.lesson.answered_by(player.number).items():
-        given = player.bets.get(page, NO_IDEA)
-        yield Passage("ask", asked.text), Passage("chosen", _answer(asked, given, player.say), player.say("your-bet"))
+        answer = _format_answer(asked, player.bets.get(page, NO_IDEA), say)
+        yield Passage("ask", asked.text), Passage("chosen", answer, say("your-bet"))
 
 
 def question(asked: Predict | Quiz, say: Phrases, given: str | None = None) -> Iterator[Passage]:
-    """A question with its options, of which the `given` one is marked."""
-    yield Passage("ask", asked.text, say("predict" if isinstance(asked, Predict) else "quiz"))
+    """Yield a question and its options. `given` is the reader's current answer, which is marked as chosen."""
+    kind = "predict" if isinstance(asked, Predict) else "quiz"
+    yield Passage("ask", asked.text, say(kind))
     for number, option in enumerate(asked.options, 1):
         yield Passage("chosen" if given == str(number) else "option", option.text, str(number))
+
     if asked.options:
         yield Passage("chosen" if given == NO_IDEA else "option", say("no-idea"), "0")
     elif given is not None:
-        yield Passage("chosen", _answer(asked, given, say), say("your-bet"))
+        yield Passage("chosen", _format_answer(asked, given, say), say("your-bet"))
 
 
-def _answer(asked: Predict | Quiz, answer: str, say: Phrases) -> str:
+def _format_answer(asked: Predict | Quiz, answer: str, say: Phrases) -> str:
+    """Return the text to display for an answer."""
     return say("no-idea") if answer == NO_IDEA else option_of(asked, answer).text
 
 
 def verdict(bet: Bet, say: Phrases, near: str = "") -> Iterator[Passage]:
-    """The question, whether the bet was right, and only then the explanations. A skipped one is not wrong.
+    """Yield a decided question, whether the bet was right, and then the explanations.
 
-    `near` stands for an answer that is close, where that is not known yet.
+    A skipped question is not shown as wrong. `near` is a placeholder for a close answer, if that is not known yet.
     """
     asked = bet.asked
-    right = [option_of(bet.asked, answer) for answer in bet.truths]
-    label = say(f"{'predict' if isinstance(asked, Predict) else 'quiz'}-{'right' if bet.is_right else 'truth'}")
     yield Passage("muted", asked.text)
     if not bet.is_right and bet.given != NO_IDEA:
-        wrong = option_of(asked, bet.given)
-        yield Passage("bad", wrong.text, say("wrong"))
-        if wrong.why:
-            yield Passage("plain", wrong.why)
-    truth = " / ".join(option.text for option in right) or say("none")
+        chosen = option_of(asked, bet.given)
+        yield Passage("bad", chosen.text, say("wrong"))
+        if chosen.why:
+            yield Passage("plain", chosen.why)
+
+    right_options = [option_of(asked, answer) for answer in bet.truths]
+    truth = " / ".join(option.text for option in right_options) or say("none")
     if near or bet.is_close:
         truth = say("close-answer", near or bet.given, truth)
         label = say("close")
+    else:
+        kind = "predict" if isinstance(asked, Predict) else "quiz"
+        outcome = "right" if bet.is_right else "truth"
+        label = say(f"{kind}-{outcome}")
     yield Passage("good" if bet.is_right else "plain", truth, label)
-    yield from (Passage("plain", why) for why in (*(option.why for option in right), asked.why) if why)
+
+    for option in right_options:
+        if option.why:
+            yield Passage("plain", option.why)
+    if asked.why:
+        yield Passage("plain", asked.why)
 
 
 # ---------------------------------------------------------------- goals
 
 
-def _goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
+def _describe_goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
+    """Yield the page's goal and the reader's progress towards it; nothing if the page has no goal."""
     goal = player.goal
     say = player.say
     scene = player.scene
     if goal is None:
         return
-    yield Passage("good", goal.text, say("done")) if scene.is_reached else Passage("ask", goal.text, say("your-turn"))
+
+    if scene.is_reached:
+        yield Passage("good", goal.text, say("done"))
+    else:
+        yield Passage("ask", goal.text, say("your-turn"))
     if player.was_reached and not scene.commands:
         yield Passage("good", "", say("reached-before"))
+
     if player.is_stuck and (reason := why_lost(goal, scene, say)):
-        yield Passage("bad", say("start-again", reason), say("lost"))  # Ticks would only suggest that it is close.
+        # The checklist is omitted, because its ticks would suggest that the goal is still close.
+        yield Passage("bad", say("start-again", reason), say("lost"))
         if has_free_hint(player.lesson, goal) and not player.hides_commands:
             yield from needed(player.as_typed(goal), say, keys)
         yield from _hints(goal, player)
         return
-    if player.hides_commands and not scene.commands:  # Later, the reason for a miss needs its row.
-        yield Passage("muted", say("free-hint"))
-    elif player.is_stuck and not player.hides_commands:
-        yield from needed(player.as_typed(goal), say, keys)
-    if player.has_manual_time:
-        yield Passage("muted", say("manual-time"))
+
+    yield from _instructions(goal, player, keys)
     yield from checklist(goal, player)
     if player.is_shown:
-        yield from (Passage("muted", say("solution")), solution(player.as_typed(goal)))
+        yield Passage("muted", say("solution"))
+        yield solution(player.as_typed(goal))
+
     if scene.is_reached:
-        # A hunt's own words replace the checker's, which may name the missing rule.
-        unworded = (need.condition for need in goal.needs if not (need.text and scene.setup.bug))
-        for check in _broken_in(unworded, player):
-            yield from _check(check, player)
-        yield from _own_solution(goal, player)
+        yield from _checks_broken_for(goal, player)
+        yield from _continuation_notice(goal, player)
     elif not player.is_shown:
-        yield from _standing(goal, player) if goal.exercise is None else _trial(goal, goal.exercise.file, player)
+        if goal.exercise is None:
+            yield from _describe_progress(goal, player)
+        else:
+            yield from _describe_exercise(goal, goal.exercise.file, player)
         yield from _hints(goal, player)
 
 
-def _own_solution(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
-    """The next captions stand over the cluster that the lesson's solution leaves, which may surprise the reader."""
-    later = player.lesson.pages[player.number + 1 :]
-    if later and later[0].setup is None and not player.is_shown:
+def _instructions(goal: Goal, player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
+    """Yield how to work on a goal: its commands or the offer of the free hint, and whether time is manual."""
+    if player.hides_commands:
+        if not player.scene.commands:  # After the first command, the row is needed to explain a failed try.
+            yield Passage("muted", player.say("free-hint"))
+    elif player.is_stuck:
+        yield from needed(player.as_typed(goal), player.say, keys)
+    if player.has_manual_time:
+        yield Passage("muted", player.say("manual-time"))
+
+
+def _checks_broken_for(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+    """Yield the results of the checks that the goal asked the reader to break."""
+    # In a bug hunt, a need's own text replaces the checker's, which might give away the missing rule.
+    is_bug_hunt = bool(player.scene.setup.bug)
+    conditions = (need.condition for need in goal.needs if not (is_bug_hunt and need.text))
+    for name in _failing_checks(conditions, player):
+        yield from _describe_check(name, player)
+
+
+def _continuation_notice(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+    """Yield a notice that the next page continues from the lesson's solution, not from the reader's."""
+    later_pages = player.lesson.pages[player.number + 1 :]
+    keeps_cluster = bool(later_pages) and later_pages[0].setup is None
+    if keeps_cluster and not player.is_shown:
         lines = code(player.as_typed(goal).solution).splitlines()
-        yield Passage("muted", player.say("own-solution", ", ".join(f"`{line}`" for line in lines)))
+        commands = ", ".join(f"`{line}`" for line in lines)
+        yield Passage("muted", player.say("own-solution", commands))
 
 
 def _hints(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+    """Yield the hints that the reader has taken."""
     for number, hint in enumerate(goal.hints[: player.hints], 1):
         yield Passage("plain", hint, player.say("hint", number, len(goal.hints)))
 
 
 def checklist(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
-    """Every condition of a goal, ticked while it holds. Those of a goal that was reached stay ticked."""
+    """Yield each condition of a goal, ticked while it holds. Once the goal is reached, all stay ticked."""
+    is_untested = goal.exercise is not None and (player.scene.code is None or player.stage is Stage.RUNNING)
+    for text, needs in demands(goal, player.say).items():
+        yield _checklist_item(text, needs, player, is_untested)
+
+
+def _checklist_item(text: str, needs: list[Need], player: LessonPlayer, is_untested: bool) -> Passage:
+    """Return one line of the checklist. `is_untested` means that no submitted code has finished its run yet."""
     say = player.say
     scene = player.scene
-    is_untried = goal.exercise is not None and (scene.code is None or player.stage is Stage.RUNNING)
-    for text, needs in demands(goal, say).items():
-        holds = not is_untried and all(map(scene.fulfils, needs))
-        has_number = is_about_a_number(needs[0]) and not is_untried and (holds or not scene.is_reached)
-        number = number_of(needs[0], scene) if has_number else ""
-        tone: Tone = "met" if holds or scene.is_reached else "unmet"
-        down = out_of_sight(needs[0].condition, scene) if tone == "unmet" else ""
-        words = say("now", text, number) if number else say("unseen", text, down) if down else text
-        yield Passage(tone, words, say(tone))
+    first_need = needs[0]
+    holds = not is_untested and all(map(scene.fulfils, needs))
+    tone: Tone = "met" if holds or scene.is_reached else "unmet"
+
+    # Beside a tick that is only kept from earlier, the current value would contradict the tick.
+    is_stale_tick = scene.is_reached and not holds
+    has_number = is_about_a_number(first_need) and not is_untested and not is_stale_tick
+    number = number_of(first_need, scene) if has_number else ""
+    down_node = out_of_sight(first_need.condition, scene) if tone == "unmet" else ""
+
+    if number:
+        text = say("now", text, number)
+    elif down_node:
+        text = say("unseen", text, down_node)
+    return Passage(tone, text, say(tone))
 
 
 def needed(goal: Goal, say: Phrases, keys: Mapping[str, str] = NO_KEYS) -> Iterator[Passage]:
-    """The commands that reach a goal, with their keys. Code needs none."""
+    """Yield the list of commands that can reach a goal, with their keyboard shortcuts. An exercise has none."""
     forms = forms_in(goal.solution) if goal.exercise is None else ()
-    # `kill` and `restart` share a key, which is named once.
-    form_of_key = {keys[form]: form for form in forms if form in keys}
-    named = {form: key for key, form in form_of_key.items()}
-    if listed := [_with_key(form, named, say) for form in forms]:
-        yield Passage("muted", say("needed", ", ".join(listed)))
+    if not forms:
+        return
+
+    # `kill` and `restart` share a key. Inverting the mapping twice leaves each key on only its last command.
+    form_by_key = {keys[form]: form for form in forms if form in keys}
+    key_by_form = {form: key for key, form in form_by_key.items()}
+    commands = ", ".join(_format_command(form, key_by_form, say) for form in forms)
+    yield Passage("muted", say("needed", commands))
 
 
-def _with_key(form: str, keys: Mapping[str, str], say: Phrases) -> str:
-    """The key for a command about one node acts on the selected one, which need not be the one that the text means."""
+def _format_command(form: str, keys: Mapping[str, str], say: Phrases) -> str:
+    """Format the general form of a command, with its keyboard shortcut if it has one."""
     if form not in keys:
         return f"`{form}`"
-    return say("with-node-key" if form.count("NODE") == 1 else "with-key", f"`{form}`", keys[form])
+    # The key for a command about one node acts on the selected node, which need not be the one that the text means.
+    phrase = "with-node-key" if form.count("NODE") == 1 else "with-key"
+    return say(phrase, f"`{form}`", keys[form])
 
 
 def solution(goal: Goal) -> Passage:
-    """The lesson's own commands, or its own class."""
+    """Return the goal's solution: the lesson's commands, or the reference code of an exercise."""
     if goal.exercise is None:
         return Passage("code", code(goal.solution))
     return Passage("prose", f"```python\n{goal.exercise.reference}```")
 
 
-def _trial(goal: Goal, file: str, player: LessonPlayer) -> Iterator[Passage]:
-    """What the reader's code has to stand, and how its last try has failed."""
-    yield from (Passage("muted", player.say("trial", file)), Passage("code", code(goal.solution)))
-    if player.scene.code is not None and player.stage is Stage.CODING:
-        failing = _broken_in((need.condition for need in goal.needs), player)
-        yield from _check(failing[0], player) if failing else _standing(goal, player)
+def _describe_exercise(goal: Goal, file: str, player: LessonPlayer) -> Iterator[Passage]:
+    """Yield the run that the reader's code must survive, and why the last submission failed."""
+    yield Passage("muted", player.say("trial", file))
+    yield Passage("code", code(goal.solution))
+    if player.scene.code is None or player.stage is not Stage.CODING:
+        return
+
+    failing = _failing_checks((need.condition for need in goal.needs), player)
+    if failing:
+        yield from _describe_check(failing[0], player)
+    else:
+        yield from _describe_progress(goal, player)
 
 
-def _standing(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+def _describe_progress(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+    """Yield the reader's failed steps, why the goal is not reached yet, and the goal's rules."""
     say = player.say
     scene = player.scene
-    yield from (Passage("bad", say("step-fails", one.text, one.detail)) for one in scene.failures if one.line == TYPED)
+    for failure in scene.failures:
+        if failure.line == TYPED:
+            yield Passage("bad", say("step-fails", failure.text, failure.detail))
+
     has_tried = player.stage is Stage.TRYING and scene.commands and not player.is_reacting
     if has_tried and (sentence := why_not_yet(goal, scene, say)):
         yield Passage("plain", sentence, say("not-yet"))
@@ -301,7 +415,7 @@ def _standing(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
 
 
 def rules(goal: Goal, say: Phrases, used: int = 0) -> Iterator[Passage]:
-    """The budget of a goal and what it forbids."""
+    """Yield a goal's fault budget, of which `used` is spent, and the commands that it forbids."""
     if goal.faults is not None:
         yield Passage("muted", say("budget", used, goal.faults))
     if goal.forbidden == ("disk",):
@@ -311,7 +425,7 @@ def rules(goal: Goal, say: Phrases, used: int = 0) -> Iterator[Passage]:
 
 
 def free_play(player: LessonPlayer, sentences: Iterable[str]) -> Iterator[Passage]:
-    """The caption outside the script: these sentences on the cluster, and the way back."""
+    """Yield the caption for experiments outside the lesson's script: `sentences`, and how to return to the lesson."""
     if player.goal is not None and player.scene.is_reached:
         yield Passage("good", player.goal.text, player.say("done"))
     yield from (Passage("plain", sentence) for sentence in sentences)
@@ -319,10 +433,11 @@ def free_play(player: LessonPlayer, sentences: Iterable[str]) -> Iterator[Passag
 
 
 def ending(player: LessonPlayer) -> Iterator[Passage]:
-    """The score, and the bugs that were planted."""
+    """Yield the final score, and the bugs that the lesson had planted."""
     say = player.say
     score = player.attempt.score(player.lesson)
     yield Passage("good", say("points", score.points, score.most), say("finished"))
+
     answered = sum(mark.is_answered for mark in player.attempt.marks.values())
     if answered:
         yield Passage("plain", say("score-questions", score.right, answered))
@@ -330,92 +445,146 @@ def ending(player: LessonPlayer) -> Iterator[Passage]:
         yield Passage("plain", say("score-skipped", score.questions - answered))
     yield Passage("plain", say("score-goals", score.reached, score.goals))
     yield Passage("plain", say("score-help", score.hints, score.shown))
-    for bug in dict.fromkeys(page.setup.bug for page in player.lesson.pages if page.setup and page.setup.bug):
+
+    bugs = dict.fromkeys(page.setup.bug for page in player.lesson.pages if page.setup and page.setup.bug)
+    for bug in bugs:
+        description = planted_bug(bug).mutation.forgets
         yield GAP
-        yield from in_english(Passage("plain", planted_bug(bug).mutation.forgets, say("bug")), player)
+        yield from in_english(Passage("plain", description, say("bug")), player)
         if not IN_BROWSER:
             yield Passage("code", f"playground museum show {bug}")
 
 
-# ---------------------------------------------------------------- what a page shows of the cluster
+# ---------------------------------------------------------------- values, operations and checks
 
 
 def readings(player: LessonPlayer) -> Iterator[Passage]:
-    """The values, operations and checks on the page. A failing check that a bet was about is among them."""
+    """Yield the values, operations and checks that the page shows, and any failing check that a bet was about."""
     focus = player.page.focus
-    scene = player.scene
     if focus.moment is not None and player.stage is not Stage.RUNNING and not player.is_explaining:
         yield Passage("muted", player.say("moment", duration(moment_of(player))))
     for gauge in focus.gauges:
-        value = scene.value(gauge.term)
-        yield Passage("value", "-" if value is None else rounded(value), f"{gauge.text}:")
+        value = player.scene.value(gauge.term)
+        text = "-" if value is None else rounded(value)
+        yield Passage("value", text, f"{gauge.text}:")
     if focus.operations is not None:
-        run = second_run(scene.session)
-        operations = run.histories[focus.service] if focus.service else run.operations
-        chosen = [operation for operation in operations if focus.operations in ("", str(operation.key))]
-        yield Passage("drawing", _bars(chosen)) if chosen else Passage("muted", player.say("no-operations"))
-    conditions = (option.condition for bet in player.decided for option in bet.asked.options)
-    for check in dict.fromkeys((*focus.checks, *_broken_in(conditions, player))):
-        yield from _check(check, player)
+        yield _draw_history(player, focus.operations)
+
+    options = chain.from_iterable(bet.asked.options for bet in player.decided)
+    failing = _failing_checks((option.condition for option in options), player)
+    for name in dict.fromkeys((*focus.checks, *failing)):
+        yield from _describe_check(name, player)
+
+
+def _draw_history(player: LessonPlayer, key: str) -> Passage:
+    """Draw the latest client operations on `key`, or on all keys if it is empty."""
+    run = second_run(player.scene.session)
+    service = player.page.focus.service
+    history = run.histories[service] if service else run.operations
+    operations = [operation for operation in history if key in ("", str(operation.key))]
+    if not operations:
+        return Passage("muted", player.say("no-operations"))
+    return Passage("drawing", _draw_bars(operations))
 
 
 def moment_of(player: LessonPlayer) -> int:
-    """The instant that the page shows, microseconds."""
+    """Return the virtual time that the page shows (us). A negative `moment` counts back from the present."""
     moment = player.page.focus.moment
     now = player.scene.now
-    return now if moment is None else max(0, now + moment) if moment < 0 else min(now, moment)
+    if moment is None:
+        return now
+    if moment < 0:
+        return max(0, now + moment)
+    return min(now, moment)
 
 
 def diagram_of(player: LessonPlayer) -> Diagram:
-    """The last run in space and time, or everything since the page's `moment`."""
+    """Return the space-time diagram of the last run, or of everything since the page's `moment`."""
     scene = player.scene
     focus = player.page.focus
     since = scene.began if focus.moment is None else moment_of(player)
     return Diagram(Graph.of(scene.session.recording()), since, max(scene.now, since + 1), focus.service)
 
 
-def _broken_in(conditions: Iterable[Condition | None], player: LessonPlayer) -> list[str]:
-    calls = dict.fromkeys(call for condition in conditions if condition is not None for call in calls_in(condition))
+def _failing_checks(conditions: Iterable[Condition | None], player: LessonPlayer) -> list[str]:
+    """Return the names of the checks that these conditions test with `broken(...)`, and that are failing now."""
+    all_calls = chain.from_iterable(calls_in(condition) for condition in conditions if condition is not None)
+    calls = dict.fromkeys(all_calls)
     failing = (call for call in calls if call.function == "broken" and player.scene.holds(call))
     return [str(player.scene.value(call.arguments[0])) for call in failing]
 
 
-def _check(name: str, player: LessonPlayer) -> Iterator[Passage]:
+def _describe_check(name: str, player: LessonPlayer) -> Iterator[Passage]:
+    """Yield a check's verdict, or its first violation with a drawing of the operations involved."""
     session = player.scene.session
-    result = _results(session, session.world.now, len(session.interventions))[name]
+    result = _run_checks(session, session.world.now, len(session.interventions))[name]
     if not result.violations:
         yield Passage("plain", player.say(f"check-{result.verdict}", name))
         return
-    first = result.violations[0]
-    text = replace(first, at=None).in_words + ("" if first.at is None else f" (found at {first.at / 1e6:.3f} s)")
+
+    violation = result.violations[0]
+    text = replace(violation, at=None).in_words
+    if violation.at is not None:
+        text += f" (found at {violation.at / SECOND:.3f} s)"
     yield from in_english(Passage("bad", text, player.say("check-fail", name)), player)
-    if operations := [operation for operation in first.evidence if isinstance(operation, Operation)]:
-        yield Passage("drawing", _bars(operations))
+
+    operations = [item for item in violation.evidence if isinstance(item, Operation)]
+    if operations:
+        yield Passage("drawing", _draw_bars(operations))
 
 
 @lru_cache(maxsize=1)
-def _results(session: Session, now: int, commands: int) -> dict[str, CheckResult]:
-    """Checking is costly, and a page is drawn many times in one state. The numbers tell the states apart."""
+def _run_checks(session: Session, now: int, command_count: int) -> dict[str, CheckResult]:
+    """Run all checks, and return their results by name.
+
+    Checking is costly, and a page is drawn many times in one state. `now` and `command_count` serve only as cache keys.
+    """
     return {result.name: result for result in second_run(session).checks()}
 
 
-def _bars(operations: Sequence[Operation]) -> str:
-    """The last operations as bars in the order of time, narrow enough for the lesson's column."""
-    spans = [
-        (operation.invoked_at or 0, None if operation.outcome == "info" else operation.ended_at, operation)
-        for operation in operations
-    ]
-    spans = sorted(spans, key=lambda span: span[0])[-MOST_OPERATIONS:]
-    instants = sorted({at for began, ended, _ in spans for at in (began, ended) if at is not None})
+class _Span(NamedTuple):
+    """The time during which an operation was in progress (us). `end` is None if it has no known end."""
+
+    start: int
+    end: int | None
+    operation: Operation
+
+
+def _span_of(operation: Operation) -> _Span:
+    # The outcome "info" means unknown, so the operation may still take effect at any later time.
+    end = None if operation.outcome == "info" else operation.ended_at
+    return _Span(operation.invoked_at or 0, end, operation)
+
+
+def _draw_bars(operations: Sequence[Operation]) -> str:
+    """Draw the latest operations as horizontal bars, narrow enough for the lesson's column.
+
+    The starts and ends are evenly spaced, so the drawing shows their order, but not the durations.
+    """
+    spans = sorted(map(_span_of, operations), key=lambda span: span.start)[-MOST_OPERATIONS:]
+    starts = {span.start for span in spans}
+    ends = {span.end for span in spans if span.end is not None}
+    instants = sorted(starts | ends)
     scale = max(1, 2 * MOST_OPERATIONS // len(instants))
     width = scale * (len(instants) - 1) + 2
+
     lines = []
-    for began, ended, operation in spans:
-        left = scale * instants.index(began)
-        right = width - 1 if ended is None else scale * instants.index(ended)
-        bar = f"{' ' * left}├{'─' * (right - left - 1)}{'┄' if ended is None else '┤'}"
-        verb, _, rest = words(operation).partition(" ")
-        lines.append(
-            f"{bar:{width}} {str(operation.process).partition('/')[0]} {brief(f'{verb} {operation.key} {rest}')}"
-        )
+    for span in spans:
+        left = scale * instants.index(span.start)
+        if span.end is None:
+            right = width - 1
+            tip = "┄"
+        else:
+            right = scale * instants.index(span.end)
+            tip = "┤"
+        bar = " " * left + "├" + "─" * (right - left - 1) + tip
+        lines.append(f"{bar:{width}} {_label_operation(span.operation)}")
     return "\n".join(lines)
+
+
+def _label_operation(operation: Operation) -> str:
+    """Return the text beside an operation's bar: its client, verb and key, and the remaining details."""
+    client = str(operation.process).partition("/")[0]
+    verb, _, details = words(operation).partition(" ")
+    description = brief(f"{verb} {operation.key} {details}")
+    return f"{client} {description}"

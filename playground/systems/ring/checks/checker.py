@@ -1,7 +1,11 @@
-"""The checker of a ring store: it observes every turn, and passes the relevant ones to the individual checks.
+"""The checker of a ring store, which observes every turn and passes the relevant ones to the individual checks.
+
+A *turn* is one machine's handling of one event, together with its effects, such as messages and disk writes.
+`RingChecker` records what clients saw and what disks hold in a shared `Evidence`, and collects the verdicts of the
+checks listed in `GUARANTEES`. A *cell* is a named value on a disk: a key's replica, a hint, or the *ring table*, which
+lists the members in one epoch.
 
 Observing must be cheap. Most turns contain neither a write nor a client request, and are recognized by their effects.
-The checker belongs to one world and is not pickled with it.
 """
 
 from __future__ import annotations
@@ -59,20 +63,24 @@ GUARANTEES = {
     FAILURES: "a write or membership change that a client reports as failed is never stored",
     STRICT_READS: "with strict quorums, no read is stale unless a disk has lost synced writes (given R ≥ W ≥ 2)",
 }
+"""What each check guarantees, by its name."""
 NAMES = tuple(GUARANTEES)
-"""The checks, in the order of a report."""
+"""The names of the checks, in the order of a report."""
 
 COLLECTING = "tombstones"
-"""The timer at which a server collects old tombstones."""
+"""The name of the timer on which a server collects old tombstones."""
 LOOK = 100_000
 """The minimum virtual time between two comparisons of the replicas (us)."""
 
 
 class RingChecker:
-    """All checks of one ring. Attach it with `world.add_observer(checker.observe)`.
+    """An observer that runs all the checks of one ring.
 
-    It can be attached at any time; earlier acknowledgements are not checked. A `live` check needs bounded memory: it
-    forgets old requests and only counts stale reads, so only its tables, quorums and durable copies have a verdict.
+    Attach it at any time with `world.add_observer(checker.observe)`; earlier acknowledgements are not checked. It
+    belongs to one world and is not pickled with it.
+
+    With `live`, memory is bounded: the checker forgets old requests and only counts stale reads. Only the checks of
+    ring tables, quorums and durable copies then have a verdict.
     """
 
     names = NAMES
@@ -92,30 +100,39 @@ class RingChecker:
         self.failures = Failures(self.evidence)
         self._looked_at = 0
         self._is_healed = False
+        """Whether all faults have been healed, and nothing but restarts has followed."""
         self._damage: list[tuple[str, str]] = []
-        """Nodes whose disks are affected by the current fault, and how."""
+        """The nodes whose disks must be reread once the current fault has taken effect, each with a description."""
+
         for name, node in world.nodes.items():
             self.evidence.holdings.reread(name, node.disk)
         if world.now <= 0:  # Later, writes that were not observed may have replaced the preloaded values.
-            for key, versions in preloaded(settings.preloaded_keys).items():
-                owner = next(iter(self.evidence.holdings.copies.get(key, ())), "")
-                self.evidence.ledger.preloaded(key, versions.siblings[0], owner)
-        self._ask_what_they_believe()
+            self._record_preloaded(settings)
+        self._poll_all_tables()
         self.convergence.all_is_well()
 
-    # ------------------------------------------------------------ watching
+    def _record_preloaded(self, settings: RingSettings) -> None:
+        """Record each preloaded value as an acknowledged write."""
+        for key, versions in preloaded(settings.preloaded_keys).items():
+            holders = self.evidence.holdings.copies.get(key, ())
+            owner = next(iter(holders), "")
+            self.evidence.ledger.preloaded(key, versions.siblings[0], owner)
+
+    # ------------------------------------------------------------ turns
 
     def observe(self, observation: Observation) -> None:
+        """Process one observation: a turn of this service, an injected fault, or a crash."""
         if self._damage:
-            self._look_at_damage()
+            self._reread_damaged_disks()
         if type(observation) is Turn:
             if observation.service != self.evidence.service:
                 return
             if observation.node in self.evidence.clients:
-                self._client(observation)
+                self._on_client_turn(observation)
             else:
                 self._server(observation)
             return
+
         self.evidence.amnesia.observe(observation)
         if isinstance(observation, Injected):
             self._fault(observation.fault)
@@ -123,176 +140,217 @@ class RingChecker:
             self.moved.ends(observation.node)
             self._damage.append((observation.node, f"{observation.node} crashed ({observation.reason})"))
 
-    def _client(self, turn: Turn) -> None:
+    def _on_client_turn(self, turn: Turn) -> None:
+        """Process a client's turn: the response or command that it received, and the requests that it sent."""
         event = turn.event
         ledger = self.evidence.ledger
         if type(event) is Received and type(event.message) is RingResponse:
-            self._answered(turn.at, event.source, event.message)
+            self._on_response(turn.at, event.source, event.message)
         elif type(event) is Asked:
             ledger.commanded(turn.node, event.command)
         self.failures.client_turn(turn)
+
         for effect in turn.effects:
-            if type(effect) is Send and (type(effect.message) is ReadRequest or type(effect.message) is WriteRequest):
-                request = effect.message
-                if ledger.asked(turn.node, turn.at, request) and isinstance(request, WriteRequest):
+            if type(effect) is not Send:
+                continue
+            request = effect.message
+            if type(request) is ReadRequest or type(request) is WriteRequest:
+                is_first_attempt = ledger.asked(turn.node, turn.at, request)
+                if is_first_attempt and isinstance(request, WriteRequest):
                     self.moved.written(request.key, request.version)
                 if self._live:
                     ledger.forget_old(self.evidence.holdings)
 
-    def _answered(self, at: int, source: str, response: RingResponse) -> None:
-        asking = self.evidence.ledger.ended(response)
-        if asking is None:
+    def _on_response(self, at: int, source: str, response: RingResponse) -> None:
+        """Process a response that a client received from the coordinator `source`. Only the first success counts."""
+        ledger = self.evidence.ledger
+        pending = ledger.ended(response)
+        if pending is None:
             return
-        if isinstance(asking.request, WriteRequest):
-            self._acknowledged(self.evidence.ledger.acknowledged(asking.request, source, at))
-        elif self._live:
-            self.reads.count_if_stale(asking, response.versions)
-        else:
-            self.reads.came_back(asking, source, response, at, self.quorums.behind(response))
-            self.monotonic.came_back(asking, source, response, at)
 
-    def _acknowledged(self, written: Written) -> None:
+        if isinstance(pending.request, WriteRequest):
+            written = ledger.acknowledged(pending.request, source, at)
+            self._on_acknowledgement(written)
+        elif self._live:
+            self.reads.count_if_stale(pending, response.versions)
+        else:
+            responders = self.quorums.behind(response)
+            self.reads.came_back(pending, source, response, at, responders)
+            self.monotonic.came_back(pending, source, response, at)
+
+    def _on_acknowledgement(self, written: Written) -> None:
+        """Process a write whose acknowledgement has reached its client."""
         self.durable.acknowledged(written)
         if self.evidence.last_write_wins:
             for node, held in self.evidence.at_home(written.key).items():
                 watch_for_drops(self.evidence, node, written.key, held)
 
     def _server(self, turn: Turn) -> None:
+        """Process a server's turn: first the event that it handled, and then its messages and disk writes."""
         event = turn.event
-        if type(event) is Received and (type(event.message) is Stored or type(event.message) is Fetched):
-            self.quorums.answered(turn.node, event.source, event.message)
-        elif type(event) is Received and type(event.message) is KeysFetched:
-            self.moved.fetches(turn.node, event.message)
+        if type(event) is Received:
+            message = event.message
+            if type(message) is Stored or type(message) is Fetched:
+                self.quorums.answered(turn.node, event.source, message)
+            elif type(message) is KeysFetched:
+                self.moved.fetches(turn.node, message)
         elif type(event) is Started:
-            self._ask_what_it_believes(turn.node)  # A crash may have taken its latest table.
+            self._poll_table(turn.node)  # The node may have lost its latest table in a crash.
+
         for effect in turn.effects:
             if type(effect) is Send:
-                if type(effect.message) is RingResponse:
-                    self.quorums.told(turn, effect.message)
-                elif type(effect.message) is Store and effect.message.hint_for:
-                    self.quorums.hinted(turn.node, effect.target, effect.message)
-                elif type(effect.message) is Compare and effect.message.span is not None:
-                    self.moved.asks(turn.node, effect.target, effect.message)
+                message = effect.message
+                if type(message) is RingResponse:
+                    self.quorums.told(turn, message)
+                elif type(message) is Store and message.hint_for:
+                    self.quorums.hinted(turn.node, effect.target, message)
+                elif type(message) is Compare and message.span is not None:
+                    self.moved.asks(turn.node, effect.target, message)
             elif type(effect) is Save:
-                self._save(turn, effect.cell, effect.value)
+                self._on_save(turn, effect.cell, effect.value)
             elif type(effect) is Erase:
-                self._hold(turn, effect.cell, None)
+                self._on_cell_change(turn, effect.cell, None)
 
-    def _save(self, turn: Turn, cell: str, value: Record) -> None:
+    def _on_save(self, turn: Turn, cell: str, value: Record) -> None:
+        """Process a disk write, which matters only if it stores a ring table or the versions of a key."""
         if type(value) is Ring:
-            self._table(turn.node, value)
+            self._record_table(turn.node, value)
         elif (held := versions_in(value)) is not None:
-            self._hold(turn, cell, held)
+            self._on_cell_change(turn, cell, held)
 
-    def _hold(self, turn: Turn, cell: str, held: Versions | None) -> None:
-        """A cell of a key or a hint was written or erased."""
+    def _on_cell_change(self, turn: Turn, cell: str, held: Versions | None) -> None:
+        """Process a change to the cell of a replica or a hint. `held` is the new content, or None if it was erased."""
         key = key_of(cell)
         if key is None:
             return
         evidence = self.evidence
         node = turn.node
-        if held is not None and cell == f"key/{key}":
+        is_replica = cell == f"key/{key}"
+
+        if is_replica and held is not None:
             self.moved.stores(node, key, held)
         before = evidence.holdings.put(node, cell, key, held)
+
         self.durable.stored(key, held)
         if before is not None and before != held:
             self.durable.changed(node, cell, key, before, held)
             if held is None and isinstance(turn.event, TimerFired) and turn.event.name == COLLECTING:
-                self._collected(turn, key, before)
+                self._record_collection(turn, key, before)
+
         if held is not None:
             self.failures.stored(node, key, held)
-        if held is not None and evidence.last_write_wins:
-            watch_for_drops(evidence, node, key, held)
-        if cell == f"key/{key}":
+            if evidence.last_write_wins:
+                watch_for_drops(evidence, node, key, held)
+
+        if is_replica:
             if held is not None and not self._live:
                 self.revivals.held(turn, key, before, held)
             evidence.last_write[key] = turn.at
             self.convergence.written(key)
 
-    def _collected(self, turn: Turn, key: str, before: Versions) -> None:
-        """A node has collected the key's tombstones, which are recorded here."""
-        known = self.evidence.ledger.writes.get(key, {})
+    def _record_collection(self, turn: Turn, key: str, before: Versions) -> None:
+        """Record that a node has garbage-collected the tombstones in `before`, its former copy of the key."""
+        writes = self.evidence.ledger.writes.get(key, {})
         for version in before.siblings:
-            if version.deleted and version.dot in known:
-                known[version.dot].forgotten = f"{turn.node} at {moment(turn.at)}"
+            if version.deleted and version.dot in writes:
+                writes[version.dot].forgotten = f"{turn.node} at {moment(turn.at)}"
 
-    def _table(self, node: str, ring: Ring) -> None:
+    def _record_table(self, node: str, ring: Ring) -> None:
+        """Record that `node` has this ring table, and notify the checks if it is the newest so far."""
         tables = self.evidence.tables
-        old = tables.newest
+        previous = tables.newest
         self.failures.table(ring)
-        if tables.saw(node, ring, self.evidence.world.now):
-            self.moved.table_changed(old, ring)
-            for name in newly_expelled(old, ring) if old is not None else ():
+        is_newest = tables.saw(node, ring, self.evidence.world.now)
+        if not is_newest:
+            return
+
+        self.moved.table_changed(previous, ring)
+        if previous is not None:
+            for name in newly_expelled(previous, ring):
                 self.durable.expelled(name)
-            if self.evidence.calm_since is not None:
-                self.convergence.all_is_well()
+        if self.evidence.calm_since is not None:
+            self.convergence.all_is_well()
 
     # ------------------------------------------------------------ faults
 
     def _fault(self, fault: Fault) -> None:
-        """Called before the fault is carried out."""
+        """Process a fault that is about to take effect, and note any disk that must be reread afterwards."""
         if lifts_capacity(fault):
             return
+        self._track_healing(fault)
+
+        evidence = self.evidence
+        if not isinstance(fault, Kill | PowerLoss | Restart | StopService | WipeDisk) or fault.node in evidence.clients:
+            return
+        name = fault.node
+        node = evidence.world.node(name)
+        disk = node.disk
+        if node.up:
+            self.moved.ends(name)
+        if isinstance(fault, WipeDisk) or (isinstance(fault, PowerLoss) and disk.lying):
+            self.moved.forgot(name)
+
+        now = evidence.world.now
+        if isinstance(fault, WipeDisk):
+            self._damage.append((name, f"{name} was wiped at {moment(now)}"))
+        elif isinstance(fault, PowerLoss):
+            self._damage.append((name, f"{name} lost power at {moment(now)}"))
+        elif disk.full:  # The writes that did not fit on the disk are lost with the process.
+            self._damage.append((name, f"{name} stopped with a full disk at {moment(now)}"))
+
+    def _track_healing(self, fault: Fault) -> None:
+        """Record whether the cluster is free of faults after `fault`. The fault `Calm` heals all others."""
         evidence = self.evidence
         # The final healing of another service may restart a node, which leaves nothing behind that would need healing.
-        self._is_healed = isinstance(fault, Calm) or (self._is_healed and isinstance(fault, Restart))
+        stays_healed = self._is_healed and isinstance(fault, Restart)
+        self._is_healed = isinstance(fault, Calm) or stays_healed
         if self._is_healed:
             evidence.calm_since = evidence.world.now
             self.convergence.all_is_well()
         else:
             evidence.calm_since = None
             self.convergence.something_is_wrong()
-        if not isinstance(fault, Kill | PowerLoss | Restart | StopService | WipeDisk) or fault.node in evidence.clients:
-            return
-        node = fault.node
-        disk = evidence.world.node(fault.node).disk
-        if evidence.world.node(node).up:
-            self.moved.ends(node)
-        if isinstance(fault, WipeDisk) or (isinstance(fault, PowerLoss) and disk.lying):
-            self.moved.forgot(node)
-        if isinstance(fault, WipeDisk | PowerLoss):
-            does = "was wiped" if isinstance(fault, WipeDisk) else "lost power"
-            self._damage.append((node, f"{node} {does} at {moment(evidence.world.now)}"))
-        elif disk.full:  # Only the process has the writes that found no room.
-            self._damage.append((node, f"{node} stopped with a full disk at {moment(evidence.world.now)}"))
 
-    def _look_at_damage(self) -> None:
-        """Examine the disks after the fault."""
+    def _reread_damaged_disks(self) -> None:
+        """Reread the disks that a fault has affected, and check that the writes on them are still durable."""
         damage = self._damage
         self._damage = []
-        for node, what in damage:
+        for node, description in damage:
             keys = self.evidence.holdings.reread(node, self.evidence.world.node(node).disk)
-            self.durable.damaged(keys, what)
+            self.durable.damaged(keys, description)
 
-    # ------------------------------------------------------------ now and then, and in the end
+    # ------------------------------------------------------------ periodic checks and verdicts
 
     def look(self, world: World) -> None:
-        """Compare the replicas and the nodes' views of the membership, at most once per 100 ms."""
+        """Compare the replicas and the nodes' ring tables, at most once per `LOOK` interval."""
         if self._damage:
-            self._look_at_damage()
+            self._reread_damaged_disks()
         if world.now >= self._looked_at + LOOK:
             self._looked_at = world.now
-            self._ask_what_they_believe()
+            self._poll_all_tables()
             self.convergence.look()
 
-    def _ask_what_they_believe(self) -> None:
+    def _poll_all_tables(self) -> None:
         for name in self.evidence.world.nodes:
-            self._ask_what_it_believes(name)
+            self._poll_table(name)
 
-    def _ask_what_it_believes(self, node: str) -> None:
+    def _poll_table(self, node: str) -> None:
+        """Record the ring table that the node has in memory, if it is running a server."""
         machine = self.evidence.world.machine(node, self.evidence.service)
         if isinstance(machine, RingMachine):
-            self._table(node, machine.state.ring)
+            self._record_table(node, machine.state.ring)
 
     @property
     def stale_reads(self) -> int:
+        """The number of reads that missed an acknowledged write, whether or not their quorum allowed that."""
         return self.reads.stale
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
-        """The current verdicts of all checks, in the order of `names`."""
-        self._looked_at = -LOOK
+        """Return the current verdicts of all checks, in the order of `names`."""
+        self._looked_at = -LOOK  # Force a comparison, however recent the last one was.
         self.look(world)
-        found = (
+
+        results = (
             acknowledged_writes(self.evidence),
             self.reads.fresh_reads(),
             self.monotonic.result(),
@@ -306,4 +364,4 @@ class RingChecker:
             self.failures.result(),
             self.reads.strict_reads(),
         )
-        return with_guarantees(found, GUARANTEES)
+        return with_guarantees(results, GUARANTEES)

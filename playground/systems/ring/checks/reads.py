@@ -1,12 +1,18 @@
-"""Checks that reads saw what they had to see, and nothing that was replaced.
+"""Checks that each read of a ring store returns the acknowledged writes, and nothing that they replaced.
 
-With R + W > N, a read that begins after a write's acknowledgement shares a replica with it, and sees the write or a
-replacement (Dynamo 4.5). A read that only misses it is a *stale read*. It is a *resurrection* if the read returns
-something that an acknowledged write or delete had replaced, and either the read knows that write or the store has
-forgotten it.
+With R + W > N, a read that starts after a write's acknowledgement shares a replica with it, and sees the write or a
+replacement (Dynamo 4.5). A read that only misses the write is a *stale read*. It is a *resurrection* if the read
+returns something that an acknowledged write or delete had replaced, and either the result's clock includes that write
+or the store has forgotten it. `RingChecker` passes every successful read to `Reads`.
+
+A *dot* identifies one write, and a vector clock *knows* the dots that it includes. A read's *frontier* is the set of
+latest acknowledged writes to its key when the read started. A key's *home nodes* are its N replicas. The *settle
+phase* ends a run: all faults are healed, and the ring must recover.
 """
 
 from __future__ import annotations
+
+from itertools import product
 
 from algorithms.machine import counted
 from algorithms.ring.commands import FILES, file_name, manifest_key
@@ -32,245 +38,306 @@ STRICT_READS = "strict-reads"
 
 
 class Reads:
-    """Checks every completed read."""
+    """The checks `fresh-reads`, `strict-reads` and `no-resurrection`, with their findings so far."""
 
     def __init__(self, evidence: Evidence, revivals: Revivals) -> None:
         self.evidence = evidence
         self.revivals = revivals
         self.found = Findings(evidence.world)
         self.count = 0
-        self._is_promised = False
+        """The number of reads that were checked."""
+        self._has_guaranteed_read = False
         """Whether any read had to see a client's write, because their quorums overlap."""
         self.stale = 0
-        """The reads that missed an acknowledged write, whether or not their quorum promised it."""
+        """The number of reads that missed an acknowledged write, whether or not their quorum allowed that."""
 
     def came_back(
         self, asking: PendingRequest, source: str, response: RingResponse, at: int, answered: tuple[str, ...] = ()
     ) -> None:
-        """Compare a read with what was acknowledged when it began. `answered` are the replicas that it has heard."""
+        """Check a completed read against the writes that were acknowledged when it started.
+
+        `source` is the coordinator, `at` is when the client received the response (us), and `answered` lists the
+        replicas that had responded to the coordinator.
+        """
         self.count += 1
         versions = response.versions
         missed = []
         is_stale = False
         for written in asking.frontier:
-            guaranteed = asking.is_guaranteed(written)
-            self._is_promised |= guaranteed and written.client != LOADER
-            written.guaranteed = written.guaranteed or guaranteed
+            is_guaranteed = asking.is_guaranteed(written)
+            if is_guaranteed:
+                written.guaranteed = True
+                if written.client != LOADER:
+                    self._has_guaranteed_read = True
+
             if self.evidence.covered(written, versions.siblings):
                 written.read = True
             else:
-                written.stale = is_stale = True
-                missed += [written] if guaranteed else []
-                self._look_for_a_loss(asking, source, versions, at, written)
-            self._look_for_the_dead(asking, source, versions, at, written)
-        # The settle phase repeats its own read until the ring has recovered, which a sloppy quorum need not have yet.
+                written.stale = True
+                is_stale = True
+                if is_guaranteed:
+                    missed.append(written)
+                self._check_for_loss(asking, source, versions, at, written)
+            self._check_for_resurrection(asking, source, versions, at, written)
+
+        # The settle phase repeats its own read until the ring has recovered. A sloppy quorum may be stale first.
         if asking.key == PROBE_KEY and self.evidence.calm_since is not None and self.evidence.settings.sloppy_quorum:
             return
         # A delete counts as covered once its tombstone is gone, but the value that it replaced is still an old one.
-        self.stale += is_stale or any(self._misses(versions, written) for written in asking.frontier)
+        if is_stale or any(self._misses(versions, written) for written in asking.frontier):
+            self.stale += 1
         if missed:
-            strict = [written for written in missed if self._is_strict(asking, written)]
-            for check, writes in ((FRESH_READS, missed), (STRICT_READS, strict)):
-                if writes:
-                    first = writes[0]
-                    sentence = _stale(asking, source, versions, first)
-                    where = self._where(first, source, answered)
-                    self.found.add(check, sentence, (asking.client, source), where, at, missed=values(first.version))
+            self._report_stale_read(asking, source, versions, at, answered, missed)
+
+    def _report_stale_read(
+        self,
+        read: PendingRequest,
+        coordinator: str,
+        versions: Versions,
+        at: int,
+        responders: tuple[str, ...],
+        missed: list[Written],
+    ) -> None:
+        """Add a finding to each check that the read violates, naming the first `missed` write that it applies to."""
+        strictly_missed = [written for written in missed if self._is_strict(read, written)]
+        for check, writes in ((FRESH_READS, missed), (STRICT_READS, strictly_missed)):
+            if not writes:
+                continue
+            first = writes[0]
+            sentence = _describe_stale_read(read, coordinator, versions, first)
+            cause = self._explain_miss(first, coordinator, responders)
+            self.found.add(check, sentence, (read.client, coordinator), cause, at, missed=values(first.version))
 
     def count_if_stale(self, asking: PendingRequest, versions: Versions) -> None:
-        """For the screen, a read is stale whether or not its quorum promises a fresh one.
+        """Count a stale read for the dashboard, whether or not its quorum guarantees a fresh result.
 
-        A chunk is no read of the user's. The file's own answer says which of them did not come back.
+        Reads of a file's chunks are not counted, because the result of reading the file reports any missing chunks.
         """
-        if asking.key.startswith(FILES) and asking.key != manifest_key(file_name(asking.key)):
+        is_chunk = asking.key.startswith(FILES) and asking.key != manifest_key(file_name(asking.key))
+        if is_chunk:
             return
         missed = [written for written in asking.frontier if self._misses(versions, written)]
         if not missed:
             return
+
         harm = self.evidence.harm
         harm.read_stale(asking.client)
         if all(self._may_miss(asking, versions, written) for written in missed):
             harm.allowed_stale += 1
-        harm.add_example(self._example(asking, versions, max(missed, key=lambda written: written.acked_at or 0)))
+        latest = max(missed, key=lambda written: written.acked_at or 0)
+        harm.add_example(self._build_example(asking, versions, latest))
 
-    def _example(self, asking: PendingRequest, versions: Versions, missed: Written) -> StaleRead:
-        got = [version for version in versions.siblings if not version.deleted]
+    def _build_example(self, read: PendingRequest, versions: Versions, missed: Written) -> StaleRead:
+        """Describe a stale read for the dashboard: what it returned, and the write that it missed."""
+        returned = [sibling for sibling in versions.siblings if not sibling.deleted]
         return StaleRead(
             at=self.evidence.world.now,
-            client=asking.client,
-            key=asking.key,
-            got=tuple(map(_shown, got)),
-            written=None if missed.version.deleted else _shown(missed.version),
-            is_plain=len(got) == 1 and self._is_older(got[0], missed),
+            client=read.client,
+            key=read.key,
+            got=tuple(map(_format_value, returned)),
+            written=None if missed.version.deleted else _format_value(missed.version),
+            is_plain=len(returned) == 1 and self._is_older(returned[0], missed),
         )
 
-    def _is_older(self, got: Version, missed: Written) -> bool:
-        """Whether the missed write has replaced this version, or was acknowledged after it."""
-        if knows(missed.clock, got.dot):
+    def _is_older(self, returned: Version, missed: Written) -> bool:
+        """Return whether the `missed` write replaced the `returned` version, or was acknowledged after it."""
+        if knows(missed.clock, returned.dot):
             return True
-        own = self.evidence.ledger.writes.get(missed.key, {}).get(got.dot)
-        return own is not None and own.acked_at is not None and own.acked_at < (missed.acked_at or 0)
+        origin = self.evidence.ledger.writes.get(missed.key, {}).get(returned.dot)
+        if origin is None or origin.acked_at is None:
+            return False
+        return origin.acked_at < (missed.acked_at or 0)
 
     def _misses(self, versions: Versions, written: Written) -> bool:
-        """Whether a result has something that this write replaced, or has no trace of the write."""
-        if _has_replaced(versions, written):
+        """Return whether a result has a version that this write replaced, or has no trace of the write."""
+        if _has_replaced_version(versions, written):
             return True
         return not knows(versions.clock, written.dot) and not self.evidence.covered(written, versions.siblings)
 
-    def _may_miss(self, asking: PendingRequest, versions: Versions, written: Written) -> bool:
-        """Whether the quorums allow a read to miss this write. None allows a resurrection."""
-        if _has_replaced(versions, written) and self._is_a_resurrection(versions, written):
+    def _may_miss(self, read: PendingRequest, versions: Versions, written: Written) -> bool:
+        """Return whether the quorums allow a read to miss this write. No quorum allows a resurrection."""
+        if _has_replaced_version(versions, written) and self._is_a_resurrection(versions, written):
             return False
-        return self.evidence.settings.sloppy_quorum or not asking.is_guaranteed(written)
+        return self.evidence.settings.sloppy_quorum or not read.is_guaranteed(written)
 
-    def _is_strict(self, asking: PendingRequest, written: Written) -> bool:
-        """Whether nothing excuses a read that misses this write.
+    def _is_strict(self, read: PendingRequest, written: Written) -> bool:
+        """Return whether nothing excuses a read that misses this write, so that `strict-reads` applies.
 
-        A scenario with sloppy quorums lets `fresh-reads` fail. That must not hide the stale reads of those of its runs
-        that draw strict quorums. A move keeps the store's W copies of a write, however many the write had.
+        A scenario with sloppy quorums lets `fresh-reads` fail. That must not hide stale reads in those of its runs
+        that draw strict quorums.
         """
         evidence = self.evidence
-        usual = self.evidence.settings
-        if usual.sloppy_quorum or evidence.last_write_wins or usual.membership == "gossip":
+        settings = evidence.settings
+        if settings.sloppy_quorum or evidence.last_write_wins or settings.membership == "gossip":
             return False
-        is_strong = asking.n == written.n == usual.n and min(asking.r, written.w) >= usual.w >= 2
-        is_whole = not evidence.amnesia.happened and not evidence.tables.was_small
-        return is_strong and is_whole and overlap(asking.r, usual.w, usual.n)
+        if evidence.amnesia.happened or evidence.tables.was_small:
+            return False
 
-    def _look_for_a_loss(
-        self, asking: PendingRequest, source: str, versions: Versions, at: int, written: Written
+        has_default_n = read.n == written.n == settings.n
+        has_strong_quorums = min(read.r, written.w) >= settings.w >= 2
+        # Moving a key preserves only the store's W copies of a write, however many the write had.
+        return has_default_n and has_strong_quorums and overlap(read.r, settings.w, settings.n)
+
+    def _check_for_loss(
+        self, read: PendingRequest, coordinator: str, versions: Versions, at: int, written: Written
     ) -> None:
-        """A result that knows a write and has neither it nor a replacement is not stale: the write was discarded.
+        """Mark a write that the result does not cover as dropped, if the result's clock knows it.
 
-        The end of the run would not show that, because the reader's next write seems to replace it.
+        Such a read is not merely stale: the store has discarded the write. The end of the run would not show that,
+        because the client's next write appears to replace it.
         """
         evidence = self.evidence
-        if knows(versions.clock, written.dot) and not (evidence.last_write_wins or evidence.amnesia.happened):
-            read = f"the read of {asking.client} through {source} at {moment(at)}"
-            written.dropped = written.dropped or f"{read} shows it as replaced, though no write had replaced it"
+        if evidence.last_write_wins or evidence.amnesia.happened:
+            return
+        if knows(versions.clock, written.dot) and not written.dropped:
+            description = f"the read of {read.client} through {coordinator} at {moment(at)}"
+            written.dropped = f"{description} shows it as replaced, though no write had replaced it"
 
-    def _where(self, written: Written, coordinator: str, answered: tuple[str, ...]) -> str:
-        """The nodes that had the write, and those that were read instead.
-
-        A hint has all versions of its key. If the node that it is for has the write, it is there for a later one.
-        """
-        stores = self.evidence.holdings.cells_of(written.key)
-        cells = [(node, cell) for node, cell, held in stores if knows(held.clock, written.dot)]
-        copies = {node for node, cell in cells if not as_hint(cell)}
-        holders = [
-            f"{node}{as_hint(cell)}" for node, cell in cells if not as_hint(cell) or cell.split("/")[1] not in copies
-        ]
-        holders.sort(key=lambda holder: (len(holder.split()[0]), holder))
+    def _explain_miss(self, written: Written, coordinator: str, responders: tuple[str, ...]) -> str:
+        """Explain a missed write by naming the nodes that had it, and those that were read instead."""
+        holders = self._list_holders(written)
         if not holders:
             return "no node had the write"
         stored = f"the write was stored on {names(holders)}"
-        if not answered:
+        if not responders:
             return f"{stored}, but the read did not find it"
-        if {*answered}.isdisjoint(self.evidence.tables.homes_for(coordinator, written.key, written.n)):
-            return f"{stored}. The read counted responses from {names(answered)}, substituting for the key's replicas"
-        return f"{stored}, but the read reached only {names(answered)}, which did not have the write"
 
-    # ------------------------------------------------------------ what was gone
+        homes = self.evidence.tables.homes_for(coordinator, written.key, written.n)
+        if set(responders).isdisjoint(homes):
+            return f"{stored}. The read counted responses from {names(responders)}, substituting for the key's replicas"
+        return f"{stored}, but the read reached only {names(responders)}, which did not have the write"
 
-    def _look_for_the_dead(self, asking: PendingRequest, source: str, versions: Versions, at: int, by: Written) -> None:
+    def _list_holders(self, written: Written) -> list[str]:
+        """Return a label for each copy of a write, such as `n1` or `n4 (as a hint for n3)`."""
+        all_cells = self.evidence.holdings.cells_of(written.key)
+        cells = [(node, cell) for node, cell, held in all_cells if knows(held.clock, written.dot)]
+        replicas = {node for node, cell in cells if not as_hint(cell)}
+
+        holders = []
+        for node, cell in cells:
+            hint_suffix = as_hint(cell)
+            if hint_suffix:
+                target = cell.split("/")[1]
+                if target in replicas:
+                    continue  # A hint has all versions of its key, so this one exists because of a later write.
+            holders.append(f"{node}{hint_suffix}")
+
+        # Shorter node names come first, so that n2 precedes n10.
+        return sorted(holders, key=lambda holder: (len(holder.split()[0]), holder))
+
+    # ------------------------------------------------------------ resurrections
+
+    def _check_for_resurrection(
+        self, read: PendingRequest, coordinator: str, versions: Versions, at: int, written: Written
+    ) -> None:
+        """Add a finding for each version in the result that has come back after `written` replaced it."""
         for sibling in versions.siblings:
-            if sibling.dot != by.dot and knows(by.clock, sibling.dot) and self._is_a_resurrection(versions, by):
-                sentence = f"{asking.client} read {_replaced(sibling, by)}"
-                nodes = (asking.client, source)
-                cause = self.revivals.cause(sibling.dot, by)
-                self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=values(by.version))
+            is_replaced = sibling.dot != written.dot and knows(written.clock, sibling.dot)
+            if is_replaced and self._is_a_resurrection(versions, written):
+                sentence = f"{read.client} read {_describe_replaced(sibling, written)}"
+                nodes = (read.client, coordinator)
+                cause = self.revivals.cause(sibling.dot, written)
+                self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=values(written.version))
 
-    def _is_a_resurrection(self, versions: Versions, by: Written) -> bool:
-        """Whether a replaced version has come back. If the replacement is still stored and the read only missed it, the
-        read is merely stale."""
-        return knows(versions.clock, by.dot) or self.revivals.is_forgotten(by)
+    def _is_a_resurrection(self, versions: Versions, replacement: Written) -> bool:
+        """Return whether a replaced version in this result counts as resurrected.
+
+        If the replacement is still stored and the read only missed it, the read is merely stale.
+        """
+        return knows(versions.clock, replacement.dot) or self.revivals.is_forgotten(replacement)
 
     # ------------------------------------------------------------ verdicts
 
     def fresh_reads(self) -> CheckResult:
-        """The result with its sentence."""
+        """Return the verdict of `fresh-reads`, which applies only to reads with R + W > N."""
         settings = self.evidence.settings
-        applies = self._is_promised or overlap(settings.r, settings.w, settings.n)
+        applies = self._has_guaranteed_read or overlap(settings.r, settings.w, settings.n)
         if not applies and not self.found.count(FRESH_READS):
             return CheckResult(FRESH_READS, "pass", "not applicable because no read had R+W>N", saw_nothing=True)
-        size = f"{counted(self.count, 'read')}, none missed an acknowledged write covered by R+W>N"
-        return self.found.result(FRESH_READS, size)
+        pass_text = f"{counted(self.count, 'read')}, none missed an acknowledged write covered by R+W>N"
+        return self.found.result(FRESH_READS, pass_text)
 
     def strict_reads(self) -> CheckResult:
-        """The result with its sentence."""
+        """Return the verdict of `strict-reads`, which fails only for stale reads that nothing excuses."""
         is_sloppy = self.evidence.settings.sloppy_quorum
-        fine = "not guaranteed with sloppy quorums" if is_sloppy else "no unexpected stale reads"
-        return self.found.result(STRICT_READS, fine)
+        pass_text = "not guaranteed with sloppy quorums" if is_sloppy else "no unexpected stale reads"
+        return self.found.result(STRICT_READS, pass_text)
 
     def no_resurrection(self) -> CheckResult:
-        """The result with its sentence. Versions that were never read count if the home nodes have them now."""
-        found = self.found if self.found.count(NO_RESURRECTION) else self._at_the_homes()
-        replaced = sum(write.replaced for known in self.evidence.ledger.writes.values() for write in known.values())
-        return found.result(NO_RESURRECTION, f"{counted(replaced, 'replaced write')}, none reappeared")
+        """Return the verdict of `no-resurrection`. A version that was never read counts if home nodes have it now."""
+        findings = self.found if self.found.count(NO_RESURRECTION) else self._find_stored_resurrections()
+        replaced_count = 0
+        for writes in self.evidence.ledger.writes.values():
+            replaced_count += sum(write.replaced for write in writes.values())
+        return findings.result(NO_RESURRECTION, f"{counted(replaced_count, 'replaced write')}, none reappeared")
 
-    def _at_the_homes(self) -> Findings:
-        """Replaced versions that the home nodes have now, unless the replacement has yet to reach them."""
+    def _find_stored_resurrections(self) -> Findings:
+        """Find the replaced versions that home nodes have now, unless the replacement has not yet reached them."""
         evidence = self.evidence
-        said = Findings(self.evidence.world)
+        findings = Findings(evidence.world)
         for key, frontier in evidence.ledger.frontier.items():
-            there = evidence.held(key)
-            for by in frontier:
-                for sibling in there:
-                    if sibling.dot != by.dot and knows(by.clock, sibling.dot) and not self._is_on_its_way(by):
-                        holders = _holders(evidence.at_home(key), sibling)
-                        sentence = (
-                            f"{names(holders)} {'hold' if len(holders) > 1 else 'holds'} {_replaced(sibling, by)}"
-                        )
-                        said.add(NO_RESURRECTION, sentence, tuple(holders), self.revivals.cause(sibling.dot, by))
-        return said
+            stored = evidence.held(key)
+            for written, sibling in product(frontier, stored):
+                is_replaced = sibling.dot != written.dot and knows(written.clock, sibling.dot)
+                if not is_replaced or self._is_only_hinted(written):
+                    continue
+                holders = [node for node, held in evidence.at_home(key).items() if sibling in held.siblings]
+                verb = "hold" if len(holders) > 1 else "holds"
+                sentence = f"{names(holders)} {verb} {_describe_replaced(sibling, written)}"
+                findings.add(NO_RESURRECTION, sentence, tuple(holders), self.revivals.cause(sibling.dot, written))
+        return findings
 
-    def _is_on_its_way(self, by: Written) -> bool:
-        """Whether the write waits in a hint, and no home node has had it. What it replaces has then never been gone."""
-        hints = self.evidence.holdings.hints.get(by.key, {})
-        homes = self.evidence.at_home(by.key)
-        is_hinted, is_home = (
-            any(knows(held.clock, by.dot) for held in replicas.values()) for replicas in (hints, homes)
-        )
-        return is_hinted and not is_home and not by.forgotten
+    def _is_only_hinted(self, written: Written) -> bool:
+        """Return whether a write is waiting in a hint, and no home node has had it.
 
-
-def _has_replaced(versions: Versions, by: Written) -> bool:
-    return any(version.dot != by.dot and knows(by.clock, version.dot) for version in versions.siblings)
+        The versions that it replaces have then never been gone, so they are not resurrected.
+        """
+        hints = self.evidence.holdings.hints.get(written.key, {})
+        home_copies = self.evidence.at_home(written.key)
+        is_hinted = any(knows(held.clock, written.dot) for held in hints.values())
+        is_at_home = any(knows(held.clock, written.dot) for held in home_copies.values())
+        return is_hinted and not is_at_home and not written.forgotten
 
 
-def _shown(written: Version) -> str:
-    """A value without its padding, and without quotes if it is one word."""
-    text = value(unpadded(written.value))
+def _has_replaced_version(versions: Versions, written: Written) -> bool:
+    """Return whether `versions` include one that `written` replaced."""
+    return any(sibling.dot != written.dot and knows(written.clock, sibling.dot) for sibling in versions.siblings)
+
+
+def _format_value(sibling: Version) -> str:
+    """Format a version's value without its padding, and without quotes if it is one word."""
+    text = value(unpadded(sibling.value))
     word = text.strip('"')
     return word if word.isalnum() else text
 
 
-def _stale(asking: PendingRequest, source: str, versions: Versions, written: Written) -> str:
+def _describe_stale_read(read: PendingRequest, coordinator: str, versions: Versions, written: Written) -> str:
+    """Describe a read that returned `versions` and missed the acknowledged write `written`."""
     assert written.acked_at is not None, "a read must only see what was acknowledged"
-    key = written.key
-    change = version(written.key, written.version)
-    write = change if written.version.deleted else f"a write of the value {found((written.version,))} to the key {key}"
-    got = (
-        "found no value" if all(version.deleted for version in versions.siblings) else f"got {found(versions.siblings)}"
-    )
+    if written.version.deleted:
+        write = version(written.key, written.version)
+    else:
+        write = f"a write of the value {found((written.version,))} to the key {written.key}"
+
+    is_empty = all(sibling.deleted for sibling in versions.siblings)
+    result = "found no value" if is_empty else f"got {found(versions.siblings)}"
     return (
-        f"{write} was acknowledged at {moment(written.acked_at)}. Later, {asking.client} read {asking.key} through "
-        f"{source} and {got}. {_quorums(asking, written)}"
+        f"{write} was acknowledged at {moment(written.acked_at)}. Later, {read.client} read {read.key} through "
+        f"{coordinator} and {result}. {_describe_quorums(read, written)}"
     )
 
 
-def _quorums(asking: PendingRequest, written: Written) -> str:
-    replicas = max(asking.n, written.n)
-    if asking.r == written.w:
-        return f"The write and the read each waited for {asking.r} of {replicas} replicas"
-    return f"The write waited for {written.w} of {replicas} replicas, and the read waited for {asking.r} of them"
+def _describe_quorums(read: PendingRequest, written: Written) -> str:
+    """Describe how many replicas the write and the read each waited for."""
+    replicas = max(read.n, written.n)
+    if read.r == written.w:
+        return f"The write and the read each waited for {read.r} of {replicas} replicas"
+    return f"The write waited for {written.w} of {replicas} replicas, and the read waited for {read.r} of them"
 
 
-def _holders(copies: dict[str, Versions], version: Version) -> list[str]:
-    return [node for node, held in copies.items() if version in held.siblings]
-
-
-def _replaced(dead: Version, by: Written) -> str:
-    assert by.acked_at is not None, "only an acknowledged write replaces for good"
-    what = version(by.key, by.version)
-    return f"{version(by.key, dead)}, although {what} had replaced it (acknowledged at {moment(by.acked_at)})"
+def _describe_replaced(sibling: Version, written: Written) -> str:
+    """Describe a version, and the acknowledged write that had replaced it."""
+    assert written.acked_at is not None, "only an acknowledged write replaces for good"
+    old = version(written.key, sibling)
+    new = version(written.key, written.version)
+    return f"{old}, although {new} had replaced it (acknowledged at {moment(written.acked_at)})"

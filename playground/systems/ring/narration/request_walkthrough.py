@@ -1,8 +1,19 @@
-"""Tells a request to the ring: the key's hash, its replicas, the quorum, hints and repair."""
+"""Narrates one request to the ring step by step: the key's hash, its replicas, the quorum, hints and read repair.
+
+`FOLLOWING` creates a *tracer* for the request that the user follows. The tracer sees each *turn* (one machine's
+handling of one event), and appends sentences to a `Trail`. It never changes the cluster. `RingTracer` covers what reads
+and writes have in common, and `WriteTracer` and `ReadTracer` add the rest.
+
+The *coordinator* is the server that receives the request and contacts the key's replicas. It starts a numbered
+*operation* for each attempt. A *hint* is a write that a node keeps for an unreachable replica, and a *stand-in* is a
+fallback node that takes such a replica's place. Dictionaries whose values are None serve as ordered sets.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import chain
+from typing import NamedTuple
 
 from algorithms.machine import Asked, Received, Record
 from algorithms.placement.fixed_buckets import TOP
@@ -20,10 +31,11 @@ from algorithms.ring.messages import (
     Stored,
     WriteRequest,
 )
+from algorithms.ring.operation import Operation
 from algorithms.ring.rules import FORMER_OWNER
 from algorithms.ring.state import State
 from algorithms.ring.storage import PREFIX as KEY_CELL
-from algorithms.ring.versions import Versions, covers, join, live_values
+from algorithms.ring.versions import Version, Versions, covers, join, live_values
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Reaction, Tracer, Trail, sends, shown
@@ -33,63 +45,96 @@ from playground.systems.ring.lookup import newest
 from playground.systems.ring.narration.fault_walkthrough.walk import RingReaction
 from playground.systems.ring.workload import unpadded
 
+_MOST_LISTED = 5
+"""The number of nodes that a sentence names before it abbreviates the list."""
+_SUPERSEDED = "loses"
+"""The subject under which the trail remembers that another version has won over the write."""
+
+
+class _OperationId(NamedTuple):
+    """One attempt at the request: its coordinator, and the coordinator's number for the operation."""
+
+    coordinator: str
+    number: int
+
+
+class _Reply(NamedTuple):
+    """A replica's response to the coordinator."""
+
+    replica: str
+    message: Stored | Fetched
+
 
 def values_of(versions: Versions) -> str:
-    """`5`, `5 and 6`, `nothing`."""
+    """Format the values that a client sees, such as `5`, `5 and 6` or `nothing`."""
     return listed([shown(unpadded(value)) for value in live_values(versions)]) or "nothing"
 
 
 def content_of(versions: Versions) -> str:
-    """As `values_of`, for what a node has. A client is not told of a tombstone."""
-    found = ["a tombstone" if version.deleted else shown(unpadded(version.value)) for version in versions.siblings]
-    return listed(found) or "nothing"
+    """Format the versions that a node stores. Unlike `values_of`, this includes tombstones."""
+    return listed([_format_version(version) for version in versions.siblings]) or "nothing"
+
+
+def _format_version(version: Version) -> str:
+    return "a tombstone" if version.deleted else shown(unpadded(version.value))
 
 
 class RingTracer(Tracer):
-    """What reads and writes share: the client's tries, and the coordinator's way to the replicas."""
+    """The part of tracing that reads and writes share: the client's attempts, and the search for the replicas."""
 
     noun = ""
+    """What sentences call the request: "read" or "write"."""
 
     def __init__(self, trail: Trail, command: Read | Write | Delete) -> None:
         super().__init__(trail)
         self.key = command.key
         self._request: ReadRequest | WriteRequest | None = None
-        self._operation = ("", 0)
-        """The coordinator of the latest try, and its number for it."""
-        self._wanted = 0
-        """R or W."""
-        self._heard: dict[str, None] = {}
-        self._earlier: dict[tuple[str, int], dict[str, None]] = {}
-        """Who has answered each operation. The coordinator of an earlier try may still succeed."""
-        self._asked: dict[tuple[str, int], list[tuple[str, ...]]] = {}
-        """Whom each operation has asked at first, and then whom it has turned to after waiting for those in vain."""
-        self._is_answered = False
+        """The client's message; None until it is sent."""
         self._sent_at = 0
+        """When the client first sent the request (us)."""
+
+        self._operation = _OperationId("", 0)
+        """The operation that is being narrated. Its coordinator is empty until the first one starts."""
+        self._quorum = 0
+        """The number of responses that the coordinator needs: R or W."""
+        self._responders: dict[str, None] = {}
+        """The nodes that have responded to the narrated operation."""
+        self._has_succeeded = False
+        """Whether a coordinator has reported success since the latest operation started."""
+
+        self._responders_by_operation: dict[tuple[str, int], dict[str, None]] = {}
+        """By operation: the nodes that have responded. The coordinator of an earlier attempt may still succeed."""
+        self._rounds: dict[_OperationId, list[tuple[str, ...]]] = {}
+        """By operation: the nodes contacted at first, and then those contacted after each timeout."""
 
     def _state(self, node: str) -> State:
         state: State = self.trail.machine(node).state
         return state
 
     def _is_response(self, message: Record) -> bool:
+        """Return whether this message is a coordinator's response to the traced request."""
         if not isinstance(message, RingResponse) or self._request is None:
             return False
         return (message.client_id, message.sequence) == (self._request.client_id, self._request.sequence)
 
     def take(self, turn: Turn) -> None:
+        """Add the steps for whatever this turn does with the request."""
         if turn.node == self.trail.client:
-            self._at_client(turn)
+            self._on_client_turn(turn)
         elif isinstance(self.trail.machine(turn.node), RingMachine):
-            self._look_for_operation(turn.node)
-            self._return_to_earlier(turn)
-            self._at_server(turn)
+            self._track_operation(turn.node)
+            self._resume_operation(turn)
+            self._on_server_turn(turn)
             for _, response in sends(turn, RingResponse):
                 if self._is_response(response):
-                    self._responds(turn.node, response)
+                    self._narrate_response(turn.node, response)
 
-    def _at_client(self, turn: Turn) -> None:
+    def _on_client_turn(self, turn: Turn) -> None:
+        """Narrate the client's first attempt and its retries."""
         client = turn.node
         for target, message in sends(turn, Record):
-            if self._request is None and type(turn.event) is Asked and isinstance(message, ReadRequest | WriteRequest):
+            is_first_attempt = self._request is None and type(turn.event) is Asked
+            if is_first_attempt and isinstance(message, ReadRequest | WriteRequest):
                 self._request = message
                 self._sent_at = turn.at
                 text = f"{client} sends the {self.noun} to {target}. There is no leader: any node can coordinate."
@@ -99,86 +144,140 @@ class RingTracer(Tracer):
                 text = f"{client} has had no success for {waited}, so it sends the same {self.noun} to {target}."
                 self.trail.tell_once(("retry", target), text, client, target, tone="waiting")
 
-    def _look_for_operation(self, node: str) -> None:
-        """A coordinator begins a new operation for each try, and whenever the ring changes."""
-        state = self._state(node)
-        operation = next(
-            (candidate for candidate in state.operations.values() if candidate.request == self._request), None
-        )
+    def _track_operation(self, node: str) -> None:
+        """Narrate any progress of the node's operation for the request.
+
+        A coordinator starts a new operation for each attempt, and whenever the ring changes.
+        """
+        operations = self._state(node).operations.values()
+        operation = next((candidate for candidate in operations if candidate.request == self._request), None)
         if operation is None:
             return
-        if rounds := self._asked.get((node, operation.number)):
-            if more := tuple(name for name in operation.asked if not any(name in targets for targets in rounds)):
-                rounds.append(more)
-                others = [name for name in more if name != node]
-                addressees = ["itself", *others] if node in more else others
-                whom = listed(addressees, 5)
-                self.trail.tell(f"{node} has too few answers in time, so it turns to {whom}.", node, *more)
-            return
-        self._operation = (node, operation.number)
-        self._wanted = operation.wanted
-        self._heard = self._earlier.setdefault(self._operation, {})
-        self._is_answered = False
-        self._asked[self._operation] = [tuple(operation.asked)]
-        self._place(node, state, operation.owners)
-        homes = dict.fromkeys((*operation.owners, *(operation.next_owners if self.is_write else ())))
-        if skipped := [name for name in homes if name not in operation.asked and not state.is_alive(name)]:
-            rest = f" {they([*operation.stand_ins], 'stands', 'stand')} in." if operation.stand_ins else ""
-            text = f"{node} does not ask {listed(skipped)}, which it considers down.{rest}"
-            self.trail.tell_once(text, text, node)
-        letter = "W" if self.is_write else "R"
-        asked = listed(list(operation.asked), 5)
-        action = f"sends the write to {asked}" if self.is_write else f"asks {asked}"
-        whom = "the key's old replicas, and as many of its new ones," if operation.next_owners else "them"
-        text = f"{node} {action}, and waits for {letter}={operation.wanted} of {whom} to answer."
-        self.trail.tell(text, node)
+        if _OperationId(node, operation.number) in self._rounds:
+            self._narrate_next_round(node, operation)
+        else:
+            self._start_operation(node, operation)
 
-    def _return_to_earlier(self, turn: Turn) -> None:
-        """The story goes on with whichever coordinator acts, so that it never counts the answers to another one."""
+    def _start_operation(self, node: str, operation: Operation) -> None:
+        """Switch to a new operation, and narrate which nodes its coordinator contacts."""
+        self._operation = _OperationId(node, operation.number)
+        self._quorum = operation.wanted
+        self._responders = self._responders_by_operation.setdefault(self._operation, {})
+        self._has_succeeded = False
+        self._rounds[self._operation] = [tuple(operation.asked)]
+
+        state = self._state(node)
+        self._narrate_placement(node, state, operation.owners)
+        self._narrate_skipped(node, state, operation)
+
+        targets = listed(list(operation.asked), _MOST_LISTED)
+        action = f"sends the write to {targets}" if self.is_write else f"asks {targets}"
+        awaited = "the key's old replicas, and as many of its new ones," if operation.next_owners else "them"
+        self.trail.tell(f"{node} {action}, and waits for {self._quorum_label} of {awaited} to answer.", node)
+
+    @property
+    def _quorum_label(self) -> str:
+        """The required number of responses, such as `W=2`."""
+        letter = "W" if self.is_write else "R"
+        return f"{letter}={self._quorum}"
+
+    def _narrate_skipped(self, node: str, state: State, operation: Operation) -> None:
+        """Narrate which replicas the coordinator skips because it considers them down, and who stands in."""
+        replicas = dict.fromkeys(operation.owners)
+        if self.is_write:
+            replicas.update(dict.fromkeys(operation.next_owners))
+        skipped = [name for name in replicas if name not in operation.asked and not state.is_alive(name)]
+        if not skipped:
+            return
+
+        text = f"{node} does not ask {listed(skipped)}, which it considers down."
+        if operation.stand_ins:
+            text += f" {they(list(operation.stand_ins), 'stands', 'stand')} in."
+        self.trail.tell_once(text, text, node)
+
+    def _narrate_next_round(self, node: str, operation: Operation) -> None:
+        """Narrate that the coordinator has contacted more nodes after a timeout, if it has."""
+        rounds = self._rounds[_OperationId(node, operation.number)]
+        contacted = set(chain.from_iterable(rounds))
+        new_targets = tuple(name for name in operation.asked if name not in contacted)
+        if not new_targets:
+            return
+        rounds.append(new_targets)
+
+        labels = [name for name in new_targets if name != node]
+        if node in new_targets:
+            labels.insert(0, "itself")
+        text = f"{node} has too few answers in time, so it turns to {listed(labels, _MOST_LISTED)}."
+        self.trail.tell(text, node, *new_targets)
+
+    def _resume_operation(self, turn: Turn) -> None:
+        """Switch to this node's latest operation if the turn receives a reply to it or responds to the client.
+
+        Otherwise the responses to one coordinator would be counted for another.
+        """
+        numbers = [number for coordinator, number in self._responders_by_operation if coordinator == turn.node]
+        if not numbers:
+            return
+        latest = _OperationId(turn.node, numbers[-1])
+
         message = turn.event.message if type(turn.event) is Received else None
-        own = [attempt for attempt in self._earlier if attempt[0] == turn.node][-1:]
-        is_reply = isinstance(message, Stored | Fetched) and own == [(turn.node, message.operation)]
-        if own and (is_reply or any(self._is_response(response) for _, response in sends(turn, RingResponse))):
-            self._operation = own[0]
-            self._heard = self._earlier[own[0]]
+        is_reply = isinstance(message, Stored | Fetched) and message.operation == latest.number
+        if is_reply or self._sends_response(turn):
+            self._operation = latest
+            self._responders = self._responders_by_operation[latest]
+
+    def _sends_response(self, turn: Turn) -> bool:
+        """Return whether this turn sends the client a response to the request."""
+        return any(self._is_response(response) for _, response in sends(turn, RingResponse))
 
     def _is_waiting(self) -> bool:
-        """Whether the coordinator still needs answers before it can give its own."""
-        node, number = self._operation
-        operation = self._state(node).operations.get(number) if node and self.trail.machine(node) else None
+        """Return whether the coordinator still needs responses from replicas before it can respond to the client."""
+        coordinator, number = self._operation
+        if not coordinator or not self.trail.machine(coordinator):
+            return False
+        operation = self._state(coordinator).operations.get(number)
         return operation is not None and operation.request == self._request and not operation.answered
 
-    def _place(self, node: str, state: State, owners: tuple[str, ...]) -> None:
+    def _narrate_placement(self, node: str, state: State, owners: tuple[str, ...]) -> None:
+        """Record the key's position and replicas, and narrate how the coordinator finds them."""
         key = shown(self.key)
         ring = state.hash_ring
         self.position = ring.position(self.key)
         self.replicas = owners
-        copies = f"{listed(owners, 5)}: {'its replica' if len(owners) == 1 else f'its N={len(owners)} replicas'}"
+
+        role = "its replica" if len(owners) == 1 else f"its N={len(owners)} replicas"
+        replicas = f"{listed(owners, _MOST_LISTED)}: {role}"
         if len(owners) != len(state.preference_list(self.key)):
-            copies += f" for this request (the store has N={state.settings.n})"
+            replicas += f" for this request (the store has N={state.settings.n})"
+
         if state.settings.placement == "modulo":
             bucket = ring.range_of(self.position)
-            hashed = f"{node} hashes {key} into bucket {bucket} of {len(ring.bounds)}."
-            rule = f" modulo {len(ring.nodes)} nodes" if all(member.weight == 1 for member in ring.members) else ""
-            walked = f"Bucket {bucket}{rule} leads to {copies}."
+            is_unweighted = all(member.weight == 1 for member in ring.members)
+            rule = f" modulo {len(ring.nodes)} nodes" if is_unweighted else ""
+            hash_step = f"{node} hashes {key} into bucket {bucket} of {len(ring.bounds)}."
+            walk_step = f"Bucket {bucket}{rule} leads to {replicas}."
         else:
-            hashed = f"{node} hashes {key} to a point {self.position / TOP:.0%} of the way round the ring."
-            walked = f"Walking clockwise from there, it meets {copies}."
-        self.trail.tell_once("hashed", hashed, node)
-        self.trail.tell_once(("walked", owners), walked, *owners)
+            hash_step = f"{node} hashes {key} to a point {self.position / TOP:.0%} of the way round the ring."
+            walk_step = f"Walking clockwise from there, it meets {replicas}."
+        self.trail.tell_once("hashed", hash_step, node)
+        self.trail.tell_once(("walked", owners), walk_step, *owners)
 
-    def _reply(self, turn: Turn) -> tuple[str, Stored | Fetched] | None:
-        """The sender and the message, if this turn takes a replica's answer to the operation."""
+    def _find_reply(self, turn: Turn) -> _Reply | None:
+        """Return the reply to the narrated operation that this turn receives, if any."""
         event = turn.event
         if type(event) is not Received or not isinstance(event.message, Stored | Fetched):
             return None
-        return (event.source, event.message) if (turn.node, event.message.operation) == self._operation else None
+        if (turn.node, event.message.operation) != self._operation:
+            return None
+        return _Reply(event.source, event.message)
 
-    def _responds(self, node: str, response: RingResponse) -> None:
+    def _narrate_response(self, node: str, response: RingResponse) -> None:
+        """Narrate the coordinator's response to the client, whether it is a success or a failure."""
         if response.status == "ok":
-            self._is_answered = True
-            self._succeeds(node, response)
+            self._has_succeeded = True
+            self._narrate_success(node, response)
             return
+
         if response.error == UNAVAILABLE:
             settings = self._state(node).settings
             is_sloppy = settings.sloppy_quorum and (settings.hinted_handoff or not self.is_write)
@@ -190,24 +289,40 @@ class RingTracer(Tracer):
             text = f"{node} rejects the {self.noun}: {response.reason}."
         self.trail.tell_once(text, text, node, tone="waiting")
 
-    def _at_server(self, turn: Turn) -> None:
+    def _on_server_turn(self, turn: Turn) -> None:
+        """Narrate the part of a server's turn that is specific to reads or to writes."""
         raise NotImplementedError
 
-    def _succeeds(self, node: str, response: RingResponse) -> None:
+    def _narrate_success(self, node: str, response: RingResponse) -> None:
+        """Narrate the successful response of the coordinator `node`."""
         raise NotImplementedError
 
-    def _count(self) -> str:
-        """Not every answer counts: a key that is moving needs a quorum of its old replicas and one of its new ones."""
-        is_moving = {*self._state(self._operation[0]).coming_list(self.key, len(self.replicas))} - {*self.replicas}
-        if is_moving or len(self._heard) + self._is_waiting() > self._wanted:
+    def _format_progress(self) -> str:
+        """Return a suffix such as " That is 1 of W=2.", or an empty string if such a count would mislead.
+
+        Not every response counts: a key that is moving needs a quorum of its old replicas and one of its new ones.
+        """
+        state = self._state(self._operation.coordinator)
+        gaining_nodes = set(state.coming_list(self.key, len(self.replicas))) - set(self.replicas)
+        if gaining_nodes:
             return ""
-        return f" That is {len(self._heard)} of {'W' if self.is_write else 'R'}={self._wanted}."
 
-    def _without(self) -> str:
-        silent = [replica for replica in self._asked.get(self._operation, [()])[-1] if replica not in self._heard]
-        return f" without waiting for {listed(silent)}" if silent else ""
+        least_needed = len(self._responders)
+        if self._is_waiting():
+            least_needed += 1
+        if least_needed > self._quorum:
+            return ""
+        return f" That is {len(self._responders)} of {self._quorum_label}."
+
+    def _format_pending(self) -> str:
+        """Return a suffix that names the nodes of the last round that have not responded; empty if all have."""
+        rounds = self._rounds.get(self._operation)
+        last_round = rounds[-1] if rounds else ()
+        pending = [replica for replica in last_round if replica not in self._responders]
+        return f" without waiting for {listed(pending)}" if pending else ""
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
+        """Return a short label for a message in flight, or None if it does not belong to the request."""
         if message == self._request:
             return self.label
         if isinstance(message, RingResponse) and self._is_response(message):
@@ -217,16 +332,23 @@ class RingTracer(Tracer):
         return None
 
     def ahead(self) -> Sequence[str]:
-        stages = (
-            (not self.replicas, "The coordinator hashes the key to find its replicas."),
-            (not self._is_answered, "The coordinator waits until enough replicas have answered."),
-            (True, "The client receives the response."),
-        )
-        return [text for is_open, text in stages if is_open and self.trail.outcome is None]
+        """Return the steps that are still to come if nothing goes wrong."""
+        if self.trail.outcome is not None:
+            return []
+        steps = []
+        if not self.replicas:
+            steps.append("The coordinator hashes the key to find its replicas.")
+        if not self._has_succeeded:
+            steps.append("The coordinator waits until enough replicas have answered.")
+        steps.append("The client receives the response.")
+        return steps
 
 
 class WriteTracer(RingTracer):
-    """A server has the write once its clock of the key covers the write's dot."""
+    """The tracer for a write or a delete.
+
+    A server *has* the write once its vector clock for the key covers the write's *dot*, the ID of its version.
+    """
 
     noun = "write"
 
@@ -235,158 +357,230 @@ class WriteTracer(RingTracer):
         key = shown(command.key)
         self.label = f"{key}={shown(command.value)}" if isinstance(command, Write) else f"del {key}"
         self._holders: dict[str, None] = {}
+        """The servers that had the write in their own storage at their last turn."""
         self._hints: dict[str, list[str]] = {}
         """By server: the replicas for which it keeps the write as a hint."""
 
-    def _is_in(self, versions: Versions) -> bool:
+    def _is_covered_by(self, versions: Versions) -> bool:
+        """Return whether the clock of these versions covers the write, even if another version has superseded it."""
         return isinstance(self._request, WriteRequest) and covers(versions.clock, self._request.version.dot)
 
-    def _at_server(self, turn: Turn) -> None:
-        self._look_at_storage(turn)
-        self._look_at_hints(turn)
-        reply = self._reply(turn)
-        if reply is None or reply[0] in self._heard:
-            return
-        self._heard[reply[0]] = None
-        if self._is_waiting() and self.trail.outcome is None:  # The coordinator of an earlier try may wake up later.
-            what = "hint" if reply[0] in self._hints and reply[0] not in self._holders else "write"
-            self.trail.tell(f"{reply[0]} confirms the {what}.{self._count()}", reply[0], turn.node)
+    def _on_server_turn(self, turn: Turn) -> None:
+        """Narrate changes to the server's storage and hints, and any confirmation that it receives as coordinator."""
+        self._track_storage(turn)
+        self._track_hints(turn)
 
-    def _look_at_storage(self, turn: Turn) -> None:
+        reply = self._find_reply(turn)
+        if reply is None or reply.replica in self._responders:
+            return
+        replica = reply.replica
+        self._responders[replica] = None
+        if self._is_waiting() and self.trail.outcome is None:  # The coordinator of an earlier attempt may resume later.
+            has_only_hint = replica in self._hints and replica not in self._holders
+            confirmed = "hint" if has_only_hint else "write"
+            self.trail.tell(f"{replica} confirms the {confirmed}.{self._format_progress()}", replica, turn.node)
+
+    def _track_storage(self, turn: Turn) -> None:
+        """Narrate that the node has gained or lost the write in this turn, and update `_holders`."""
         node = turn.node
-        event = turn.event
-        versions = self._state(node).storage.get(self.key)
-        if not self._is_in(versions):
-            if node in self._holders:
-                del self._holders[node]
-                if node in self._state(node).homes(self.key):
-                    self.trail.tell(f"{node} no longer has the write.", node, tone="waiting")
-            return
-        if node in self._holders:
-            return
-        self._holders[node] = None
-        if type(event) is Received:
-            self._tell_conflict(node, versions)
-            text = self._arrival(node, event.source, event.message) if self._is_kept(versions) else ""
-            self.trail.tell_write(turn, text, event.source)
+        state = self._state(node)
+        versions = state.storage.get(self.key)
+        has_write = self._is_covered_by(versions)
+        had_write = node in self._holders
+
+        if had_write and not has_write:
+            del self._holders[node]
+            if node in state.homes(self.key):
+                self.trail.tell(f"{node} no longer has the write.", node, tone="waiting")
+        elif has_write and not had_write:
+            self._holders[node] = None
+            event = turn.event
+            if type(event) is Received:
+                self._narrate_conflict(node, versions)
+                text = self._describe_arrival(node, event.source, event.message) if self._is_kept(versions) else ""
+                self.trail.tell_write(turn, text, event.source)
 
     def _is_kept(self, versions: Versions) -> bool:
+        """Return whether the write is one of these versions, and so has not been superseded."""
         return isinstance(self._request, WriteRequest) and self._request.version in versions.siblings
 
-    def _tell_conflict(self, node: str, versions: Versions) -> None:
+    def _narrate_conflict(self, node: str, versions: Versions) -> None:
+        """Narrate that the write loses to another version on this node, or is kept as a sibling of others."""
         if not self._is_kept(versions):
             text = f"{node} has a version that wins over this write, and keeps that one."
-            self.trail.tell_once("loses", text, node, tone="waiting")
+            self.trail.tell_once(_SUPERSEDED, text, node, tone="waiting")
         elif len(versions.siblings) > 1:
-            kept = f"{'all' if versions.siblings[2:] else 'both'}: {content_of(versions)}"
-            text = f"{node} has a version that the writer had not seen, and keeps {kept}."
+            quantifier = "both" if len(versions.siblings) == 2 else "all"
+            text = f"{node} has a version that the writer had not seen, and keeps {quantifier}: {content_of(versions)}."
             self.trail.tell_once("siblings", text, node, tone="waiting")
 
-    def _arrival(self, node: str, source: str, message: Record) -> str:
-        """How the write has come; empty if the coordinator still waits, since its steps say that."""
+    def _describe_arrival(self, node: str, source: str, message: Record) -> str:
+        """Describe how the write reached the node; empty if a waiting coordinator sent it, as its steps cover that."""
         if not isinstance(message, Store):
-            how = "takes over keys from" if self._state(node).moving is not None else "compares its keys with"
-            return f"{node} {how} {source}, and copies the write."
-        if (source, message.operation) in self._earlier:
-            return f"{node} now gets the write too." if self._is_answered else ""
+            action = "takes over keys from" if self._state(node).moving is not None else "compares its keys with"
+            return f"{node} {action} {source}, and copies the write."
+        if (source, message.operation) in self._responders_by_operation:
+            return f"{node} now gets the write too." if self._has_succeeded else ""
         if node in self._hints.get(source, ()):
             return f"{source} delivers its hint, so {node} has the write."
         return f"{node} gets the write from {source}, as a repair."
 
-    def _hinted(self, node: str) -> list[str]:
+    def _hint_targets(self, node: str) -> list[str]:
+        """Return the replicas for which the node currently keeps the write as a hint."""
         hints = self._state(node).hints
-        return [name for name in hints.targets() if (hint := hints.get(name, self.key)) and self._is_in(hint.versions)]
+        targets = []
+        for target in hints.targets():
+            hint = hints.get(target, self.key)
+            if hint and self._is_covered_by(hint.versions):
+                targets.append(target)
+        return targets
 
-    def _look_at_hints(self, turn: Turn) -> None:
+    def _track_hints(self, turn: Turn) -> None:
+        """Narrate the hints for the write that the node has created in this turn, and update `_hints`."""
         node = turn.node
-        targets = self._hinted(turn.node)
+        targets = self._hint_targets(node)
         for target in targets:
-            if target not in self._hints.get(node, ()):
-                if node not in self._holders:  # A hint that its disk refuses does not take its own copy away.
-                    self.trail.note_write(turn)
-                text = f"{target} lacks the write, and {node} keeps it for {target} as a hint."
-                if target in self.holders():
-                    text = f"{node} keeps a hint for {target}, and does not know that {target} has the write."
-                if not self.trail.can_write(node):
-                    text = f"{node} should keep a hint for {target}, but cannot store it on disk."
-                self.trail.tell_once(("hint", node, target), text, node, tone="waiting")
-        self._hints = {name: kept for name, kept in (self._hints | {node: targets}).items() if kept}
+            if target in self._hints.get(node, ()):
+                continue
+            if node not in self._holders:  # If the disk rejects only the hint, the node still has its own copy.
+                self.trail.note_write(turn)
+            self.trail.tell_once(("hint", node, target), self._describe_hint(node, target), node, tone="waiting")
 
-    def _succeeds(self, node: str, response: RingResponse) -> None:
-        count = they(list(self._heard), "has", "have")
-        text = f"{count} confirmed it: W={self._wanted} is reached, so {node} answers{self._without()}."
-        self.trail.tell_once(("answers", node), text, node, *self._heard, tone="good")
+        if targets:
+            self._hints[node] = targets
+        else:
+            self._hints.pop(node, None)
+
+    def _describe_hint(self, node: str, target: str) -> str:
+        if not self.trail.can_write(node):
+            return f"{node} should keep a hint for {target}, but cannot store it on disk."
+        if target in self.holders():
+            return f"{node} keeps a hint for {target}, and does not know that {target} has the write."
+        return f"{target} lacks the write, and {node} keeps it for {target} as a hint."
+
+    def _narrate_success(self, node: str, response: RingResponse) -> None:
+        """Narrate that the write has reached its quorum."""
+        responders_have = they(list(self._responders), "has", "have")
+        text = (
+            f"{responders_have} confirmed it: W={self._quorum} is reached, so {node} answers{self._format_pending()}."
+        )
+        self.trail.tell_once(("answers", node), text, node, *self._responders, tone="good")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
-        if isinstance(message, Store) and message.key == self.key and self._is_in(message.versions):
+        """Return the label for a message that carries the write to a node without it, or that acknowledges it."""
+        if self._carries_write(message):
             return None if target in self._holders else self.label
         if isinstance(message, Stored) and (target, message.operation) == self._operation:
             return "ack"
         return super().carried(source, target, message)
 
     def success(self, outcome: Record) -> tuple[str, str]:
-        if self.trail.has_told("loses"):
+        """Return the client's result, and a sentence about how durable the write is."""
+        if self.trail.has_told(_SUPERSEDED):
             return "ok", "But another version has superseded it."
-        if self._wanted < 2:
+        if self._quorum < 2:
             return "ok", "W=1 promises only one copy on disk."
-        return "ok", f"That promises {self._wanted} copies on disk, enough to survive the loss of {self._wanted - 1}."
+        return "ok", f"That promises {self._quorum} copies on disk, enough to survive the loss of {self._quorum - 1}."
 
     def assurance(self) -> Tone:
-        return "waiting" if self._wanted < 2 or self.trail.has_told("loses") else "good"
+        """Return `good` if the write survives the loss of a node and has not been superseded, or else `waiting`."""
+        return "waiting" if self._quorum < 2 or self.trail.has_told(_SUPERSEDED) else "good"
 
     def loss(self) -> str:
-        coordinated = (it for name in self.trail.running(RingMachine) for it in self._state(name).operations.values())
-        if any(map(self._keeps, (*self._holders, *self._hints))) or self._request in [it.request for it in coordinated]:
+        """Return why the write is lost; empty while a node, a coordinator or a message in flight still has it."""
+        if any(self._still_has_write(node) for node in (*self._holders, *self._hints)):
             return ""
-        sent = (packet.message for _, packet in self.trail.world.in_flight() if isinstance(packet.message, Store))
-        return "" if any(store.key == self.key and self._is_in(store.versions) for store in sent) else "no node has it"
+        for node in self.trail.running(RingMachine):
+            operations = self._state(node).operations.values()
+            if any(operation.request == self._request for operation in operations):
+                return ""
+        for _, packet in self.trail.world.in_flight():
+            if self._carries_write(packet.message):
+                return ""
+        return "no node has it"
 
-    def _keeps(self, node: str) -> bool:
-        """Whether a node that had the write or a hint still does. A disk can lose it while its node takes no turns."""
+    def _carries_write(self, message: Record) -> bool:
+        return isinstance(message, Store) and message.key == self.key and self._is_covered_by(message.versions)
+
+    def _still_has_write(self, node: str) -> bool:
+        """Return whether a node that had the write, or a hint for it, still does.
+
+        A running node is tracked turn by turn. A stopped node takes no turns, but its disk can still lose the write.
+        """
         if self.trail.machine(node):
             return True
-        cells = self.trail.world.node(node).disk.saved(self.trail.service).cells
-        own = (getattr(cell.value, "versions", cell.value) for cell in cells if cell.name.endswith(f"/{self.key}"))
-        return any(isinstance(value, Versions) and self._is_in(value) for value in own)
+        for cell in self.trail.world.node(node).disk.saved(self.trail.service).cells:
+            if not cell.name.endswith(f"/{self.key}"):
+                continue
+            versions = getattr(cell.value, "versions", cell.value)  # A hint wraps its versions.
+            if isinstance(versions, Versions) and self._is_covered_by(versions):
+                return True
+        return False
 
     def holders(self) -> tuple[str, ...]:
-        return tuple(name for name in self._holders if self._keeps(name) and not self.trail.is_refused(name))
+        """Return the servers that store the write. Hints and writes that a disk has rejected do not count."""
+        return tuple(name for name in self._holders if self._still_has_write(name) and not self.trail.is_refused(name))
 
     def remarks(self) -> Sequence[Remark]:
-        concerned = dict.fromkeys((*self.replicas, *self._holders, *self._hints, self._operation[0]))
-        return [remark for name in concerned if name and self.trail.machine(name) and (remark := self._remark(name))]
+        """Return the labels to show beside the running servers that are involved in the write."""
+        involved = dict.fromkeys((*self.replicas, *self._holders, *self._hints, self._operation.coordinator))
+        running = [name for name in involved if name and self.trail.machine(name)]
+        remarks = map(self._remark_for, running)
+        return [remark for remark in remarks if remark is not None]
 
-    def _remark(self, node: str) -> Remark | None:
-        """It is read from the node, since it stays on the screen after the last step."""
+    def _remark_for(self, node: str) -> Remark | None:
+        """Return the label for one server.
+
+        It is read from the server's current state, because labels stay on the screen after the last step.
+        """
         if self.trail.is_syncing(node):
-            return Remark(node, "writing to disk" if self.trail.can_write(node) else "not on disk", "waiting")
-        if self._is_in(held := self._state(node).storage.get(self.key)):
-            return Remark(node, f"{self.label} on disk", "good") if self._is_kept(held) else Remark(node, "superseded")
-        if targets := self._hinted(node):
-            return Remark(node, f"as {len(targets)} hints" if targets[1:] else f"hint for {targets[0]}", "waiting")
-        if node in self.replicas and node in self._state(node).homes(self.key):
+            text = "writing to disk" if self.trail.can_write(node) else "not on disk"
+            return Remark(node, text, "waiting")
+
+        state = self._state(node)
+        versions = state.storage.get(self.key)
+        if self._is_covered_by(versions):
+            if self._is_kept(versions):
+                return Remark(node, f"{self.label} on disk", "good")
+            return Remark(node, "superseded")
+
+        if targets := self._hint_targets(node):
+            text = f"as {len(targets)} hints" if len(targets) > 1 else f"hint for {targets[0]}"
+            return Remark(node, text, "waiting")
+        if node in self.replicas and node in state.homes(self.key):
             return Remark(node, "replica")
-        if node == self._operation[0] and self._is_waiting():
-            needed = f" of {self._wanted}" if self._count() else ""
-            return Remark(node, f"{len(self._heard)}{needed} confirmed", "waiting")
-        return Remark(node, "has answered") if self.trail.has_told(("answers", node)) else None
+
+        if node == self._operation.coordinator and self._is_waiting():
+            needed = f" of {self._quorum}" if self._format_progress() else ""
+            return Remark(node, f"{len(self._responders)}{needed} confirmed", "waiting")
+        if self.trail.has_told(("answers", node)):
+            return Remark(node, "has answered")
+        return None
 
     def unfinished(self) -> str:
-        """A change of members can relieve a replica of the key."""
-        homes = self.replicas
+        """Describe the replicas that are still missing the write; empty if none is, or if no node has the write."""
+        replicas = self.replicas
         state = newest(self.trail.world, self.trail.service)
-        if homes and state is not None:
-            homes = state.hash_ring.homes(self.key, len(homes))
-        lacking = [name for name in homes if name not in self.holders()]
-        if not lacking or not (self._holders or self._hints):
+        if replicas and state is not None:
+            # A membership change may have moved the key to other replicas in the meantime.
+            replicas = state.hash_ring.homes(self.key, len(replicas))
+
+        missing = [name for name in replicas if name not in self.holders()]
+        if not missing or not (self._holders or self._hints):
             return ""
-        keepers = [name for name, targets in self._hints.items() if {*targets} & {*lacking} and self._keeps(name)]
-        how = f" {they(keepers, 'keeps', 'keep')} it as a hint." if keepers else ""
-        return f"{they(lacking, 'lacks', 'lack')} the write.{how}"
+
+        hint_holders = []
+        for name, targets in self._hints.items():
+            if not set(targets).isdisjoint(missing) and self._still_has_write(name):
+                hint_holders.append(name)
+        text = f"{they(missing, 'lacks', 'lack')} the write."
+        if hint_holders:
+            text += f" {they(hint_holders, 'keeps', 'keep')} it as a hint."
+        return text
 
 
 class ReadTracer(RingTracer):
-    """The answer is the join of what R replicas have; replicas with less are repaired."""
+    """The tracer for a read. The result merges the versions of R replicas, and outdated replicas are repaired."""
 
     noun = "read"
     is_write = False
@@ -394,57 +588,84 @@ class ReadTracer(RingTracer):
     def __init__(self, trail: Trail, command: Read) -> None:
         super().__init__(trail, command)
         self.label = f"{shown(command.key)}?"
-        self._before = {name: self._held(name) for name in trail.world.names}
+        self._initial_versions = {name: self._stored_versions(name) for name in trail.world.names}
+        """By node: its versions of the key before the read started, for recognizing a stale result."""
         self._repairing: dict[str, None] = {}
+        """The replicas to which a read repair is in flight."""
 
-    def _held(self, node: str) -> Versions:
-        """With its hints. A node that is down still has its disk."""
+    def _stored_versions(self, node: str) -> Versions:
+        """Return the key's versions on the node's disk, merged with its hints if the node is running."""
         saved = self.trail.world.node(node).disk.durable.cells.get((self.trail.service, KEY_CELL + self.key))
-        held = saved if isinstance(saved, Versions) else Versions()
+        on_disk = saved if isinstance(saved, Versions) else Versions()
         if not isinstance(self.trail.machine(node), RingMachine):
-            return held
+            return on_disk
         state = self._state(node)
-        return join(held, state.hints.for_key(self.key, state.last_write_wins), state.last_write_wins)
+        in_hints = state.hints.for_key(self.key, state.last_write_wins)
+        return join(on_disk, in_hints, state.last_write_wins)
 
-    def _at_server(self, turn: Turn) -> None:
-        reply = self._reply(turn)
+    def _on_server_turn(self, turn: Turn) -> None:
+        """Narrate a replica that declines to respond, a reply that the coordinator receives, and any read repair."""
         event = turn.event
         if type(event) is Received and cites(turn, FORMER_OWNER) and self.carried(event.source, "", event.message):
             text = f"{turn.node} does not answer: a former owner of the key may have writes that it lacks."
             self.trail.tell_once(text, text, turn.node, tone="waiting")
-        if reply is not None and isinstance(reply[1], Fetched) and reply[0] not in self._heard:
-            self._heard[reply[0]] = None
-            if self._is_waiting() or any(self._is_response(response) for _, response in sends(turn, RingResponse)):
-                text = f"{reply[0]} has {content_of(reply[1].versions)}.{self._count()}"
-                self.trail.tell(text, reply[0], turn.node)
-        elif reply is not None and isinstance(reply[1], Stored):
-            self._repairing.pop(reply[0], None)
+
+        reply = self._find_reply(turn)
+        if reply is not None:
+            self._on_reply(turn, reply)
+
         for target, message in sends(turn, Store):
             if (turn.node, message.operation) == self._operation:
                 self._repairing[target] = None
                 text = f"{target} was behind, so {turn.node} sends it what it lacked (read repair)."
                 self.trail.tell_once(("repair", target), text, turn.node, target)
-        if type(turn.event) is Received and turn.node in self._repairing:
-            self._look_for_repair(turn, turn.event.source, turn.event.message)
+        if type(event) is Received and turn.node in self._repairing:
+            self._narrate_repair(turn, event.source, event.message)
 
-    def _look_for_repair(self, turn: Turn, source: str, message: Record) -> None:
+    def _on_reply(self, turn: Turn, reply: _Reply) -> None:
+        """Process a replica's versions, or its confirmation of a repair. Only replies that count are narrated."""
+        replica, message = reply
+        if isinstance(message, Stored):
+            self._repairing.pop(replica, None)
+        elif replica not in self._responders:
+            self._responders[replica] = None
+            if self._is_waiting() or self._sends_response(turn):
+                self.trail.tell(
+                    f"{replica} has {content_of(message.versions)}.{self._format_progress()}", replica, turn.node
+                )
+
+    def _narrate_repair(self, turn: Turn, source: str, message: Record) -> None:
+        """Narrate that a replica applies the read repair, if `message` is that repair."""
         if isinstance(message, Store) and (source, message.operation) == self._operation:
             del self._repairing[turn.node]
             held = content_of(self._state(turn.node).storage.get(self.key))
             self.trail.tell_write(turn, f"{turn.node} applies the repair and now has {held}.")
 
-    def _succeeds(self, node: str, response: RingResponse) -> None:
-        found = response.versions
-        wins = self._state(node).last_write_wins
-        how = ("finds no version", "takes the newest of these versions", "finds versions of which none is the newest")
-        text = f"{node} {how[min(2, len(found.siblings))]}, and answers {values_of(found)}{self._without()}."
+    def _narrate_success(self, node: str, response: RingResponse) -> None:
+        """Narrate the result of the read, and point out if it is stale."""
+        result = response.versions
+        if not result.siblings:
+            action = "finds no version"
+        elif len(result.siblings) == 1:
+            action = "takes the newest of these versions"
+        else:
+            action = "finds versions of which none is the newest"
+        text = f"{node} {action}, and answers {values_of(result)}{self._format_pending()}."
         self.trail.tell_once(("answers", node), text, node)
-        joined = {name: live_values(join(found, versions, wins)) for name, versions in self._before.items()}
-        if newer := [name for name, values in joined.items() if values != live_values(found)]:
-            text = f"That answer misses a write that {listed(newer)} had before the read began."
-            self.trail.tell_once("stale", text, *newer, tone="bad")
+
+        # The result is stale if merging it with what a node had before the read changes its values.
+        last_write_wins = self._state(node).last_write_wins
+        newer_nodes = []
+        for name, versions in self._initial_versions.items():
+            merged = join(result, versions, last_write_wins)
+            if live_values(merged) != live_values(result):
+                newer_nodes.append(name)
+        if newer_nodes:
+            text = f"That answer misses a write that {listed(newer_nodes)} had before the read began."
+            self.trail.tell_once("stale", text, *newer_nodes, tone="bad")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
+        """Return the label for a message that fetches the key, returns it, or repairs a replica."""
         if isinstance(message, Fetch | Store) and (source, message.operation) == self._operation:
             return self.label if isinstance(message, Fetch) else "repair"
         if isinstance(message, Fetched) and (target, message.operation) == self._operation:
@@ -452,25 +673,40 @@ class ReadTracer(RingTracer):
         return super().carried(source, target, message)
 
     def success(self, outcome: Record) -> tuple[str, str]:
+        """Return the values that the client received, and an explanation if there are several."""
         values = outcome.values if isinstance(outcome, Found) else ()
-        siblings = "These writes were concurrent, so the client must choose." if len(values) > 1 else ""
-        return listed([shown(unpadded(value)) for value in values]) or "nothing", siblings
+        result = listed([shown(unpadded(value)) for value in values]) or "nothing"
+        explanation = "These writes were concurrent, so the client must choose." if len(values) > 1 else ""
+        return result, explanation
 
     def remarks(self) -> Sequence[Remark]:
-        running = [name for name in self.replicas if self.trail.machine(name)]
-        return [Remark(name, f"has {content_of(self._state(name).storage.get(self.key))}") for name in running]
+        """Return a label for each running replica, with its versions of the key."""
+        remarks = []
+        for name in self.replicas:
+            if self.trail.machine(name):
+                versions = self._state(name).storage.get(self.key)
+                remarks.append(Remark(name, f"has {content_of(versions)}"))
+        return remarks
 
     def unfinished(self) -> str:
-        node, number = self._operation
-        is_open = bool(node) and self.trail.machine(node) is not None and number in self._state(node).operations
+        """Describe the repairs or late responses that are still outstanding; empty if there are none."""
         if self._repairing:
             return f"The repair has not reached {listed(list(self._repairing))}."
-        silent = self._state(node).operations[number].silent if is_open else []
-        return f"{node} still waits for {listed(silent)}, to repair any stale copies." if silent else ""
+
+        coordinator, number = self._operation
+        if not coordinator or self.trail.machine(coordinator) is None:
+            return ""
+        operation = self._state(coordinator).operations.get(number)
+        if operation is None or not operation.silent:
+            return ""
+        return f"{coordinator} still waits for {listed(operation.silent)}, to repair any stale copies."
 
 
 class RingFollowing(Following):
+    """The factory for the ring's tracers."""
+
     def tracer(self, trail: Trail) -> Tracer | None:
+        """Return the tracer for a write, a read or a membership change, or None for any other command."""
         if isinstance(trail.command, Write | Delete):
             return WriteTracer(trail, trail.command)
         if isinstance(trail.command, AddNode | RemoveNode | SetWeight):
@@ -478,6 +714,7 @@ class RingFollowing(Following):
         return ReadTracer(trail, trail.command) if isinstance(trail.command, Read) else None
 
     def reaction(self, trail: Trail) -> Reaction:
+        """Return the tracer that narrates how the ring reacts to a fault."""
         return RingReaction(trail)
 
 

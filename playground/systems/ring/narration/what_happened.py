@@ -1,19 +1,20 @@
 """Writes the ring's lines in the dashboard's list "what happened".
 
-`RingNarrator.narrate` is called after each turn that cites one of the `cues`, and routinely in between. It compares
-the `RingState` with what it has already reported, and says what is new. Each `_report_*` method follows one subject:
+`RingNarrator.narrate` is called periodically, and after each *turn* (one machine's handling of one event) that cites
+one of the rules in `cues`. It compares the `RingState` with what it has already reported, and reports what is new. Each
+`_report_*` method follows one subject:
 
 - changes of membership, and the keys that they move;
-- failure detection: a silent node is first *suspected*, then declared *dead*, and may return;
-- *hints*: the writes that a node keeps for a replica that did not answer, and hands over later;
-- network partitions (*splits*), whose sides take each other for dead;
+- failure detection: an unresponsive node is first *suspected*, then declared *dead*, and may return;
+- *hints*: the writes that a node keeps for a replica that did not respond, and replays later;
+- network partitions (*splits*), whose sides consider each other dead;
 - deleted values that come back, because a node has dropped their *tombstone*.
 
 A node that goes missing passes through three lists. It is `_suspected` from the first probe that it fails, and `_dead`
 once that has been reported. If others keep hints for it, it is also `_hinted`. It leaves the lists when it is back and
 has its hints. A partition is reported as a whole instead, from `_report_split` to `_report_reunion`.
 
-The plan of the current change of members is kept in `timeline.memory`, where the picture of the ring finds it too.
+The plan of the current membership change is kept in `timeline.memory`, where the ring diagram finds it too.
 """
 
 from __future__ import annotations
@@ -59,7 +60,7 @@ _MOST_LISTED = 5
 
 
 class RingNarrator(Narrator):
-    """Reports suspicions, hints, moving key ranges and resurrected values, each once."""
+    """The ring's narrator, which reports suspicions, hints, moving key ranges and resurrected values, each once."""
 
     cues = (
         rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.HINTS_EXPIRED, rules.EPOCH,
@@ -80,32 +81,35 @@ class RingNarrator(Narrator):
         self._is_replanned = False
         """Whether the latest change was replaced by another before it ended. Then not all its copies are counted."""
         self._eviction: Countdown | HeldBack | None = None
+        """The state of the automatic removal of dead nodes at the previous call."""
         self._disputed: set[str] = set()
         """The nodes that are members according to their own ring, but not according to the newest."""
 
         # Failure detection
         self._suspected: list[str] = []
+        """The suspected nodes that have not yet been reported dead."""
         self._dead: list[str] = []
+        """The nodes that have been reported dead, until they are back."""
         self._sides: list[list[str]] = []
         """The sides of a partition, until they have reconnected."""
         self._is_estranged = False
-        """Whether those sides have come to take each other for dead."""
+        """Whether those sides have declared each other dead."""
 
         # Hints
         self._hinted: list[str] = []
         """The nodes that have missed writes, until they have them."""
         self._known_hints: Counter[tuple[str, str]] = Counter()
-        """By holder and target: the hints when the holder last ran. They are no news when it finds them on its disk."""
+        """By holder and target: the hint count when the holder last ran, so that a restart does not report it again."""
         self._has_delivered = False
-        """Whether hints have been handed over since the last line about a return."""
-        self._dropping: list[str] = []
-        """The nodes that have dropped old hints, until nobody is `_hinted` any more."""
+        """Whether hints have been replayed since new hints, or the end of a partition, were last reported."""
+        self._dropped_hints: list[str] = []
+        """The nodes that were reported for dropping expired hints. It is reset once `_hinted` is empty."""
 
         # Deleted values
         self._dropped_tombstones: dict[tuple[str, str], VectorClock] = {}
         """By node and key: the versions that the most recently dropped tombstones had replaced."""
         self._revived: dict[str, VectorClock] = {}
-        """By key: the same, for each deleted value that has come back."""
+        """By key whose deleted value has come back: the versions that its tombstone had replaced."""
 
     def status(self, state: RingState) -> Status:
         """Return the ring's health. A healthy ring counts as degraded while a node holds a deleted value."""
@@ -118,7 +122,7 @@ class RingNarrator(Narrator):
         return status
 
     def response(self, state: RingState, before: object) -> Response:
-        """Say how the store is now."""
+        """Return the summary of the store's current state for its dashboard tile."""
         return ring_line(state, self.status(state))
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
@@ -143,7 +147,7 @@ class RingNarrator(Narrator):
         return super().episode_of(packet, payload)
 
     def narrate(self, state: RingState, turn: Turn | None) -> None:
-        """Say what has changed since the last call. `turn` is None for a routine call."""
+        """Report what has changed since the last call. `turn` is None for a periodic call."""
         self._report_new_ring(state, turn)
         self._report_disputed_members(state)
 
@@ -191,8 +195,9 @@ class RingNarrator(Narrator):
         self._ring = ring
 
     def _report_change_begun(self, state: RingState, actors: tuple[str, ...]) -> None:
+        """Report the start of a membership change, and store its plan in `timeline.memory`."""
         change = state.change()
-        self.timeline.memory = change  # The picture must show the same figures.
+        self.timeline.memory = change  # The diagram must show the same numbers.
 
         text = self._side_prefix(state)
         text += _describe_change(state.ring, is_modulo=self.settings.placement == "modulo")
@@ -207,7 +212,7 @@ class RingNarrator(Narrator):
         moved_by_modulo = plan.movement.by_modulo
         self._is_replanned |= plan.after != ring.members
         if self._is_replanned or moved < plan.movement.moved:
-            # The plan's figures do not describe what has happened, so neither the picture nor this line may use them.
+            # The plan's numbers do not describe what has happened, so neither the diagram nor this line may use them.
             self.timeline.memory = None
             moved_by_modulo = 0
 
@@ -228,13 +233,13 @@ class RingNarrator(Narrator):
             self.say("Old owners delete moved keys once all replicas have them.", actors)
 
     def _side_prefix(self, state: RingState) -> str:
-        """Return the words that say whose ring a line is about, if each side of a split can have its own."""
+        """Return a prefix that names the side that a line is about, if each side of a split can have its own ring."""
         if state.is_split and self.settings.membership == "gossip":
             return f"On {state.ring.proposer}'s side: "
         return ""
 
     def _has_modulo_store(self) -> bool:
-        """Return whether this store or one beside it places keys by hash mod n. That one reports its own figure."""
+        """Return whether this store or one beside it places keys by hash mod n. That one reports its own count."""
         for node in self.world.nodes.values():
             for machine in node.machines.values():
                 if isinstance(machine, RingMachine) and machine.state.settings.placement == "modulo":
@@ -291,14 +296,14 @@ class RingNarrator(Narrator):
 
     def _report_deaths(self, state: RingState) -> None:
         """Report the suspects in one line, once all of them have been declared dead."""
-        doubted = _doubted(state)
+        doubted = _doubted_members(state)
         self._suspected = [name for name in self._suspected if name in doubted]
         dead = [name for name in state.ring.everyone if name in self._suspected and name in state.dead]
         if not dead or len(dead) != len(self._suspected):
             return
 
         running = [name for name in dead if self.servers.runs(name)]
-        if running:  # The fault may as well be the watcher's.
+        if running:  # The fault may be the watcher's, so the line names both nodes.
             watcher = state.dead[running[0]]
             text = f"{running[0]} is still running but is declared dead by {watcher}."
         else:
@@ -310,7 +315,7 @@ class RingNarrator(Narrator):
         self._dead = [*self._dead, *dead]
 
     def _report_returns(self, state: RingState) -> None:
-        """Report the nodes that have got their hints, and the dead ones that everybody knows to be alive again."""
+        """Report the nodes that have got their hints, and the dead ones that all members consider alive again."""
         awaiting_hints = state.targets(state.hints)
         caught_up = [name for name in self._hinted if name in state.present and name not in awaiting_hints]
         if caught_up and self._has_delivered:
@@ -319,7 +324,7 @@ class RingNarrator(Narrator):
             self._dead = [name for name in self._dead if name not in caught_up]
         self._hinted = [name for name in self._hinted if name not in caught_up]
 
-        doubted = _doubted(state)
+        doubted = _doubted_members(state)
         not_back = (*doubted, *self._hinted)
         back = [name for name in state.present if name in self._dead and name not in not_back]
         if back:
@@ -336,7 +341,7 @@ class RingNarrator(Narrator):
     # ------------------------------------------------------------ partitions
 
     def _report_split(self, state: RingState) -> None:
-        """Report when the sides of a partition have come to take each other for dead."""
+        """Report when the sides of a partition have declared each other dead."""
         have_sides_changed = self._sides != state.sides
         self._sides = state.sides
         if self._is_estranged or not state.is_estranged:
@@ -353,7 +358,7 @@ class RingNarrator(Narrator):
         self.say(text, everyone, Health.DEGRADED, is_outcome=True, kind=LineKind.DECLARED_DEAD, subjects=cut_off)
 
     def _report_reunion(self, state: RingState) -> None:
-        """Report the end of a partition once its sides have made up, and then forget the partition."""
+        """Report the end of a partition once its sides have recovered, and then forget the partition."""
         running = state.sides[0] if state.sides else []
         surviving_sides = [side for side in self._sides if not set(side).isdisjoint(running)]
         if len(surviving_sides) > 1:
@@ -362,7 +367,7 @@ class RingNarrator(Narrator):
             if state.owed or is_doubted or self.servers.cuts(running):
                 return
             if self._is_estranged or self._has_delivered:
-                self.say(self._reunion_sentence(state, running), running, is_outcome=True)
+                self.say(self._describe_reunion(state, running), running, is_outcome=True)
 
         self._dead = [name for name in state.dead if name not in running]
         self._hinted = state.targets(state.hints - state.owed)
@@ -371,7 +376,8 @@ class RingNarrator(Narrator):
         self._is_estranged = False
         self._has_delivered = False
 
-    def _reunion_sentence(self, state: RingState, running: list[str]) -> str:
+    def _describe_reunion(self, state: RingState, running: list[str]) -> str:
+        """Describe the end of a partition. `running` lists the nodes that have reconnected."""
         if state.missing:
             return f"{listed(running, _MOST_LISTED)} have reconnected."
         if self._has_delivered:
@@ -381,7 +387,7 @@ class RingNarrator(Narrator):
     # ------------------------------------------------------------ hints
 
     def _report_hints(self, state: RingState) -> None:
-        """Report the first node that keeps hints which it cannot hand over, and note whom they are for."""
+        """Report the first node that keeps hints which it cannot deliver, and record their targets."""
         members = state.ring.everyone
         undeliverable = state.hints - state.owed
         stuck = []
@@ -393,31 +399,33 @@ class RingNarrator(Narrator):
         grown = [pair for pair in stuck if state.hints[pair] > self._known_hints[pair]]
         if grown and not self._hinted:
             # The line names only this holder's own targets, because other holders may miss other nodes.
-            first = state.holders(grown)[0]
-            targets = state.targets((holder, target) for holder, target in stuck if holder == first)
-            cannot_reach = self.servers.gap(first, *targets)
+            first_holder = state.holders(grown)[0]
+            targets = state.targets((holder, target) for holder, target in stuck if holder == first_holder)
+            cannot_reach = self.servers.gap(first_holder, *targets)
             text = f"{cannot_reach} and saves writes for later (hinted handoff)."
-            self.say(text, (first, *targets), Health.DEGRADED)
+            self.say(text, (first_holder, *targets), Health.DEGRADED)
             self._has_delivered = False
 
-        of_stopped_nodes: Counter[tuple[str, str]] = Counter()
-        for (holder, target), count in self._known_hints.items():
-            if not self.servers.runs(holder):
-                of_stopped_nodes[holder, target] = count
-        self._known_hints = state.hints + of_stopped_nodes
-
+        self._remember_hints(state)
         hinted = {*self._hinted, *(target for _, target in stuck)}
         self._hinted = [name for name in members if name in hinted]
 
+    def _remember_hints(self, state: RingState) -> None:
+        """Update `_known_hints`, keeping the last counts of the holders that are not running."""
+        stopped_counts: Counter[tuple[str, str]] = Counter()
+        for (holder, target), count in self._known_hints.items():
+            if not self.servers.runs(holder):
+                stopped_counts[holder, target] = count
+        self._known_hints = state.hints + stopped_counts
+
     def _report_expired_hints(self, turn: Turn | None) -> None:
-        """Report that a node drops old hints. Otherwise those that it hands over later would seem to be all."""
-        if turn is not None and cites(turn, rules.HINTS_EXPIRED) and turn.node not in self._dropping:
-            self._dropping.append(turn.node)
-            self.say(
-                f"{turn.node} drops hints that have expired according to its clock.", (turn.node,), Health.DEGRADED
-            )
+        """Report that a node drops old hints. Otherwise those that it replays later would seem to be all."""
+        if turn is not None and cites(turn, rules.HINTS_EXPIRED) and turn.node not in self._dropped_hints:
+            self._dropped_hints.append(turn.node)
+            text = f"{turn.node} drops hints that have expired according to its clock."
+            self.say(text, (turn.node,), Health.DEGRADED)
         if not self._hinted:
-            self._dropping = []
+            self._dropped_hints = []
 
     # ------------------------------------------------------------ deleted values
 
@@ -435,6 +443,7 @@ class RingNarrator(Narrator):
                 return
 
     def _note_dropped_tombstones(self, state: RingState, name: str) -> None:
+        """Record the tombstones that a node has dropped. Only the last `MAX_KEYS` records are kept."""
         for key, clock in state.states[name].tombstones.forgotten().items():
             self._dropped_tombstones[name, key] = clock
         newest = list(self._dropped_tombstones.items())[-MAX_KEYS:]
@@ -447,8 +456,8 @@ class RingNarrator(Narrator):
         }
 
 
-def _doubted(state: RingState) -> tuple[str, ...]:
-    """Return the members that do not run, or that a running member suspects or takes for dead."""
+def _doubted_members(state: RingState) -> tuple[str, ...]:
+    """Return the members that do not run, or that a running member suspects or considers dead."""
     return (*state.missing, *state.suspected, *state.dead)
 
 
