@@ -1,7 +1,13 @@
-"""The Textual application, and the function that opens it.
+"""The Textual application, and the functions that start it.
 
-However a run ends, the terminal and the thread are given back and the run's recording is kept: after an exception by
-`crash_handler`, as in every run, after a signal by `Ending`.
+`play` opens the dashboard on a cluster, a scenario, a lesson or a recording. `prepared` does the same for a caller that
+already has an event loop, and `serve` for a cluster that real clients connect to.
+
+A *run* is one simulation of a cluster, and its *pace* is how fast virtual time passes. `PlaygroundApp` shows one
+`MainScreen` with one run, and replaces both when the user opens another run.
+
+However a run ends, the terminal is restored, the thread is released and the run's recording is saved. `crash_handler`
+takes care of an exception, and `Ending` of a signal.
 """
 
 from __future__ import annotations
@@ -63,20 +69,30 @@ if TYPE_CHECKING:
         from tui.terminal.driver import Terminal
 
 STORY_SPEED = 0.02
-"""Virtual seconds per real second, at least, for scenarios and lessons: they are slower than single messages."""
+"""The lowest default speed of a scenario or lesson, in virtual seconds per real second.
+
+Their events take longer than single messages do.
+"""
 
 START = 0.5
-"""Real seconds after which the first frame is painted, and the garbage collector may run if it was paused for that."""
+"""Real seconds allowed for painting the first frame. If the garbage collector was paused for that, it then resumes."""
 
 SECOND_PRESS = 3.0
 """Real seconds within which a second Ctrl+C quits."""
 
 STEADY = Config(speed=STORY_SPEED, hurry=1.0)
-"""The defaults for a cluster that is shown when it is ready. Time never hurries, so a timer can be watched."""
+"""The defaults for a cluster that is shown once it is ready. Waits are not sped up, so a timer can be watched."""
+
+_RESIZE_CHECK_DELAY = 0.1
+"""Real seconds after a resize at which the app checks that its screens have received the new size."""
 
 
 class PlaygroundApp(App[int]):
-    """One cluster on the screen. The app closes the run that it was given, or the one that replaced it."""
+    """The application that shows one run at a time. Its return value is the exit code.
+
+    The app closes the run that it was given, and any run that replaces it. If `main` shows a saved run whose replay has
+    diverged from the original, `saved_run` holds the lines of the report on that.
+    """
 
     TITLE = "cluster playground"
     ENABLE_COMMAND_PALETTE = False  # The playground has its own palette.
@@ -88,6 +104,7 @@ class PlaygroundApp(App[int]):
     def __init__(self, main: MainScreen, saved_run: Sequence[str] = ()) -> None:
         super().__init__()
         self.stylesheet = QuickStylesheet(variables=self.stylesheet._variables)
+
         self.main = main
         self._saved_run = saved_run
         self.failure: BaseException | None = None
@@ -97,83 +114,108 @@ class PlaygroundApp(App[int]):
         self.earlier: deque[Shown] = deque(maxlen=MOST_EARLIER)
         """The runs that others have replaced, oldest first. They are closed."""
         self._before_lesson: Shown | None = None
-        self._second_press: Timer | None = None
-        """Runs while another Ctrl+C quits."""
+        """The run to return to when the user leaves the current lesson."""
+        self._quit_timer: Timer | None = None
+        """Set during the `SECOND_PRESS` seconds that follow a first Ctrl+C."""
         self._until_closed = ExitStack()
+        """The cleanups that `close` runs."""
+
         self.set_class(main.config.glyphs == "ascii", "plain")
         for theme in themes():
             self.register_theme(theme)
         self.theme = main.config.theme or first_theme(self.available_themes, has_light_background(os.environ))
 
     def on_mount(self) -> None:
-        """Show the main screen."""
-        asyncio.get_running_loop().set_exception_handler(self._on_loop_failed)
-        self.set_keymap(
-            {key.action: key.keys for key in self.main.controls.keys if key.action in self.main.config.keys}
-        )
+        """Apply the user's key bindings, and show the main screen."""
+        loop = asyncio.get_running_loop()
+        loop.set_exception_handler(self._handle_loop_exception)
+
+        custom_keys = {key.action: key.keys for key in self.main.controls.keys if key.action in self.main.config.keys}
+        self.set_keymap(custom_keys)
         self.watch(self, "theme", remember_theme, init=False)
+
         self.push_screen(self.main)
-        self._tell_saved_run(self._saved_run)
-        collecting = asyncio.get_running_loop().call_later(START, self._resume_collector)
-        self._until_closed.callback(collecting.cancel)
+        self._show_divergence_report(self._saved_run)
 
-    def _tell_saved_run(self, lines: Sequence[str]) -> None:
-        if lines:
-            from playground.debug.stored.telling import Account
-            from tui.screens.saved_run import SavedRun
+        collector_timer = loop.call_later(START, self._resume_garbage_collector)
+        self._until_closed.callback(collector_timer.cancel)
 
-            self.main.run.branches.diverges_at = lines.diverges_at if isinstance(lines, Account) else 0
-            self.push_screen(SavedRun(self.main.controls, lines))
+    def _show_divergence_report(self, lines: Sequence[str]) -> None:
+        """Open a window with the report on a saved run that has diverged. Do nothing if `lines` is empty."""
+        if not lines:
+            return
+        from playground.debug.stored.telling import Account
+        from tui.screens.saved_run import SavedRun
 
-    def _resume_collector(self) -> None:
+        self.main.run.branches.diverges_at = lines.diverges_at if isinstance(lines, Account) else 0
+        self.push_screen(SavedRun(self.main.controls, lines))
+
+    def _resume_garbage_collector(self) -> None:
         self._until_closed.enter_context(with_short_collections())
 
     def on_resize(self) -> None:
-        """Make sure that the screens get the new size.
+        """Make sure that the screens receive the new size.
 
-        Textual 8.2 passes it on by a timer of 8 ms. If the process is held up for that long as the timer starts, the
-        timer is skipped, and this size and all later ones are lost.
+        Textual 8.2 forwards the size on an 8 ms timer. If the process stalls for that long just as the timer starts,
+        the timer is skipped, and this size and all later ones are lost.
         """
-        asyncio.get_running_loop().call_later(0.1, self._check_resize)
+        asyncio.get_running_loop().call_later(_RESIZE_CHECK_DELAY, self._check_resize)
         if self._terminal is not None:
             self._terminal.picture.forget()
 
     @property
     def _terminal(self) -> Terminal | None:
+        """The playground's own terminal driver, or None if the app uses another driver."""
         return cast("Terminal", self._driver) if hasattr(self._driver, "frame_for") else None
 
     def _display(self, screen: Screen[Any], renderable: RenderableType | None) -> None:
-        """A real terminal gets only the cells that have changed, and only as fast as it can show them."""
-        super()._display(screen, self._terminal.frame_for(renderable) if self._terminal else renderable)
+        """Display a frame. A real terminal gets only the changed cells, and only as fast as it can show them."""
+        if self._terminal:
+            renderable = self._terminal.frame_for(renderable)
+        super()._display(screen, renderable)
 
     async def on_event(self, event: events.Event) -> None:
-        """Carry out the keys of a pane in the order in which they were typed, however fast they come.
-
-        Textual runs a binding only after its key has bubbled up from the pane, so a priority key would overtake it.
-        A lesson reads keys on that way up.
-        """
+        """Dispatch an event, so that keys take effect in the order in which they were typed, however fast."""
         if isinstance(event, events.InputEvent | events.Paste):
             await self.main.controls.mounts.settled()
+
         if isinstance(event, events.Key):
             self.main.inquiry.background.give_way()
             event = self.main.as_meant(event)
-        key = event.key if isinstance(event, events.Key) and not event.is_forwarded else ""
-        if isinstance(event, events.Key) and key and await self.main.intercepts(event):
-            return
-        if key and self._is_in_a_pane and await self._check_bindings(key):
+            if await self._handle_key_directly(event):
+                return
+
+        await super().on_event(event)
+
+    async def _handle_key_directly(self, event: events.Key) -> bool:
+        """Handle a key before any widget sees it, if possible. Return whether the key was handled.
+
+        Textual runs a binding only after its key has bubbled up from the focused pane, so a later priority key could
+        overtake it.
+        """
+        key = event.key
+        if event.is_forwarded or not key:
+            return False
+        if await self.main.intercepts(event):
+            return True
+        if self._is_pane_focused and await self._check_bindings(key):
             self.main.flush()
-        else:
-            await super().on_event(event)
+            return True
+        return False
 
     @property
-    def _is_in_a_pane(self) -> bool:
+    def _is_pane_focused(self) -> bool:
+        """Whether a pane of the main screen has the focus. False while a lesson reads keys as they bubble up."""
         return self.main.is_active and not self.main.reads_keys and isinstance(self.main.focused, Part)
 
     def update_styles(self, node: DOMNode, animate: bool = True) -> None:
-        """Always pass `animate`: nothing here has a transition, but only then does Textual skip unchanged widgets."""
+        """Update the styles of `node`, always with `animate` set.
+
+        Nothing in this app has a transition, but Textual skips unchanged widgets only when it animates.
+        """
         super().update_styles(node, animate=True)
 
-    # ------------------------------------------------------------ another main screen
+    # ------------------------------------------------------------ replacing the main screen
 
     async def _close_main(self) -> MainScreen:
         """Close the main screen and its run, and return the screen. A thread can have only one open run."""
@@ -186,109 +228,129 @@ class PlaygroundApp(App[int]):
             self.earlier.append(self.main.shown)
         return self.main
 
-    async def _open_main(self, main: MainScreen, words: str = "") -> None:
-        main.controls.presenting.turn(self.main.controls.presenting.is_on and main.run.can_go_back)
+    async def _open_main(self, main: MainScreen, message: str = "") -> None:
+        """Show a new main screen, with `message` in its status line. Presentation mode carries over if it can."""
+        keeps_presenting = self.main.controls.presenting.is_on and main.run.can_go_back
+        main.controls.presenting.turn(keeps_presenting)
+
         self.main = main
         await self.push_screen(main)
-        if words:
-            main.call_after_refresh(main.controls.voice.attempt, lambda: main.status.say(words))
+        if message:
+            main.call_after_refresh(main.controls.voice.attempt, lambda: main.status.say(message))
 
     async def on_loaded(self, event: Loaded) -> None:
-        """Replace the main screen by one with another run."""
-        old = await self._close_main()
-        found = event.run
-        if event.plays and isinstance(found, Scenario):
-            speed = pace(found.spec, old.config, STORY_SPEED)
-            run = presented(found, found.seed, AUTOMATIC if _sets_its_own_pace(found.spec, self.speed) else speed)
+        """Show the scenario or recording that the user has loaded, in place of the current run."""
+        old_main = await self._close_main()
+
+        source = event.run
+        if event.plays and isinstance(source, Scenario):
+            scenario_pace = pace(source.spec, old_main.config, STORY_SPEED)
+            if _uses_automatic_pace(source.spec, self.speed):
+                scenario_pace = AUTOMATIC
+            run = presented(source, source.seed, scenario_pace)
         else:
-            run = loaded(found, old.run.pace)
-        title = found.title if isinstance(found, Scenario) else _title(found, event.saved_run)
+            run = loaded(source, old_main.run.pace)
+
+        heading = source.title if isinstance(source, Scenario) else _recording_heading(source, event.saved_run)
         self._before_lesson = None
-        await self._open_main(MainScreen(run, old.config, title), event.words)
-        self._tell_saved_run(event.saved_run)
+        await self._open_main(MainScreen(run, old_main.config, heading), event.words)
+        self._show_divergence_report(event.saved_run)
 
     async def on_lesson_chosen(self, event: LessonChosen) -> None:
-        """Open the lesson, and remember the cluster whose place it takes."""
-        old = await self._close_main()
-        if not old.tools.irreplaceable:
+        """Open the chosen lesson, and remember the run that it replaces."""
+        old_main = await self._close_main()
+        if not old_main.tools.irreplaceable:
             self._before_lesson = self.earlier[-1]
-        main = lesson_screen(event.sitting, old.config)
-        way_back = f"Press {main.controls.key_names['leave']} to go back to your cluster."
-        await self._open_main(main, way_back if self._before_lesson else "")
+
+        main = lesson_screen(event.sitting, old_main.config)
+        leave_key = main.controls.key_names["leave"]
+        message = f"Press {leave_key} to go back to your cluster." if self._before_lesson else ""
+        await self._open_main(main, message)
 
     async def on_leaving(self) -> None:
-        """After a lesson from the library, show the cluster as it was left. Otherwise end."""
+        """Return to the run that the current lesson replaced, or exit if there is none."""
         if self._before_lesson is None:
             self.exit(0)
             return
-        pause = self.main.controls.key_names["pause"]
-        words = f"Your cluster is as you left it. Press {pause} to resume."
-        await self._replace(Replaced(self._before_lesson, words))
+
+        pause_key = self.main.controls.key_names["pause"]
+        message = f"Your cluster is as you left it. Press {pause_key} to resume."
+        await self._switch_to_run(Replaced(self._before_lesson, message))
 
     async def on_replaced(self, event: Replaced) -> None:
-        """Replace the main screen by one with a run that has been made already."""
-        await self._replace(event)
+        """Show a run that already exists, in place of the current one."""
+        await self._switch_to_run(event)
 
-    async def _replace(self, event: Replaced) -> None:
-        run = event.shown.run
+    async def _switch_to_run(self, event: Replaced) -> None:
+        """Open a main screen on the event's run, which is either new or an earlier, closed one."""
+        shown = event.shown
         self._before_lesson = None
-        if event.shown in self.earlier:
-            self.earlier.remove(event.shown)
-        old = await self._close_main()
+        if shown in self.earlier:
+            self.earlier.remove(shown)
+        old_main = await self._close_main()
+
+        run = shown.run
         is_new = not run.closed
-        main = MainScreen(run if is_new else moment(run, run.now), old.config, event.shown.heading)
-        main.restarting.what_if = event.shown.what_if
+        if not is_new:
+            run = moment(run, run.now)  # A closed run cannot continue, so rebuild it at the same instant.
+        main = MainScreen(run, old_main.config, shown.heading)
+        main.restarting.what_if = shown.what_if
+
         if event.keeps_view:
-            main.look_like(old)
+            main.look_like(old_main)
         elif is_new:
             spec = run.session.spec
-            run.pace = AUTOMATIC if _sets_its_own_pace(spec, self.speed) else pace(spec, old.config)
+            run.pace = AUTOMATIC if _uses_automatic_pace(spec, self.speed) else pace(spec, old_main.config)
             main.selection.look_at(main.selection.able("elect"))
         main.selection.select_leader()
         await self._open_main(main, event.words)
 
     def action_help_quit(self) -> None:
-        """Ctrl+C copies where there is something to copy. Elsewhere it quits, if it is pressed twice in a row.
+        """Quit on the second Ctrl+C in a row. Where there is something to copy, Ctrl+C copies instead.
 
-        Once would end the run of whoever meant to copy, and had selected nothing.
+        Quitting on the first press would end the run of a user who meant to copy but had selected nothing.
         """
-        if self._second_press is not None:
+        if self._quit_timer is not None:
             self.exit(0)
             return
         self.notify("Press ctrl+c again to quit.", timeout=SECOND_PRESS)
-        self._second_press = self.set_timer(SECOND_PRESS, self._forget_first_press)
+        self._quit_timer = self.set_timer(SECOND_PRESS, self._clear_quit_timer)
 
-    def _forget_first_press(self) -> None:
-        self._second_press = None
+    def _clear_quit_timer(self) -> None:
+        self._quit_timer = None
 
     def get_driver_class(self) -> type[Driver]:
+        """Return the playground's own terminal driver if it can be used, and otherwise Textual's."""
         return own_driver() or super().get_driver_class()
 
-    # ------------------------------------------------------------ the end
+    # ------------------------------------------------------------ failures and shutdown
 
     def _handle_exception(self, error: Exception) -> None:
-        """Keep the exception of a widget, a timer or a worker, to report it once the terminal is restored.
+        """Store an exception from a widget, a timer or a worker, to report it once the terminal is restored.
 
-        An exception after the app has exited is dropped: a key that was still queued then finds no screen.
+        An exception after the app has exited is dropped, because a key that was still queued then finds no screen.
         """
-        if self._exit or (self._is_mounted and not self._running):
+        has_exited = self._exit or (self._is_mounted and not self._running)
+        if has_exited:
             return
+
         cause = error.error if isinstance(error, WorkerFailed) else error
         self.failure = self.failure or cause
         super()._handle_exception(error)
         self._return_code = BUG
 
     def _fatal_error(self) -> None:
-        """As Textual's, without its page of local variables."""
+        """Shut down as Textual does, but without printing its traceback with local variables."""
         self._close_messages_no_wait()
 
-    def _on_loop_failed(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
-        """End the app after an exception in a callback of the event loop, such as one that runs the world."""
-        if isinstance(error := context.get("exception"), Exception):
+    def _handle_loop_exception(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+        """End the app after an exception in an event loop callback, such as one that runs the simulation."""
+        error = context.get("exception")
+        if isinstance(error, Exception):
             self._handle_exception(error)
 
     def abandon(self) -> None:
-        """Give the terminal back at once. The app cannot continue afterwards."""
+        """Restore the terminal immediately, without an orderly shutdown. The app cannot continue afterwards."""
         if self._terminal is not None:
             self._terminal.abandon()
         elif self._driver is not None:
@@ -296,12 +358,12 @@ class PlaygroundApp(App[int]):
             self._driver.close()
 
     def close(self) -> None:
-        """Close the run, so that this thread can have another. Closing twice is fine."""
+        """Close the run, so that this thread can open another. It is safe to call this twice."""
         self._until_closed.close()
         self.main.run.close()
 
     def on_unmount(self) -> None:
-        """Called however the screen ends."""
+        """Close the run, however the app has ended."""
         self.close()
 
 
@@ -320,13 +382,17 @@ def play(
     settings: Sequence[str] = (),
     origin: Origin | None = None,
 ) -> int:
-    """Open the screen on a cluster, a scenario, a lesson or the end of a recording, and return the exit code.
+    """Open the dashboard on a cluster, a scenario, a lesson or the end of a recording, and return the exit code.
 
-    `speed` is virtual seconds per real second; None lets it follow what happens. Without a scenario or
-    lesson, the cluster is shown once it is ready, unless `from_zero`; `coach` then starts the tour.
-    A recording's `violation` is explained at once. The lines of `saved_run` come first, if it has diverged.
-    `settings` change the cluster or the scenario, as `--set` does. `origin` is that of the recording's file.
-    Raises BadInput for a wrong setting, and RunFailed after an exception in the run.
+    - `speed` is in virtual seconds per real second. With None, the speed adapts to what happens.
+    - `from_zero` shows the start-up too. Otherwise a plain cluster is shown once it is ready.
+    - `coach` starts the guided tour when a plain cluster is ready.
+    - `violation` is a failed check of the recording, which is explained immediately.
+    - `saved_run` is the report to show first if the recording's replay has diverged from the original.
+    - `settings` change the cluster or the scenario, as `--set` does.
+    - `origin` is the origin of the recording's file.
+
+    Raises BadInput for an invalid setting, and RunFailed after an exception in the run.
     """
     with prepared(
         spec,
@@ -363,45 +429,61 @@ def prepared(
     settings: Sequence[str] = (),
     origin: Origin | None = None,
 ) -> Iterator[Coroutine[None, None, int]]:
-    """`play` for a caller that has an event loop. It must await the screen inside the block."""
-    when_ready = not (scenario or lesson or recording or from_zero)
-    config = _settings(speed, glyphs, STEADY if when_ready else USUAL)
-    if given := lesson.lesson if lesson else recording:
-        spec = given.spec
-        seed = given.seed
+    """Set up the dashboard as `play` does, and yield a coroutine that shows it and returns the exit code.
+
+    This is for a caller that already has an event loop, and it must await the coroutine inside the `with` block.
+    `make_app` builds the app in place of `PlaygroundApp`. The other parameters are those of `play`.
+    """
+    starts_when_ready = not (scenario or lesson or recording or from_zero)
+    config = _load_config(speed, glyphs, STEADY if starts_when_ready else USUAL)
+
+    # A lesson, a recording or a scenario brings its own cluster.
+    source = lesson.lesson if lesson else recording
+    if source:
+        spec = source.spec
+        seed = source.seed
     if scenario is not None:
         spec = scenario.spec
     elif spec is None:
         spec = unlimited_showcase() if settings else showcase()
-    what_if = _what_if(scenario or spec, settings) if settings else None
-    if what_if is not None:
+
+    what_if = None
+    if settings:
+        what_if = _new_what_if(scenario or spec, settings)
         changed = what_if.applied()
         scenario, spec = (changed, changed.spec) if isinstance(changed, Scenario) else (None, changed)
+
     freeze_loaded_code()
     ending = Ending()
-    heading = what_if.heading if what_if else _title(recording, saved_run)
+    heading = what_if.heading if what_if else _recording_heading(recording, saved_run)
     with crash_handler(spec, seed) as handler, ending.watched():
-        if when_ready:
-            main = MainScreen(fresh(spec, seed, pace(spec, config), config.paused, defers_host=True), config, heading)
+        if starts_when_ready:
+            run = fresh(spec, seed, pace(spec, config), config.paused, defers_host=True)
+            main = MainScreen(run, config, heading)
         else:
-            main = _screen(spec, seed, config, scenario, lesson, heading, from_zero)
+            main = _new_main_screen(spec, seed, config, scenario, lesson, heading, from_zero)
         main.restarting.what_if = what_if
-        app = (make_app or PlaygroundApp)(main, saved_run)
+
+        app_factory = make_app or PlaygroundApp
+        app = app_factory(main, saved_run)
         handler.recording = lambda: app.main.run.session.recording()
         app.speed = speed
-        if lesson is None and _sets_its_own_pace(spec, speed):
+        if lesson is None and _uses_automatic_pace(spec, speed):
             app.main.run.pace = AUTOMATIC
-        if recording is not None and recording.until and violation is None and not saved_run:
+
+        has_nothing_to_explain = violation is None and not saved_run
+        if recording is not None and recording.until and has_nothing_to_explain:
             go_to_result(app.main.run, recording, origin)
         elif recording is not None:
             go_through(app.main.run, recording)
             app.main.inquiry.fatal = violation
-        elif when_ready:
+        elif starts_when_ready:
             app.main.start_when_ready(coach and config.coach)
         yield _show(app, ending)
 
 
-def _what_if(base: Spec | Scenario, settings: Sequence[str]) -> WhatIf:
+def _new_what_if(base: Spec | Scenario, settings: Sequence[str]) -> WhatIf:
+    """Pair a cluster or a scenario with the settings that change it."""
     from tui.live.what_if import WhatIf  # Most runs have no settings, and start sooner without it.
 
     return WhatIf(base, tuple(settings))
@@ -410,14 +492,15 @@ def _what_if(base: Spec | Scenario, settings: Sequence[str]) -> WhatIf:
 def serve(
     scenario: Scenario, binding: Binding, begin: Callable[[Run, Server], Callable[[], bool]] | None = None
 ) -> tuple[Run, Server, int]:
-    """Open the screen on a cluster with ports. Returns what is needed to check it, and the exit code.
+    """Open the dashboard on a cluster that real clients can connect to.
 
-    `begin` is called when the ports are open. The screen closes when the function that it returns is true.
+    `begin` is called once the ports are open. It returns a predicate, and the dashboard closes when that is true.
+    Returns the run and the server, which the caller needs for its checks, and the exit code.
     """
     from tui.live.served import ServedRun
     from tui.screens.serving import ServingScreen
 
-    config = _settings(None, None)
+    config = _load_config(None, None)
     ending = Ending()
     with crash_handler(scenario.spec, scenario.seed) as handler, ending.watched():
         live = ServedRun(scenario, binding)
@@ -434,13 +517,13 @@ def serve(
 
 
 async def _show(app: PlaygroundApp, ending: Ending) -> int:
-    """Run the app until the user leaves or a signal ends it. Returns the exit code."""
+    """Run the app until the user quits or a signal ends it, and return the exit code."""
     loop = asyncio.get_running_loop()
 
     def abandon() -> None:
-        again = how_to_see(app.main.run.session.recording())
+        replay_hint = how_to_see(app.main.run.session.recording())
         app.abandon()
-        _tell(ending, again)
+        _report_signal(ending, replay_hint)
 
     ending.abandon = abandon
     ending.leave = lambda: loop.call_soon_threadsafe(app.exit)
@@ -451,38 +534,54 @@ async def _show(app: PlaygroundApp, ending: Ending) -> int:
         app.close()
     if app.failure is not None:
         raise app.failure
-    if (farewell := app.main.farewell()) and not ending.number:
-        say(farewell)
+
+    farewell = app.main.farewell()  # A lesson saves its progress here, even after a signal.
     if ending.number:
-        _tell(ending, how_to_see(app.main.run.session.recording()))
+        _report_signal(ending, how_to_see(app.main.run.session.recording()))
         return ending.code
-    if not app.main.tools.irreplaceable and (kept := app.main.tools.saving.on_quitting()):
-        say(kept)
+    if farewell:
+        say(farewell)
+
+    if not app.main.tools.irreplaceable:
+        save_notice = app.main.tools.saving.on_quitting()
+        if save_notice:
+            say(save_notice)
     return app.return_code or 0
 
 
-def _tell(ending: Ending, again: str) -> None:
-    """Report the signal on the terminal, if there still is one."""
+def _report_signal(ending: Ending, replay_hint: str) -> None:
+    """Print which signal ended the app and how to see the run again, if there still is a terminal."""
     stream: Any = Outlet(sys.__stderr__, must_arrive=False)  # Textual may still hold `sys.stderr`.
-    print(f"playground: ended by {ending.name}.\n{again}", file=stream, flush=True)
+    print(f"playground: ended by {ending.name}.\n{replay_hint}", file=stream, flush=True)
 
 
-def _settings(speed: float | None, glyphs: str | None, usual: Config = USUAL) -> Config:
-    flags = {"speed": (speed, "--speed"), "glyphs": (glyphs, "--glyphs")}
-    config = over(load(os.environ, usual), {name: flag for name, flag in flags.items() if flag[0] is not None})
-    known = (*OWN, *BUILTIN_THEMES)
-    if config.theme and config.theme not in known:
-        raise BadInput(f'unknown theme "{config.theme}"{nearest(config.theme, known)}')
+def _load_config(speed: float | None, glyphs: str | None, defaults: Config = USUAL) -> Config:
+    """Load the user's configuration, and apply the command-line options that are not None. Raises BadInput."""
+    options = {"speed": (speed, "--speed"), "glyphs": (glyphs, "--glyphs")}
+    overrides = {name: (value, flag) for name, (value, flag) in options.items() if value is not None}
+    config = over(load(os.environ, defaults), overrides)
+
+    known_themes = (*OWN, *BUILTIN_THEMES)
+    if config.theme and config.theme not in known_themes:
+        raise BadInput(f'unknown theme "{config.theme}"{nearest(config.theme, known_themes)}')
     return config
 
 
-def _sets_its_own_pace(spec: Spec, speed: float | None) -> bool:
-    """Whether the user has configured neither `speed` nor `hurry`, and no program needs real time."""
-    given = _settings(speed, None, Config(speed=0.0, hurry=0.0))
-    return not (given.speed or given.hurry or (is_hosted(spec) and hosting().is_real_time(spec)))
+def _uses_automatic_pace(spec: Spec, speed: float | None) -> bool:
+    """Return whether the speed should adapt to what happens, because neither the user nor a program fixes it."""
+    # With zeros as the defaults, any other value comes from the user.
+    config = _load_config(speed, None, Config(speed=0.0, hurry=0.0))
+    if config.speed or config.hurry:
+        return False
+    return not _needs_real_time(spec)
 
 
-def _screen(
+def _needs_real_time(spec: Spec) -> bool:
+    """Return whether the cluster hosts a program whose timers run in real time, and so cannot be slowed down."""
+    return is_hosted(spec) and hosting().is_real_time(spec)
+
+
+def _new_main_screen(
     spec: Spec,
     seed: int | str,
     config: Config,
@@ -491,37 +590,48 @@ def _screen(
     title: str,
     from_zero: bool,
 ) -> MainScreen:
+    """Create the main screen with its run: a lesson, a scenario, or else a plain cluster at time 0."""
     if lesson is not None:
         return lesson_screen(lesson, config)
     if scenario is not None:
         run = presented(scenario, seed, pace(scenario.spec, config, STORY_SPEED), from_zero=from_zero)
         return MainScreen(run, config, scenario.title)
-    return MainScreen(fresh(spec, seed, pace(spec, config), config.paused), config, title)
+    run = fresh(spec, seed, pace(spec, config), config.paused)
+    return MainScreen(run, config, title)
 
 
-def _title(recording: Recording | None, saved_run: Sequence[str]) -> str:
-    """What must stay in view about a recording; usually nothing."""
+def _recording_heading(recording: Recording | None, saved_run: Sequence[str]) -> str:
+    """Return the warnings about a recording that stay in the header: a divergence or a planted bug. Usually empty."""
     if recording is None:
         return ""
     from playground.debug.stored.loading import NOT_SAVED
 
-    bug = f"planted bug: {recording.plant}" if recording.plant else ""
-    return ", ".join(filter(None, (NOT_SAVED if saved_run else "", bug)))
+    warnings = []
+    if saved_run:
+        warnings.append(NOT_SAVED)
+    if recording.plant:
+        warnings.append(f"planted bug: {recording.plant}")
+    return ", ".join(warnings)
 
 
 def lesson_screen(lesson: LessonSession, config: Config) -> MainScreen:
-    """The main screen with a lesson."""
+    """Create the main screen for a lesson, with its run."""
     # Importing the widgets for Markdown takes a tenth of a second, and most runs have no lesson.
     from tui.live.lesson import LessonRun, LessonScript
     from tui.screens.lesson import LessonScreen
 
-    taught = LessonScript(lesson)
-    run = LessonRun(taught, pace(taught.player.scene.setup.spec, config, STORY_SPEED))
-    return LessonScreen(run, config, lesson.greeting(taught.player))
+    script = LessonScript(lesson)
+    spec = script.player.scene.setup.spec
+    run = LessonRun(script, pace(spec, config, STORY_SPEED))
+    return LessonScreen(run, config, lesson.greeting(script.player))
 
 
 def pace(spec: Spec, config: Config, minimum: float = 0.0) -> Pace:
-    """The configured speed, or one at which messages can be followed, but at least `minimum`."""
-    if is_hosted(spec) and hosting().is_real_time(spec):  # The timers of programs know no slow motion.
+    """Return the configured pace or, if no speed is configured, one slow enough to follow single messages.
+
+    `minimum` is a lower bound for that default, in virtual seconds per real second.
+    """
+    if _needs_real_time(spec):
         minimum = 1.0
-    return Pace(config.speed or max(gentle(spec.network.latency), minimum), config.hurry)
+    speed = config.speed or max(gentle(spec.network.latency), minimum)
+    return Pace(speed, config.hurry)

@@ -1,7 +1,10 @@
-"""What the screen remembers of a run, for the event log, the timeline and the charts.
+"""The dashboard's record of a run, from which it draws the event log, the timeline and the charts.
 
-`ScreenLog` is the playground's event log with what only a screen needs. It keeps a bounded amount. Pictures read what
-they need from it; nothing is sent to the screen event by event.
+`ScreenLog` extends the playground's `EventLog` with what only the dashboard needs: the *marks* (important events) on
+the timeline, recently lost messages, and the last *turn* (one event handled by one state machine) of each node.
+
+The log observes the simulated world and keeps a bounded amount of data. It pushes nothing to the screen: the drawing
+code reads what it needs when it paints a frame.
 """
 
 from __future__ import annotations
@@ -27,17 +30,20 @@ from tui.capture.log_excerpt import LogExcerpt
 from tui.systems.registry import display_of
 
 MAX_LINES = 5_000
+"""The number of log lines that are kept."""
 MAX_MARKS = 400
+"""The number of timeline marks that are kept."""
 MAX_LOST = 100
+"""The number of lost messages that are kept."""
 SHOWN = 500
-"""Lines that can be scrolled through."""
+"""The most lines in an excerpt, and so the most that the user can scroll through."""
 
 
 class ScreenLog(EventLog):
-    """The event log, with the marks, losses and last turns that pictures need.
+    """An event log that also keeps timeline marks, lost messages and each node's last turn.
 
-    Add it to a world before time 0, with `world.add_observer`. `services` and `clients` are the cluster's.
-    The `busy` services have a workload.
+    Add it to a world before time 0, with `world.add_observer`. `services` and `clients` are those of the cluster, and
+    `busy` names the services that have a workload.
     """
 
     def __init__(
@@ -48,34 +54,42 @@ class ScreenLog(EventLog):
         self.displays = {service.name: display_of(service.kind) for service in services}
         """How each service is shown, by its name."""
         self.marks: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
-        """Important events: when, of which sort, and in which service (empty for none)."""
+        """The time, sort and service of each important event. The service is empty for a node or link fault."""
         self.lost: deque[Lost] = deque(maxlen=MAX_LOST)
+        """The most recently lost messages, oldest first."""
         self.stopped_at: dict[str, int] = {}
-        """By node: when it last went down or was paused."""
+        """When each node last went down or was paused (microseconds)."""
         self.last_turns: dict[tuple[str, str], Turn] = {}
-        """By node and service."""
+        """The latest turn of each state machine, by node and service."""
         self.world: World | None = None
-        """Set it, so that a fault which changes nothing gets no line and no mark."""
+        """The observed world. Once the owner sets it, a fault that changes nothing gets no line and no mark."""
         self.changes = Changes(self.displays, busy)
-        self._under_load = {name: self.services[name].routine_under_load for name in busy}
-        self._shown: LogExcerpt | None = None
+        """The latest change in each service, for stepping forwards and backwards."""
+
+        self._workload_rules = {name: self.services[name].routine_under_load for name in busy}
+        """For each busy service, the log rules that describe its normal work under load."""
+        self._cached_excerpt: LogExcerpt | None = None
 
     @classmethod
     def of(cls, spec: Spec) -> ScreenLog:
-        """The log of a whole cluster."""
-        return cls(
-            spec.services, spec.clients, tuple(service.name for service in spec.services if spec.work(service.name))
-        )
+        """Create the log for all services of a cluster."""
+        busy = tuple(service.name for service in spec.services if spec.work(service.name))
+        return cls(spec.services, spec.clients, busy)
 
     def __call__(self, seen: Observation) -> None:
+        """Record one observation of the world."""
         self.changes.observe(seen)
         if type(seen) is Turn:
             self.last_turns[seen.node, seen.service] = seen
             self._turn(seen)
-        elif not (type(seen) is Injected and self.world and is_void(seen.fault, self.world)):
+            return
+
+        is_void_fault = type(seen) is Injected and self.world and is_void(seen.fault, self.world)
+        if not is_void_fault:
             self._rare(seen)
 
     def _rare(self, seen: Observation) -> None:
+        """Record an observation other than a turn, and note the time if it stops a node."""
         fault = getattr(seen, "fault", None)
         if isinstance(seen, Crashed):
             self.stopped_at[seen.node] = seen.at
@@ -84,62 +98,79 @@ class ScreenLog(EventLog):
         super()._rare(seen)
 
     def _lose(self, lost: Lost) -> None:
-        """The pictures show each loss for a moment."""
+        """Record a lost message, and keep it so that the dashboard can animate the loss."""
         self.lost.append(lost)
         super()._lose(lost)
 
     def message_words(self, service: str, message: Record) -> str:
-        """As the system's display calls it."""
+        """Return the label that the service's display gives a message."""
         return self.displays[service].words(message)
 
     def is_quiet(self, service: str, message: Record) -> bool:
-        """Whether the message is periodic, so that time need not slow down for it."""
+        """Return whether a message is periodic, so that time need not slow down for it."""
         return self.displays[service].is_quiet(message)
 
     def marks_of(self, service: str) -> tuple[tuple[int, Sort], ...]:
-        """Important events of this service, and all faults of nodes and links."""
-        return tuple((at, sort) for at, sort, whose in self.marks if not whose or whose == service)
+        """Return the time and sort of the service's important events, and of all node and link faults."""
+        return tuple((at, sort) for at, sort, owner in self.marks if not owner or owner == service)
 
     def add(self, line: LogLine) -> None:
-        """Add a note to a recent line that can hold it, else as a new line."""
-        self._shown = None
+        """Merge a line into a recent one if possible. Otherwise append it, with a mark if it is important."""
+        self._cached_excerpt = None
         if self._is_workload(line):
-            line = replace(line, sort=Sort.NOTE)  # As a client's line, it would take in a refusal and hide it.
+            # As a client line, it could absorb a rejection, which would then be hidden along with it.
+            line = replace(line, sort=Sort.NOTE)
         if join(self.lines, line):
             return
+
         super().add(line)
-        if line.loud and (not self.marks or self.marks[-1] != (line.at, line.sort, line.service)):
-            self.marks.append((line.at, line.sort, line.service))
+        if line.loud:
+            mark = (line.at, line.sort, line.service)
+            if not self.marks or self.marks[-1] != mark:
+                self.marks.append(mark)
 
     def _is_workload(self, line: LogLine) -> bool:
-        """Whether the line only tells that a service under load does its usual work."""
-        return line.words is not None and line.words.rule in self._under_load.get(line.service, ())
+        """Return whether the line only reports the normal work of a service under load."""
+        return line.words is not None and line.words.rule in self._workload_rules.get(line.service, ())
 
-    # ------------------------------------------------------------ looking
+    # ------------------------------------------------------------ excerpts
 
     def log_excerpt(self, filter: str = "", service: str = "", routine: bool = False) -> LogExcerpt:
-        """The latest lines that match `filter`; with `service`, only its own and the faults.
+        """Return the latest lines that match `filter`, oldest first.
 
-        Routine is left out, unless `routine` or the words of the filter ask for it. The same object is
-        returned while nothing is new.
+        With `service`, only that service's lines and the faults are included. Routine lines are omitted, unless
+        `routine` is set or the filter searches for text. The same object is returned until the log or the arguments
+        change.
         """
-        shown = self._shown
-        asked = (self.total, filter, service, routine)
-        if shown is None or (shown.total, shown.filter, shown.service, shown.routine) != asked:
-            lines = (line for line in reversed(self.lines) if not service or line.service in ("", service))
-            matches = self._selection(filter) if filter else None
-            if matches is not None:
-                lines = (line for line in lines if matches(line))
-            if not routine and not (matches and matches.others):
-                lines = (line for line in lines if not is_routine(line) and not self._is_workload(line))
-            shown = self._shown = LogExcerpt(tuple(islice(lines, SHOWN))[::-1], *asked)
-        return shown
+        query = (self.total, filter, service, routine)
+        cached = self._cached_excerpt
+        if cached is not None and (cached.total, cached.filter, cached.service, cached.routine) == query:
+            return cached
 
-    def _selection(self, text: str) -> Selection:
-        """As `--only` on the command line, except that names and `-words` need no commas between them."""
+        lines = (line for line in reversed(self.lines) if not service or line.service in ("", service))
+        includes_routine = routine
+        if filter:
+            selection = self._parse_filter(filter)
+            lines = (line for line in lines if selection(line))
+            if selection.others:  # These are the search terms that name no node or service.
+                includes_routine = True
+        if not includes_routine:
+            lines = (line for line in lines if not is_routine(line) and not self._is_workload(line))
+
+        newest_first = tuple(islice(lines, SHOWN))
+        self._cached_excerpt = LogExcerpt(newest_first[::-1], *query)
+        return self._cached_excerpt
+
+    def _parse_filter(self, text: str) -> Selection:
+        """Parse a filter as `--only` does, except that names and `-exclusions` need no commas between them."""
         nodes = {node for node, _ in self.last_turns}
-        words = []
+        terms = []
         for part in text.split(","):
-            names = [word for word in part.split() if word in nodes or word in self.services or word[0] == "-"]
-            words += [*names, " ".join(word for word in part.split() if word not in names)]
-        return Selection(words, self.services, nodes)
+            phrase = []
+            for word in part.split():
+                if word in nodes or word in self.services or word.startswith("-"):
+                    terms.append(word)
+                else:
+                    phrase.append(word)
+            terms.append(" ".join(phrase))
+        return Selection(terms, self.services, nodes)

@@ -1,4 +1,12 @@
-"""Runs the cluster frame by frame, and has the keys for time: pause, step and speed."""
+"""Advances the simulation frame by frame, and handles the keys for pause, step and speed.
+
+`Playback` is one of the main screen's controllers, whose `action_NAME` methods handle the keys. On each tick of a
+timer, it lets a `Driver` advance the run and then repaints the screen. The other controllers use it to reach the
+current run and to execute commands on it.
+
+Time stands still while the run is *paused* by the user, *covered* by a window, or *held* by a lesson. The timer is
+stopped meanwhile. Messages to the user and repaints go through `Voice`.
+"""
 
 from __future__ import annotations
 
@@ -23,26 +31,34 @@ if TYPE_CHECKING:
 
 
 SLOW_PANES = 3
-"""What moves is painted in every frame, everything else in every third."""
+"""Frames between two full repaints. The frames in between repaint only what moves."""
 
 
 class Playback:
-    """Owns the run that is shown. Other controllers ask for `run` each time, because going back replaces it."""
+    """The controller that owns the run on the screen, and decides when time passes.
+
+    Going back in time replaces `run`, so other controllers must read it each time and not keep it. `keys` maps each
+    action to the name of its key.
+    """
 
     def __init__(self, run: LiveRun, config: Config, voice: Voice, keys: Mapping[str, str]) -> None:
         self.run = run
         self.frames = 0
-        """How many frames have passed."""
+        """The number of frames so far."""
         self.painted_whole_at = 0
-        """The last frame in which everything was painted. A key does that too, and saves the next frames the work."""
+        """The frame of the last full repaint. A key press also repaints fully, which postpones the next one."""
+
         self.before_new_run: list[Callable[[LiveRun], None]] = []
         """Called with a run that is about to replace `run`."""
         self.before_new_pace: list[Callable[[Pace], None]] = []
-        """Called with the pace that the user asks for. One that raises CannotNow refuses it."""
+        """Called with the pace that the user requests. A callback can reject it by raising CannotNow."""
         self.after_new_pace: list[Callable[[], None]] = []
+        """Called after the user has changed the pace."""
         self.selected_service: Callable[[], str] = lambda: self.run.watched[0]
+        """Returns the service that the step key applies to."""
         self.waits_for_dialogs = True
-        """Whether time stands while a window is open. It cannot if real clients use the cluster."""
+        """Whether time stops while a window is open. It must not if real clients use the cluster."""
+
         self._is_covered = False
         self._config = config
         self._voice = voice
@@ -53,36 +69,45 @@ class Playback:
     # ------------------------------------------------------------ frames
 
     def start(self, screen: MessagePump) -> None:
-        """Start the frames on a timer of the screen, once the first picture is out."""
+        """Create the frame timer on `screen`, and start it once the screen has been painted for the first time."""
         self._driver = Driver(self.run, asyncio.get_running_loop())
-        self._timer = screen.set_interval(1 / self._config.frames, self._frame, pause=True)
+        self._timer = screen.set_interval(1 / self._config.frames, self._run_frame, pause=True)
         # The first refresh only gives the widgets their sizes.
-        screen.call_after_refresh(screen.call_after_refresh, self._begin)
+        screen.call_after_refresh(screen.call_after_refresh, self._start_frames)
 
-    def _begin(self) -> None:
-        if self._timer is not None and self._driver is not None and not self.run.paused:
-            self._driver.begin()
-            self._timer.resume()
+    def _start_frames(self) -> None:
+        """Start the frame timer, unless the run is paused."""
+        if self._timer is None or self._driver is None or self.run.paused:
+            return
+        self._driver.begin()
+        self._timer.resume()
 
-    def _frame(self) -> None:
-        """Let the world run on for one frame, and show it."""
+    def _run_frame(self) -> None:
+        """Advance the run by one frame, and repaint."""
         assert self._driver is not None, "Frames begin when the screen is mounted."
         self._driver.frame()
         self.frames += 1
-        everything = self.frames >= self.painted_whole_at + SLOW_PANES
+
+        is_full_repaint_due = self.frames >= self.painted_whole_at + SLOW_PANES
         if self.run.standing:
             self.go_or_stand()
-        elif everything or not self.run.is_keeping:  # The world waits for a keyframe, but animations go on.
-            self._voice.paint(everything=everything)
+        elif is_full_repaint_due or not self.run.is_keeping:
+            # While a keyframe is being saved the world does not advance, but full repaints keep animations going.
+            self._voice.paint(everything=is_full_repaint_due)
 
     def go_or_stand(self) -> None:
-        """Start or stop the frames. While time stands still there are none, so a paused screen costs nothing."""
+        """Start or stop the frame timer to match the run's state, and repaint.
+
+        There are no frames while time stands still, so a paused screen uses no CPU.
+        """
         assert self._timer is not None, "Keys come when the screen is mounted."
         assert self._driver is not None, "Keys come when the screen is mounted."
+
         self.run.is_covered = self._is_covered
         if self.run.standing:
             self.run.settle()
-            self.run.seeking = self.run.seeking and not (self.run.paused or self.run.is_held)
+            if self.run.seeking and (self.run.paused or self.run.is_held):
+                self.run.seeking = False  # A window, in contrast, only suspends the search for a breakpoint.
             self._timer.pause()
         else:
             self._driver.begin()
@@ -90,13 +115,13 @@ class Playback:
         self._voice.paint()
 
     def cover(self, is_covered: bool) -> None:
-        """A window has opened over the screen, or the last one has closed. Time then goes on if it ran before."""
+        """Stop time when a window opens over the screen. When the last one closes, resume if time was running."""
         if self.waits_for_dialogs and is_covered != self._is_covered and not self.run.closed:
             self._is_covered = is_covered
             self.go_or_stand()
 
     def continue_with(self, run: LiveRun) -> None:
-        """Show another run. The old one must be closed."""
+        """Replace the current run with `run`. The current run must already be closed."""
         for listener in self.before_new_run:
             listener(run)
         self.run = run
@@ -106,68 +131,86 @@ class Playback:
     # ------------------------------------------------------------ commands and their outcomes
 
     def act(self, command: str) -> None:
-        """Carry out the command of a key or menu, and report it."""
-        self._voice.attempt(lambda: self._act(command))
+        """Execute the command of a key or a menu entry, and show any error in the status line."""
+        self._voice.attempt(lambda: self._execute_key_command(command))
 
-    def _act(self, command: str) -> None:
-        """The story tells what has changed, unless the steps of a followed request take its place."""
+    def _execute_key_command(self, command: str) -> None:
+        """Execute a command, and report in the status line whatever the narration does not."""
         run = self.run
-        answer = self.carry_out(command, run.session.spec.services[0].name, "key")
-        said = answer.first_line if run.following is not None or answer.is_void else ""
-        left = left_after_healing(run.session.world, self._keys) if command == "heal" else ""
-        self._voice.say(f"{said} {left}".strip())
+        first_service = run.session.spec.services[0].name
+        answer = self.carry_out(command, first_service, "key")
+
+        # The narration reports what changed, unless nothing did or a followed request is shown in its place.
+        message = ""
+        if run.following is not None or answer.is_void:
+            message = answer.first_line
+        if command == "heal":
+            remaining_faults = left_after_healing(run.session.world, self._keys)
+            message += f" {remaining_faults}"
+        self._voice.say(message.strip())
 
     def carry_out(self, command: str, service: str, where: str) -> Answer:
-        """Give a command as the console does while `service` is selected."""
+        """Execute a command as the console does while `service` is selected, and return the console's response.
+
+        `where` names the source of the command, such as "key" or "console".
+        """
         from playground.runs.advice.situation import Situation
         from playground.runs.narration.console import answer_to
 
         run = self.run
-        spare = idle_clients(self.run.session)
+        idle = idle_clients(run.session)
         run.arrive()
         run.settle()
-        machines = [name for name in run.session.world.names if name not in spare]
+
+        machines = [name for name in run.session.world.names if name not in idle]
         situation = Situation(run.session, service, machines, run.watched)
         with run.one_action():
             return answer_to(situation, command, lambda line: run.do(line, where), run.run_to)
 
     def report(self) -> None:
-        """Tell which requests have ended and which breakpoint was hit. Raises the exception that ended the run."""
+        """Report the requests that have completed, and any breakpoint that was hit.
+
+        If an exception has ended the run, raise it instead.
+        """
         run = self.run
         if run.failure is not None:
             raise run.failure
-        for number, _, outcome in run.answers():
+
+        for request_id, _, outcome in run.answers():
             from tui.live.answer_line import answer_line
 
-            self._voice.tell(*answer_line(run, number, outcome))
+            text, is_good = answer_line(run, request_id, outcome)
+            self._voice.tell(text, is_good)
+
         if run.hit:
-            self._voice.tell(f"paused at {run.now / 1e6:.2f} s by {run.hit}", False)
+            self._voice.tell(f"paused at {run.now / 1e6:.2f} s by {run.hit}", good=False)
             run.hit = ""
 
     # ------------------------------------------------------------ pausing
 
     def stand_still(self) -> None:
-        """Pause, unless time stands already for another reason than a window."""
+        """Pause the run, unless it is already paused or held by a lesson."""
         if not (self.run.paused or self.run.is_held):
             self.action_pause()
 
     def action_pause(self) -> None:
-        self._voice.attempt(self._pause)
+        """Pause or resume the run."""
+        self._voice.attempt(self._toggle_pause)
 
-    def _pause(self) -> None:
+    def _toggle_pause(self) -> None:
         self.refuse_if_held()
         self.run.paused = not self.run.paused
         if not self.run.paused:
-            self._voice.say("")  # What was said while time stood, such as "Back at 2 s", was about that moment.
+            self._voice.say("")  # A message such as "Back at 2 s" is out of date once time moves on.
         self.go_or_stand()
 
     def refuse_if_held(self) -> None:
-        """Raises CannotNow while a lesson holds time still."""
+        """Raise CannotNow if a lesson is holding time still."""
         if self.run.story and self.run.story.holds():
             raise CannotNow("Paused by the lesson. See its last line for the next key.")
 
     def action_step(self) -> None:
-        """Run to the next change in the selected service, pause, and say what it was."""
+        """Run to the next change in the selected service, pause, and describe the change."""
         self._voice.attempt(self._step)
 
     def _step(self) -> None:
@@ -176,10 +219,11 @@ class Playback:
         self.refuse_if_held()
         run = self.run
         service = self.selected_service()
-        latest = run.log.changes.latest
-        has_changed = step_to_next(run, lambda: latest.get(service))
-        what = change_sentence(run, latest[service]) if has_changed else "Nothing has changed."
-        self._voice.say(f"{run.now / 1e6:.6f} s, in {run.monitor.title(service)}: {what}")
+        latest_changes = run.log.changes.latest
+        has_changed = step_to_next(run, lambda: latest_changes.get(service))
+
+        description = change_sentence(run, latest_changes[service]) if has_changed else "Nothing has changed."
+        self._voice.say(f"{run.now / 1e6:.6f} s, in {run.monitor.title(service)}: {description}")
         self.go_or_stand()
 
     # ------------------------------------------------------------ speed
@@ -193,10 +237,11 @@ class Playback:
         self.set_pace(self.run.pace.slower())
 
     def action_automatic_pace(self) -> None:
-        """Let the speed follow what happens."""
+        """Switch to the automatic pace, which adapts the speed to what happens."""
         self.set_pace(AUTOMATIC)
 
     def set_pace(self, pace: Pace) -> None:
+        """Change the pace and report it in the status line, unless a `before_new_pace` callback rejects it."""
         self._voice.attempt(lambda: self._set_pace(pace))
 
     def _set_pace(self, pace: Pace) -> None:

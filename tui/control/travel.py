@@ -1,4 +1,12 @@
-"""The keys and console commands that move in time and between branches."""
+"""Time travel: the keys and console commands that move through a run's history and between its branches.
+
+A *branch* is one history of a run. A command that is entered after going back starts a new branch, and the old one is
+kept. `Travel` works out which instant of which branch the user wants. `tui.live.runs.moment` then rebuilds the run at
+that instant, and `Playback` shows it. `Travel` also replays the run when the file with the user's own server class
+changes.
+
+Times are in microseconds. A method that returns a string returns its response for the console.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +42,7 @@ from tui.live.story import Remembered
 
 
 class Travel:
-    """Nothing here changes a history, so nothing here is recorded."""
+    """The controller for time travel. It never changes a history, so its commands are not recorded."""
 
     def __init__(self, playback: Playback, selection: Selection, voice: Voice, jobs: Jobs, menus: Menus) -> None:
         self._playback = playback
@@ -42,227 +50,306 @@ class Travel:
         self._voice = voice
         self._jobs = jobs
         self._menus = menus
+
         self.verbs: dict[str, Callable[[str], str]] = {
-            "setting": self._setting,
+            "setting": self._replay_with_settings,
             "go": self._go,
-            "mark": self._mark,
-            "switch": self._switch,
-            "rename": self._rename,
-            "prune": self._prune,
+            "mark": self._add_bookmark,
+            "switch": self._switch_branch,
+            "rename": self._rename_branch,
+            "prune": self._delete_branch,
         }
-        """The function for each verb of `TRAVEL`, which takes the rest of the line. Other controllers add theirs."""
+        """The handler for each verb of `TRAVEL`, called with the rest of the line. Other controllers add theirs."""
         self.shortcut: Callable[[int, Branch | None], str | None] = lambda at, branch: None
-        """May show a moment in a way of its own, and then returns what it says about it."""
+        """A hook that can take over `go_to_moment`. It returns the response, or None to decline."""
         self.unit = "fault"
-        """What the keys jump by."""
+        """The kind of event that the jump keys go to, one of `UNITS`. Each jump sets it."""
 
     @property
     def _run(self) -> LiveRun:
         return self._playback.run
 
-    def _refuse_in_a_lesson(self) -> None:
+    def _reject_in_lesson(self) -> None:
+        """Raise CannotNow if the run is a lesson, where time travel would lose the page."""
         if not self._run.can_go_back:
             raise CannotNow("lessons rewind by page; press b for the previous page or R to repeat this one")
 
     def go_to_moment(self, at: int, branch: Branch | None = None, action: Line | None = None) -> str:
-        """Show the instant `at` (us) of this branch or another one, just before the `action` if one is given.
+        """Show the instant `at` of `branch`, by default the current one, and return the response.
 
-        Returns what it says about it.
+        `action` is the narration of the action that comes just after `at`, if the response should quote it. Raises
+        CannotNow in a lesson.
         """
-        if (said := self.shortcut(at, branch)) is not None:
-            return said
-        self._refuse_in_a_lesson()
-        self._playback.continue_with(moment(self._run, at, branch))
-        if self._run.is_at_the_end:
-            self._voice.say("")
-            return f"now at the end, {self._run.now / 1e6:.2f} s"
-        branches = self._run.branches
-        instant = f"{at / 1e6:.2f} s"
-        if len(branches.all) > 1:
-            instant += f" on branch {branches.current.name}"
-        if at < self._run.end or action is not None:
-            before = f', just before "{action.text.removesuffix(".")}"' if action is not None else ""
-            self._voice.say(text := f"Back at {instant}{before}. Space replays from here.")
-            return text
-        self._voice.say("")  # The header has the time, and tells of a jump until it has arrived.
-        return f"{'now at' if self._run.rushing_to is None else 'going to'} {instant}"
+        response = self.shortcut(at, branch)
+        if response is not None:
+            return response
 
-    # ------------------------------------------------------------ a person's own class
+        self._reject_in_lesson()
+        self._playback.continue_with(moment(self._run, at, branch))
+        run = self._run
+        if run.is_at_the_end:
+            self._voice.say("")
+            return f"now at the end, {run.now / 1e6:.2f} s"
+
+        position = f"{at / 1e6:.2f} s"
+        if len(run.branches.all) > 1:
+            position += f" on branch {run.branches.current.name}"
+        if action is not None:
+            action_text = action.text.removesuffix(".")
+            position += f', just before "{action_text}"'
+
+        if at < run.end or action is not None:
+            response = f"Back at {position}. Space replays from here."
+            self._voice.say(response)
+            return response
+
+        self._voice.say("")  # The header already shows the time, and any jump that is still in progress.
+        if run.rushing_to is None:
+            return f"now at {position}"
+        return f"going to {position}"
+
+    # ------------------------------------------------------------ reloading the user's server class
 
     def watch_class_file(self, screen: MessagePump) -> None:
-        """Watch the file of the servers, if there is one, on a timer of the screen."""
+        """Poll the file that defines the user's server class, if there is one, on a timer of `screen`."""
         file = ClassFile(self._run.session.spec)
         if file.path and self._run.can_go_back:
-            screen.set_interval(INTERVAL, partial(self._look_at_file, file))
+            screen.set_interval(INTERVAL, partial(self._reload_if_changed, file))
 
-    def _look_at_file(self, file: ClassFile) -> None:
+    def _reload_if_changed(self, file: ClassFile) -> None:
         if file.has_changed():
             self._voice.attempt(partial(self._reload, file))
 
     def _reload(self, file: ClassFile) -> None:
+        """Load the changed class, and replay the run with it up to the current instant."""
         was_paused = self._run.paused
         file.reload(self._run)
         self.go_to_moment(self._run.now)
-        self._run.branches.current.seen = Chronicle()  # Leaving the run has noted what the old code did.
-        self._run.paused &= was_paused
+
+        # Leaving the old run recorded what the old code did, which no longer applies.
+        self._run.branches.current.seen = Chronicle()
+        if not was_paused:
+            self._run.paused = False
         self._playback.go_or_stand()
         self._voice.say(f"{os.path.basename(file.path)} was reloaded; this is the same run with the new code")
 
     # ------------------------------------------------------------ keys
 
     def go_back(self, at: int) -> None:
-        """Show an earlier moment."""
+        """Show the earlier instant `at`. Raises CannotNow if it is not before the current one."""
         if at >= self._run.now:
             raise CannotNow("Already at the start of the run.")
         self.go_to_moment(at)
 
     def go_forth(self) -> None:
-        """Jump to the next command that was given, or to the latest moment."""
-        known = (
-            [intervention.at for intervention in self._run.story.left]
-            if isinstance(self._run.story, Remembered)
-            else []
-        )
-        later = [at for at in (*known, self._run.end) if at > self._run.now]
+        """Jump to the next recorded command, or else to the end of the branch. Raises CannotNow at the end."""
+        run = self._run
+        candidates = [run.end]
+        if isinstance(run.story, Remembered):
+            candidates += [command.at for command in run.story.left]
+
+        later = [at for at in candidates if at > run.now]
         if not later:
             raise CannotNow("Already at the latest point in the run.")
         self.go_to_moment(min(later))
 
     def go_to_mark_before(self) -> None:
-        """Go to the previous mark on the timeline of the selected service."""
+        """Go to the previous mark on the selected service's timeline, or to the start if there is none."""
         marks = self._run.log.marks_of(self._selection.service)
-        self.go_back(max((at for at, _ in marks if at < self._run.now), default=0))
+        earlier = [at for at, _ in marks if at < self._run.now]
+        self.go_back(max(earlier, default=0))
 
     def action_step_back(self) -> None:
-        """Go back to the last change but one in the selected service."""
+        """Go back to the change before the latest one in the selected service."""
         self._voice.attempt(lambda: self.go_back(self._run.log.changes.previous[self._selection.service]))
 
     def action_jump_back(self) -> None:
-        """Go to the moment before the previous fault, or to whatever was jumped by last."""
+        """Jump to the previous event of the kind `unit`, which is a fault by default."""
         self._voice.attempt(lambda: self._jump("previous", self.unit))
 
     def action_jump_forth(self) -> None:
-        """Go to the next one."""
+        """Jump to the next event of the kind `unit`, which is a fault by default."""
         self._voice.attempt(lambda: self._jump("next", self.unit))
 
-    def _jump(self, way: str, unit: str) -> str:
+    def _jump(self, direction: str, unit: str) -> str:
+        """Go to the "next" or "previous" event of the kind `unit`. Raises BadInput if there is none."""
         if unit not in UNITS:
-            raise BadInput(f"usage: go {way} {'|'.join(UNITS)}")
-        self._refuse_in_a_lesson()
-        run = self._run
+            raise BadInput(f"usage: go {direction} {'|'.join(UNITS)}")
+        self._reject_in_lesson()
         self.unit = unit
-        nothing = f"No {unit} found {'after' if way == 'next' else 'before'} this moment."
-        if (way, unit) == ("previous", "fault"):
-            if acted_at := given_at(run, run.monitor.episode.acted_at):
-                return self.go_to_moment(acted_at - 1, action=action_at(run, acted_at))
-            # Any later fault would be an action. A search would replay the whole run to learn that.
-            if run.now and any(not fault.is_void for fault in past_of(run.session).faults):
-                return self.go_to_moment(0)
-            raise BadInput(nothing)
-        run.note_branch()
-        services = self._selection.service, run.watched
-        search = partial(landmark, run.branches, run.session.seed, run.now, unit, way == "next", *services)
 
-        def arrive(at: int | None) -> str:
+        is_forward = direction == "next"
+        preposition = "after" if is_forward else "before"
+        not_found = f"No {unit} found {preposition} this moment."
+        if direction == "previous" and unit == "fault":
+            return self._jump_before_last_fault(not_found)
+
+        run = self._run
+        run.note_branch()
+        service = self._selection.service
+        search = partial(landmark, run.branches, run.session.seed, run.now, unit, is_forward, service, run.watched)
+
+        def go_to_match(at: int | None) -> str:
             if at is None:
-                raise BadInput(nothing)
+                raise BadInput(not_found)
             return self.go_to_moment(at)
 
-        if unit == "outcome":  # They are known without a replay.
-            at = search()
-            said = arrive(run.end if at is None and way == "next" and run.now < run.end else at)
-            self._voice.say(said := outcome_words(run, run.branches.current.seen.outcomes, at) or said)
-            return said
-        return self._jobs.work_out(f"looking for the {way} {unit}", search, arrive)
+        if unit != "outcome":
+            return self._jobs.work_out(f"looking for the {direction} {unit}", search, go_to_match)
+
+        # Outcomes are known without a replay, so this search needs no background job.
+        outcome_at = search()
+        is_past_last_outcome = outcome_at is None and is_forward and run.now < run.end
+        response = go_to_match(run.end if is_past_last_outcome else outcome_at)
+        response = outcome_words(run, run.branches.current.seen.outcomes, outcome_at) or response
+        self._voice.say(response)
+        return response
+
+    def _jump_before_last_fault(self, not_found: str) -> str:
+        """Go to just before the latest fault or repair. Raises BadInput with the text `not_found` if there is none."""
+        run = self._run
+        acted_at = given_at(run, run.monitor.episode.acted_at)
+        if acted_at:
+            return self.go_to_moment(acted_at - 1, action=action_at(run, acted_at))
+
+        # A fault after time 0 would have been found above. A search would replay the whole run to learn that.
+        if run.now and any(not fault.is_void for fault in past_of(run.session).faults):
+            return self.go_to_moment(0)
+        raise BadInput(not_found)
 
     def action_branches(self) -> None:
+        """Open a menu that shows the tree of branches, and switches to the one that the user chooses."""
         self._run.note_branch()
         branches = self._run.branches
-        choices = tuple(
-            Choice(
-                str(number) if number < 10 else " ",
-                f"{'*' if branch is branches.current else ' '} {'  ' * depth}{branch}",
-                branch.name,
-            )
-            for number, (depth, branch) in enumerate(branches.tree(), 1)
-        )
-        self._menus.open("branches", choices, lambda choice: self._voice.attempt(lambda: self._switch(choice.command)))
+
+        choices = []
+        for number, (depth, branch) in enumerate(branches.tree(), 1):
+            key = str(number) if number < 10 else " "  # Only a single digit can be a shortcut.
+            marker = "*" if branch is branches.current else " "
+            indent = "  " * depth
+            choices.append(Choice(key, f"{marker} {indent}{branch}", branch.name))
+
+        def switch_to(choice: Choice) -> None:
+            self._voice.attempt(lambda: self._switch_branch(choice.command))
+
+        self._menus.open("branches", tuple(choices), switch_to)
 
     # ------------------------------------------------------------ the console
 
     def read(self, text: str) -> str | None:
-        """Carry out a line that begins with a verb of `TRAVEL`, and return the answer; None for other lines."""
+        """Execute a console line and return the response, or return None if its verb is not in `TRAVEL`.
+
+        Raises BadInput if the argument is missing, unexpected or invalid.
+        """
         verb, _, argument = text.partition(" ")
-        form = next((candidate for candidate in TRAVEL if candidate.verb == verb), None)
-        if form is None:
+        syntax = next((candidate for candidate in TRAVEL if candidate.verb == verb), None)
+        if syntax is None:
             return None
-        argument = argument.strip().strip('"') if argument.lstrip().startswith('"') else argument.strip()
-        if bool(argument) != (" " in form.form) and not form.form.startswith(f"{verb} ["):
-            raise BadInput(f'usage: {form.form}, as in "{form.example}"')
+
+        argument = argument.strip()
+        if argument.startswith('"'):
+            argument = argument.strip('"')
+
+        takes_argument = " " in syntax.form
+        is_optional = syntax.form.startswith(f"{verb} [")
+        if bool(argument) != takes_argument and not is_optional:
+            raise BadInput(f'usage: {syntax.form}, as in "{syntax.example}"')
+
         self._run.note_branch()
         return self.verbs[verb](argument)
 
-    def _setting(self, text: str) -> str:
-        self._refuse_in_a_lesson()
-        run = self._run
-        settings = [word for word in text.split() if word != "--as-decided"]
-        as_decided = "--as-decided" in text.split()
-        service = self._selection.service
-        remake = partial(run.branches.with_settings, run.session, settings or [""], as_decided, service)
-        return self._jobs.work_out("replaying the run with that setting", remake, partial(self.go_to_moment, run.now))
+    def _replay_with_settings(self, text: str) -> str:
+        """Replay the run on a new branch with the settings in `text`, and show the same instant there."""
+        self._reject_in_lesson()
+        words = text.split()
+        as_decided = "--as-decided" in words
+        settings = [word for word in words if word != "--as-decided"]
 
-    def _go(self, place: str) -> str:
         run = self._run
+        replay = partial(run.branches.with_settings, run.session, settings or [""], as_decided, self._selection.service)
+        show_branch = partial(self.go_to_moment, run.now)
+        return self._jobs.work_out("replaying the run with that setting", replay, show_branch)
+
+    def _go(self, destination: str) -> str:
+        """Go to a bookmark, the next or previous event of a kind, one of `PLACES`, or a time."""
         bookmarks = self._run.branches.bookmarks
-        if place in bookmarks:
-            branch, at = bookmarks[place]
+        if destination in bookmarks:
+            branch, at = bookmarks[destination]
             return self.go_to_moment(at, branch)
-        way, _, unit = place.partition(" ")
-        if way in ("next", "previous"):
-            return self._jump(way, unit.strip())
-        if place in PLACES:
-            commands = [
-                intervention.at for intervention in run.session.interventions if not is_socket_line(intervention.text)
-            ]
-            if place == "before" and not any(commands):
-                raise BadInput("no commands were run before this point")
-            return self.go_to_moment(0 if place == "start" else run.end if place == "end" else commands[-1] - 1)
-        if place[0].isalpha():
-            raise BadInput(no_such("bookmark", place, (*PLACES, *bookmarks), (*PLACES, *bookmarks)))
-        at = max(0, read_duration(place) + (run.now if place[0] in "+-" else 0))
-        finale = run.finale
-        if finale is not None and finale.branch is run.branches.current and run.now < finale.at and at > run.end:
-            at = finale.at  # As the first time, when the end was not known yet.
-        return self.go_to_moment(at)
 
-    def _mark(self, name: str) -> str:
-        self._run.branches.bookmarks[_name(name)] = self._run.branches.current, self._run.now
+        direction, _, unit = destination.partition(" ")
+        if direction in ("next", "previous"):
+            return self._jump(direction, unit.strip())
+
+        if destination in PLACES:
+            return self.go_to_moment(self._resolve_place(destination))
+        if destination[0].isalpha():
+            names = (*PLACES, *bookmarks)
+            raise BadInput(no_such("bookmark", destination, names, names))
+        return self.go_to_moment(self._resolve_time(destination))
+
+    def _resolve_place(self, place: str) -> int:
+        """Return the instant of one of `PLACES`: the start, the end, or just before the last command."""
+        run = self._run
+        if place == "start":
+            return 0
+        if place == "end":
+            return run.end
+
+        command_times = [command.at for command in run.session.interventions if not is_socket_line(command.text)]
+        if not any(command_times):  # Nothing comes before a command at time 0.
+            raise BadInput("no commands were run before this point")
+        return command_times[-1] - 1
+
+    def _resolve_time(self, text: str) -> int:
+        """Return the instant that a time such as "2.5s" refers to. With a sign, it is relative to the present."""
+        run = self._run
+        at = read_duration(text)
+        if text[0] in "+-":
+            at += run.now
+        at = max(0, at)
+
+        # A jump beyond the branch stops at the scenario's end, as it did the first time, when that was not yet known.
+        finale = run.finale
+        if finale is None or finale.branch is not run.branches.current:
+            return at
+        if run.now < finale.at and at > run.end:
+            return finale.at
+        return at
+
+    def _add_bookmark(self, name: str) -> str:
+        self._run.branches.bookmarks[_validate_name(name)] = self._run.branches.current, self._run.now
         return f"go {name} returns to this moment"
 
-    def _switch(self, name: str) -> str:
-        """To the same instant, so that switching to and fro compares the two."""
+    def _switch_branch(self, name: str) -> str:
+        """Switch to the named branch at the same instant, so that switching back and forth compares the two."""
         branch = self._run.branches.named(name)
         return self.go_to_moment(min(self._run.now, branch.end), branch)
 
-    def _rename(self, name: str) -> str:
-        self._run.branches.rename(_name(name))
+    def _rename_branch(self, name: str) -> str:
+        self._run.branches.rename(_validate_name(name))
         return str(self._run.branches.current)
 
-    def _prune(self, name: str) -> str:
+    def _delete_branch(self, name: str) -> str:
         self._run.branches.delete(name)
         return f"deleted branch {name}"
 
 
 def outcome_words(run: LiveRun, lines: Sequence[Line], at: int | None) -> str:
-    """The last of these lines that is an outcome of this instant, of a service on the screen; empty if none is."""
+    """Return the text of the last outcome at the instant `at` in a service on the screen, or "" if there is none.
+
+    An outcome is a line of the narration that ends a service's reaction to a fault or a change. If several services are
+    on the screen, the text starts with the service's name.
+    """
     for line in reversed(lines):
         if line.at == at and line.is_outcome and line.service in run.watched:
-            who = run.monitor.title(line.service).removeprefix("the ")
-            return f"{who}: {line.text}" if len(run.watched) > 1 else line.text
+            title = run.monitor.title(line.service).removeprefix("the ")
+            return f"{title}: {line.text}" if len(run.watched) > 1 else line.text
     return ""
 
 
-def _name(text: str) -> str:
+def _validate_name(text: str) -> str:
+    """Return `text` if it is a valid name for a bookmark or a branch. Otherwise raise BadInput."""
     if not NAME.fullmatch(text) or len(text) > LONGEST_NAME or text in PLACES:
         raise BadInput(
             f"a name must be one word of up to {LONGEST_NAME} letters and digits, other than {', '.join(PLACES)}"

@@ -1,10 +1,18 @@
-"""A scenario's description, which it opens with, and its steps."""
+"""Draws the two panes that accompany a scenario: its description, and the list of its steps.
+
+A step either *acts*, for example by injecting a fault or sending a request, or only waits. The list numbers the acting
+steps from 1. Under each finished one, it shows the *outcomes* that followed: the lines of the narration that end a
+service's reaction, such as the election of a new leader.
+
+`_entries` builds the whole list from the run, and `draw_about` draws as much of it as fits around the next step. Times
+are in microseconds.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from typing import NamedTuple
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.machine import counted
 from nodes.draws import typical
@@ -27,25 +35,30 @@ from tui.drawing.names import color_names
 from tui.drawing.paper import clip
 from tui.drawing.wrapping import wrap
 
+if TYPE_CHECKING:
+    from tui.live.live import LiveRun
+
 INDENT = 5
-"""Columns before the text of a step."""
+"""The columns before the text of a step, which hold its sign and its number."""
 
 BOXED = 5
-"""In fewer rows, the steps have no border."""
+"""The fewest rows in which the list of steps has a border."""
 
 MOST_OUTCOMES = 3
-"""The most outcomes of one service under one step, if there is room."""
+"""The most outcomes that are listed for one service under one step, if there is room."""
 
 LAST_HOPS = 2
-"""How many messages in a row it may take to bring an answer to its client."""
+"""The number of consecutive messages that it may take to deliver a response to its client."""
 
 NO_ANSWER: tuple[str, Tone] = "", "plain"
+"""The text and tone for a step that has no response to show."""
 
 
 class _Entry(NamedTuple):
-    """A step, or with `number` 0 something that goes with the steps."""
+    """One item of the list: a step, an outcome or a note."""
 
     number: int
+    """The number of an acting step, or 0 for any other item."""
     text: str
     is_done: bool
     is_next: bool = False
@@ -53,24 +66,32 @@ class _Entry(NamedTuple):
 
 
 def description_of(scenario: Scenario) -> str:
-    """Its story or else its title, with each paragraph in one line. A script's question comes before its story."""
-    text = f"{scenario.title}\n\n{scenario.story}" if scenario.question else scenario.story or scenario.title
-    return "\n\n".join(" ".join(paragraph.split()) for paragraph in re.split(r"\n\s*\n", text.strip()))
+    """Return a scenario's description, with each paragraph on one line and an empty line between paragraphs.
+
+    This is its `story`, or its title if it has none. If the scenario poses a question, the title precedes the story.
+    """
+    text = scenario.story or scenario.title
+    if scenario.question:
+        text = f"{scenario.title}\n\n{scenario.story}"
+    raw_paragraphs = re.split(r"\n\s*\n", text.strip())
+    return "\n\n".join(" ".join(paragraph.split()) for paragraph in raw_paragraphs)
 
 
 def paragraphs(description: str, width: int) -> list[str]:
-    """The rows of a description, with an empty one between its paragraphs."""
-    rows = [row for paragraph in description.split("\n\n") for row in ("", *wrap(paragraph, width))]
+    """Wrap a description into rows of `width` columns, with an empty row between paragraphs."""
+    rows: list[str] = []
+    for paragraph in description.split("\n\n"):
+        rows += ("", *wrap(paragraph, width))
     return rows[1:]
 
 
 def rows_of_description(description: str, width: int) -> int:
-    """How many rows it needs in a box of this width, with the border."""
+    """Return the height of the box that a description needs at this width, including the border."""
     return len(paragraphs(description, width - 4)) + 2
 
 
 def draw_description(canvas: Canvas, picture: Picture) -> None:
-    """Draw the description in its box."""
+    """Draw the scenario's description in a box that fills the canvas."""
     draw_box(canvas, "scenario", canvas.colors.gold)
     inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 2)
     rows = paragraphs(picture.view.description, inner.width)
@@ -79,208 +100,333 @@ def draw_description(canvas: Canvas, picture: Picture) -> None:
 
 
 def draw_about(canvas: Canvas, picture: Picture) -> None:
-    """The steps around the next one. With a single row, only the next one."""
+    """Draw the scenario's steps around the next one. On a canvas of a single row, draw only the next step."""
     if canvas.height < 2:
-        canvas.part(1, 0, canvas.width - 2, 1).fitted(0, 0, _next_step(picture), canvas.colors.gold, bold=True)
+        row = canvas.part(1, 0, canvas.width - 2, 1)
+        row.fitted(0, 0, _format_next_step(picture), canvas.colors.gold, bold=True)
         return
-    colors = canvas.colors
-    border = int(canvas.height >= BOXED)
-    if border:
+
+    has_border = canvas.height >= BOXED
+    if has_border:
         draw_box(canvas, "steps")
-    inner = canvas.part(2, border, canvas.width - 4, canvas.height - 2 * border)
-    for outcomes in (MOST_OUTCOMES, 1, 0):
-        entries = _entries(picture, outcomes)
-        if sum(len(_rows(entry, inner.width)) for entry in entries) <= inner.height:
+    margin = 1 if has_border else 0
+    inner = canvas.part(2, margin, canvas.width - 4, canvas.height - 2 * margin)
+
+    # List fewer outcomes until everything fits.
+    for most_outcomes in (MOST_OUTCOMES, 1, 0):
+        entries = _entries(picture, most_outcomes)
+        if sum(len(_wrap_entry(entry, inner.width)) for entry in entries) <= inner.height:
             break
-    if not border:  # The plan would take all the rows.
+    if not has_border:  # In so few rows, the notes would crowd out the steps.
         entries = [entry for entry in entries if entry.number or entry.is_next or entry is entries[-1]]
-    first, last = _window(entries, inner.width, inner.height)
-    y = 0
-    for entry in entries[first:last]:
-        color = colors.gold if entry.is_next else colors.text if entry.is_done and entry.number else colors.dim
-        color = tone_color(inner, entry.tone) if entry.tone == "bad" else color
-        if entry.is_next:
-            inner.sign(0, y, canvas.look.glyphs.playing.strip(), colors.gold, "the scenario's next step")
-        elif entry.is_done and entry.number:
-            inner.text(0, y, SIGNS[entry.tone], colors.gold if entry.tone == "waiting" else colors.mint)
-        inner.text(2, y, str(entry.number or ""))
-        for text in _rows(entry, inner.width):
-            inner.text(INDENT, y, text, color, bold=entry.is_next)
-            y += 1
-    hidden = {"earlier step": entries[:first], "more step": entries[last:]}
-    counts = {noun: sum(1 for entry in some if entry.number) for noun, some in hidden.items()}
-    if border:
-        draw_hint(canvas, canvas.height - 1, *(counted(count, noun) for noun, count in counts.items() if count))
+
+    start, stop = _visible_range(entries, inner.width, inner.height)
+    _draw_entries(inner, entries[start:stop])
+
+    if has_border:
+        hints = []
+        for noun, hidden_entries in (("earlier step", entries[:start]), ("more step", entries[stop:])):
+            hidden_steps = sum(1 for entry in hidden_entries if entry.number)
+            if hidden_steps:
+                hints.append(counted(hidden_steps, noun))
+        draw_hint(canvas, canvas.height - 1, *hints)
     color_names(canvas.page, picture.servers, canvas.look)
 
 
-def _rows(entry: _Entry, width: int) -> tuple[str, ...]:
+def _draw_entries(canvas: Canvas, entries: list[_Entry]) -> None:
+    """Draw the entries from the top of the canvas, each with its sign, its number and its wrapped text."""
+    colors = canvas.colors
+    y = 0
+    for entry in entries:
+        if entry.is_next:
+            color = colors.gold
+            canvas.sign(0, y, canvas.look.glyphs.playing.strip(), colors.gold, "the scenario's next step")
+        elif entry.is_done and entry.number:
+            color = colors.text
+            sign_color = colors.gold if entry.tone == "waiting" else colors.mint
+            canvas.text(0, y, SIGNS[entry.tone], sign_color)
+        else:
+            color = colors.dim
+        if entry.tone == "bad":
+            color = tone_color(canvas, entry.tone)
+
+        canvas.text(2, y, str(entry.number or ""))
+        for text in _wrap_entry(entry, canvas.width):
+            canvas.text(INDENT, y, text, color, bold=entry.is_next)
+            y += 1
+
+
+def _wrap_entry(entry: _Entry, width: int) -> tuple[str, ...]:
     return wrap(entry.text, width - INDENT)
 
 
-def _window(entries: list[_Entry], width: int, height: int) -> tuple[int, int]:
-    """Whole entries: the next one, the one before it, and then as many later and earlier ones as fit."""
-    has_begun = any(entry.is_done and entry.number for entry in entries)
-    middle = next((place for place, entry in enumerate(entries) if entry.is_next), len(entries) - 1 if has_begun else 0)
-    first = last = max(0, middle)
-    for place in (middle, middle - 1, *range(middle + 1, len(entries)), *range(middle - 2, -1, -1)):
-        if 0 <= place < len(entries) and place in (first - 1, last):
-            rows = len(_rows(entries[place], width))
-            if rows <= height or place == middle:
-                height = height - rows
-                first = min(first, place)
-                last = max(last, place + 1)
-    return first, last
+def _visible_range(entries: list[_Entry], width: int, height: int) -> tuple[int, int]:
+    """Return the start and stop index of the consecutive entries to show in `height` rows.
+
+    The next step is always shown. Whole entries are then added while they fit: the one before it, the later ones, and
+    finally the earlier ones. Without a next step, the range grows from the last entry, or from the first if no step has
+    finished yet.
+    """
+    has_started = any(entry.is_done and entry.number for entry in entries)
+    fallback = len(entries) - 1 if has_started else 0
+    anchor = next((index for index, entry in enumerate(entries) if entry.is_next), fallback)
+
+    later = range(anchor + 1, len(entries))
+    earlier = range(anchor - 2, -1, -1)
+    start = stop = anchor
+    rows_left = height
+    for index in (anchor, anchor - 1, *later, *earlier):
+        is_adjacent = index in (start - 1, stop)
+        if not is_adjacent or not 0 <= index < len(entries):
+            continue
+        rows = len(_wrap_entry(entries[index], width))
+        if rows <= rows_left or index == anchor:
+            rows_left -= rows
+            start = min(start, index)
+            stop = max(stop, index + 1)
+    return start, stop
 
 
 def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
-    """The steps that act, and of those that wait only the one that waits now. Under each stands what came of it."""
+    """Build the list: notes on the workload, the acting steps with their outcomes, and the wait in progress, if any.
+
+    Each step lists at most `most_outcomes` outcomes per service.
+    """
     run = picture.run
+    branch = run.branches.current
     scenario = run.branches.scenario
-    script = run.branches.current.script
+    script = branch.script
     if scenario is None or script is None:
-        return [_Entry(0, "This branch has diverged from the scenario. You have control.", True)]
-    ended = [at for at in script.ended_at if at <= run.now] if run.now else []
-    if waits_to_start(run):  # A scenario opens a microsecond before its first action, when the wait is as good as over.
-        ended += _wait_that_ends(script, run.now + 1)
-    outcomes = _outcomes(run.monitor.story) if most_outcomes and scenario.chaos is None else []
-    entries = [_Entry(0, sentence, True) for sentence in _background(scenario)]
+        return [_Entry(0, "This branch has diverged from the scenario. You have control.", is_done=True)]
+
+    end_times = _step_end_times(run, script)
+    outcomes = _timed_outcomes(run.monitor.story) if most_outcomes and scenario.chaos is None else []
+    entries = [_Entry(0, sentence, is_done=True) for sentence in _background(scenario)]
+
+    predicted_nodes: Mapping[str, Sequence[str]] = {}
+    if run.finale is not None and not branch.typed:
+        predicted_nodes = run.finale.opening.nodes
+    captions = captions_so_far(scenario.lines, script, run.session, predicted_nodes)
+
+    # `times` and `requests` are indexed by acting step. Only finished steps have a time.
+    times = [end_times[caption.place] for caption in captions if caption.acts and caption.place < len(end_times)]
+    request_by_line = {request.line: request.request_id for request in script.asked if request.line}
+    requests = [request_by_line.get(scenario.lines[caption.place].number) for caption in captions if caption.acts]
+    typed_times = [command.at for index, command in enumerate(run.session.interventions) if index in branch.typed]
+
     number = 0
-    has_next = not run.now
-    foreseen = run.finale.opening.nodes if run.finale is not None and not run.branches.current.typed else {}
-    told = captions_so_far(scenario.lines, script, run.session, foreseen)
-    times = [ended[caption.place] for caption in told if caption.acts and caption.place < len(ended)]
-    asked = {request.line: request.request_id for request in script.asked if request.line}
-    requests = [asked.get(scenario.lines[caption.place].number) for caption in told if caption.acts]
-    # What follows a command of the user's may have come of that.
-    typed = [
-        intervention.at
-        for place, intervention in enumerate(run.session.interventions)
-        if place in run.branches.current.typed
-    ]
-    for caption in told:
-        is_done = caption.place < len(ended)
-        is_next = not is_done and not has_next
-        has_next = has_next or not is_done
-        number += 1 if caption.acts else 0
-        if caption.acts or is_next:
-            has_acted = is_done and caption.acts
-            answer, tone = _answer(run.session, requests, times, number - 1) if has_acted else NO_ANSWER
-            text = f"{caption.text.removesuffix('.')}: {answer.removesuffix('.')}." if answer else caption.text
-            if isinstance(step := scenario.lines[caption.place].step, WaitUntil):
-                text = f"{text.removesuffix('.')}, for at most {lasting(step.within)}."
-            text, tone = (f"Skipped: {text}", "waiting") if caption.is_skipped else (text, tone)
-            entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
-        if caption.acts and is_done and not caption.is_skipped:
-            until = min([run.now + 1, *times[number : number + 1], *typed])
+    needs_next_step = run.now > 0  # At time 0, no step is marked as the next one.
+    for caption in captions:
+        is_done = caption.place < len(end_times)
+        is_next = needs_next_step and not is_done
+        needs_next_step = needs_next_step and is_done
+        if caption.acts:
+            number += 1
+        elif not is_next:
+            continue
+
+        has_acted = caption.acts and is_done
+        response, tone = _format_response(run.session, requests, times, number - 1) if has_acted else NO_ANSWER
+        text = caption.text
+        if response:
+            text = f"{text.removesuffix('.')}: {response.removesuffix('.')}."
+        step = scenario.lines[caption.place].step
+        if isinstance(step, WaitUntil):
+            text = f"{text.removesuffix('.')}, for at most {lasting(step.within)}."
+        if caption.is_skipped:
+            text = f"Skipped: {text}"
+            tone = "waiting"
+        entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
+
+        if has_acted and not caption.is_skipped:
+            # Anything after the next step, or after a command of the user, may have been caused by that instead.
+            until = min([run.now + 1, *times[number : number + 1], *typed_times])
             caused = [outcome for at, outcome in outcomes if times[number - 1] <= at < until]
-            for service in picture.shown if scenario.cluster in SCREENS else run.monitor.services:
-                own = [outcome for outcome in caused if outcome.service == service]
-                worst = sorted(own, key=lambda outcome: outcome.health is Health.DOWN)[-most_outcomes:]
-                entries += [_outcome(picture, outcome) for outcome in own if outcome in worst]
-    if way_back := _way_to_result(picture):
-        entries.append(_Entry(0, way_back, True))
-    return entries or [_Entry(0, "The scenario has no more steps. You have control.", True)]
+            entries += _outcome_entries(picture, scenario, caused, most_outcomes)
+
+    result_hint = _result_hint(picture)
+    if result_hint:
+        entries.append(_Entry(0, result_hint, is_done=True))
+    return entries or [_Entry(0, "The scenario has no more steps. You have control.", is_done=True)]
 
 
-def _wait_that_ends(script: Script, at: int) -> list[int]:
-    """`[at]` if the script is in a wait that lasts no longer than that; otherwise empty."""
-    step = script.left[0].step if script.left else None
-    return [at] if isinstance(step, Wait) and script.since + step.duration <= at else []
+def _step_end_times(run: LiveRun, script: Script) -> list[int]:
+    """Return the end time of each step that counts as finished at the run's current instant."""
+    end_times = []
+    if run.now:
+        end_times = [at for at in script.ended_at if at <= run.now]
+
+    # A scenario opens one microsecond before its first action, when the wait before that action is as good as over.
+    if waits_to_start(run) and script.left:
+        step = script.left[0].step
+        if isinstance(step, Wait) and script.since + step.duration <= run.now + 1:
+            end_times.append(run.now + 1)
+    return end_times
 
 
-def _outcomes(story: Sequence[Line]) -> list[tuple[int, Line]]:
-    """Each with a time. One that a step has waited for shares that step's instant, but comes before it.
+def _timed_outcomes(story: Sequence[Line]) -> list[tuple[int, Line]]:
+    """Return the outcomes in the narration, each with a time that orders it relative to the steps.
 
-    One between two faults of the same instant is left out. It would stand under the second, which may have undone it.
+    An outcome that a step waited for has the same instant as that step but precedes it, so it is dated one microsecond
+    earlier. An outcome between two faults of the same instant is omitted: it would be listed under the second fault,
+    which may have undone it.
     """
-    found: list[tuple[int, Line]] = []
-    acted = -1
+    outcomes: list[tuple[int, Line]] = []
+    last_action_at = -1
     for line in story:
-        if not line.service:
-            acted = line.at
-            while found and found[-1][0] == acted:
-                found.pop()
+        is_action = not line.service
+        if is_action:
+            last_action_at = line.at
+            while outcomes and outcomes[-1][0] == last_action_at:
+                outcomes.pop()
         if line.is_outcome:
-            found.append((line.at if line.at == acted else line.at - 1, line))
-    return found
+            at = line.at if line.at == last_action_at else line.at - 1
+            outcomes.append((at, line))
+    return outcomes
 
 
-def _outcome(picture: Picture, line: Line) -> _Entry:
-    who = f"{picture.called(line.service)}: " if len(picture.run.monitor.services) > 1 else ""
-    return _Entry(0, f"{who}{line.text}", True, tone="bad" if line.health is Health.DOWN else "plain")
+def _outcome_entries(picture: Picture, scenario: Scenario, outcomes: list[Line], limit: int) -> list[_Entry]:
+    """Return the entries for one step's outcomes, with at most `limit` per service.
 
-
-def _answer(session: Session, requests: Sequence[int | None], times: Sequence[int], step: int) -> tuple[str, Tone]:
-    """What follows the caption of a step, if it has sent a request. `requests` and `times` are those of all steps."""
-    if (request_id := requests[step]) is None or request_id not in session.answers.requests:
-        return NO_ANSWER
-    ask = session.answers.requests[request_id]
-    outcome = session.world.outcomes.get(request_id, session.answers.outcome(request_id))
-    words, tone = step_answer(ask, outcome, session.system(ask.service or ""))
-    last = _overtaker(session, requests, times, step, session.world.answered_at.get(request_id, 0))
-    return f"{words.removesuffix('.')} (after step {last})" if last and words else words, tone
-
-
-def _overtaker(session: Session, requests: Sequence[int | None], times: Sequence[int], step: int, end: int) -> int:
-    """The number of the last step that came before the answer at `end` was under way; 0 if there is none.
-
-    Requests of one instant belong together. A read counts until the answer has arrived, or else it would look stale.
+    Outages are preferred to other outcomes, and later outcomes to earlier ones.
     """
-    last = 0
-    under_way = max(times[step], end - LAST_HOPS * typical(session.spec.network.latency))
-    for later_step in (index for index in range(step + 1, len(times)) if times[index] < end):
-        ask = session.answers.requests.get(requests[later_step] or 0)
-        is_before = times[later_step] <= under_way and not (ask and times[later_step] == times[step])
-        if is_before or (ask and verb_of(ask.request) == "get"):
-            last = later_step + 1
-    return last
+    all_services = picture.run.monitor.services
+    services = picture.shown if scenario.cluster in SCREENS else all_services
+
+    entries = []
+    for service in services:
+        lines = [line for line in outcomes if line.service == service]
+        selected = sorted(lines, key=lambda line: line.health is Health.DOWN)[-limit:]
+        for line in lines:
+            if line in selected:
+                prefix = f"{picture.called(service)}: " if len(all_services) > 1 else ""
+                tone: Tone = "bad" if line.health is Health.DOWN else "plain"
+                entries.append(_Entry(0, prefix + line.text, is_done=True, tone=tone))
+    return entries
+
+
+def _format_response(
+    session: Session, requests: Sequence[int | None], times: Sequence[int], step: int
+) -> tuple[str, Tone]:
+    """Return the text and tone of the response to a step's request, or `NO_ANSWER` if it sent none.
+
+    `step` is an index into `requests` and `times`, which hold the request id and the time of each acting step.
+    """
+    request_id = requests[step]
+    if request_id is None or request_id not in session.answers.requests:
+        return NO_ANSWER
+
+    request = session.answers.requests[request_id]
+    outcome = session.world.outcomes.get(request_id, session.answers.outcome(request_id))
+    text, tone = step_answer(request, outcome, session.system(request.service or ""))
+
+    responded_at = session.world.answered_at.get(request_id, 0)
+    overtaking_step = _last_overtaking_step(session, requests, times, step, responded_at)
+    if text and overtaking_step:
+        text = f"{text.removesuffix('.')} (after step {overtaking_step})"
+    return text, tone
+
+
+def _last_overtaking_step(
+    session: Session, requests: Sequence[int | None], times: Sequence[int], step: int, responded_at: int
+) -> int:
+    """Return the number of the last later step that ran before the response to `step` was in flight, or 0.
+
+    Requests of the same instant belong together, and do not count. A read counts until the response has arrived,
+    because it would otherwise look stale.
+    """
+    delivery_time = LAST_HOPS * typical(session.spec.network.latency)
+    in_flight_at = max(times[step], responded_at - delivery_time)
+
+    last_number = 0
+    for later_step in range(step + 1, len(times)):
+        if times[later_step] >= responded_at:
+            continue
+        request = session.answers.requests.get(requests[later_step] or 0)
+        is_simultaneous_request = request and times[later_step] == times[step]
+        has_overtaken = times[later_step] <= in_flight_at and not is_simultaneous_request
+        if has_overtaken or (request and verb_of(request.request) == "get"):
+            last_number = later_step + 1
+    return last_number
 
 
 def _background(scenario: Scenario) -> list[str]:
-    """What is meant to go on beside the steps. The user may kill a client, or change the load."""
+    """Describe the workload and the random faults that are planned to run alongside the steps.
+
+    This is only the plan: the user may still kill a client or change the load.
+    """
     spec = scenario.spec
-    found = []
-    works = [work for service in spec.services if (work := spec.work(service.name)) is not None]
-    if rates := {workload.rate if workload.kind == "open" else 0 for workload in works}:
-        busy = [name for name in spec.clients if any(name in (workload.clients or spec.clients) for workload in works)]
-        who = "each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
-        how_many = f"{max(rates):g} requests per second" if len(rates) == 1 and all(rates) else "requests"
-        if spec.load.traffic and all(rates):
-            how_many = f"a share of {spec.load.traffic:,} requests per second"
-        is_alike = len(works) == len(spec.services) > 1 and len({workload.clients for workload in works}) == 1
-        start = min(workload.start for workload in works)
-        ends = [workload.until for workload in works]
-        until = f", until {lasting(max(ends))} at the latest" if all(ends) else ""  # The steps may end before.
-        when = (f" from {lasting(start)} on" if start else "") + until
-        found.append(f"Workload: {who} {how_many}{' to each service' if is_alike else ''}{when}.")
+    sentences = []
+
+    workloads = []
+    for service in spec.services:
+        workload = spec.work(service.name)
+        if workload is not None:
+            workloads.append(workload)
+
+    if workloads:
+        active_clients: set[str] = set()
+        for workload in workloads:
+            active_clients.update(workload.clients or spec.clients)
+        senders = [name for name in spec.clients if name in active_clients]
+        all_clients_send = len(senders) == len(spec.clients) > 1
+        subject = "each client sends" if all_clients_send else they(senders, "sends", "each send")
+
+        # Only an open-loop workload has a fixed rate.
+        rates: set[float] = set()
+        for workload in workloads:
+            rates.add(workload.rate if workload.kind == "open" else 0)
+        amount = "requests"
+        if all(rates) and spec.load.traffic:
+            amount = f"a share of {spec.load.traffic:,} requests per second"
+        elif all(rates) and len(rates) == 1:
+            amount = f"{max(rates):g} requests per second"
+        loads_every_service = len(workloads) == len(spec.services) > 1
+        if loads_every_service and len({workload.clients for workload in workloads}) == 1:
+            amount += " to each service"
+
+        start = min(workload.start for workload in workloads)
+        ends = [workload.until for workload in workloads]
+        period = f" from {lasting(start)} on" if start else ""
+        if all(ends):
+            period += f", until {lasting(max(ends))} at the latest"  # The steps may end sooner.
+        sentences.append(f"Workload: {subject} {amount}{period}.")
+
     if scenario.chaos is not None:
-        found.append(f"Random faults are injected for {lasting(scenario.chaos.duration)}.")
-    return found
+        sentences.append(f"Random faults are injected for {lasting(scenario.chaos.duration)}.")
+    return sentences
 
 
-def _way_to_result(picture: Picture) -> str:
-    """Empty unless the run has gone on after the scenario's end."""
-    finale = picture.run.finale
-    if finale is None or finale.branch is not picture.run.branches.current or picture.run.now <= finale.at:
+def _result_hint(picture: Picture) -> str:
+    """Explain how to return to the scenario's result, or return "" unless the run has continued past its end."""
+    run = picture.run
+    finale = run.finale
+    if finale is None or finale.branch is not run.branches.current or run.now <= finale.at:
         return ""
     return f'The scenario has ended. In the console, "go {finale.at / 1e6:.6f}s" shows its result.'
 
 
-def _next_step(picture: Picture) -> str:
-    if way_back := _way_to_result(picture):
-        return way_back
+def _format_next_step(picture: Picture) -> str:
+    """Describe the next step in one line, with the time until it runs if that is known."""
+    result_hint = _result_hint(picture)
+    if result_hint:
+        return result_hint
+
     step = picture.run.next_step()
     if step is None:
         return "The scenario has no more steps. You have control."
     if step.due is None:
         return f"Next: {step.words}"
-    return f"In {max(0, step.due - picture.run.now) / 1e6:.2f} s: {step.words}"
+    seconds_left = max(0, step.due - picture.run.now) / 1e6
+    return f"In {seconds_left:.2f} s: {step.words}"
 
 
 def wrapped(text: str, width: int, rows: int) -> list[str]:
-    """The text in at most so many rows. An ellipsis ends the last one if there is more."""
+    """Wrap text into at most `rows` rows. If it does not fit, the last row ends with an ellipsis."""
     lines = list(wrap(text, width))
-    if len(lines) <= rows or rows < 1:
-        return lines[: max(0, rows)]
-    return [*lines[: rows - 1], clip(" ".join(lines[rows - 1 :]), width)]
+    if rows < 1:
+        return []
+    if len(lines) <= rows:
+        return lines
+    remainder = " ".join(lines[rows - 1 :])
+    return [*lines[: rows - 1], clip(remainder, width)]

@@ -1,4 +1,11 @@
-"""Takes pictures of a run, and paints the parts of the dashboard from them."""
+"""Turns a live run into the painted parts of the dashboard.
+
+Drawing a frame has two stages. `Board` first takes a `Picture`: the run's current state together with the user's
+`Viewpoint` (selection, zoom and so on). `paint_part` then paints each part of the layout from that picture.
+
+A part is either one of the fixed panes in `PAINTERS` or a *tile*, the pane that shows one service. A tile is drawn from
+a `Scene`, which includes the service's messages in flight as `Flight` objects.
+"""
 
 from __future__ import annotations
 
@@ -36,26 +43,27 @@ from tui.frame.screen_time import ScreenTime
 from tui.live.live import LiveRun
 
 LOSS = 0.6
-"""Seconds for which a lost message is shown: half of them on its way, half where it ended."""
+"""Real seconds for which a lost message is shown: half of the time moving, and half where it was lost."""
 
 READABLE = 6
-"""A message has words only if it is on its way for at least this many frames."""
+"""The fewest frames for which a message must be in flight to get a label."""
 MOST_WORDS = 40
-"""Only the first so many messages have words."""
+"""The number of a service's messages, from the first, that can get a label."""
 
 LONGEST_FRAME = 0.1
-"""Seconds. After a longer gap, animations go on from where they were."""
+"""The most real seconds by which one frame advances animations, so that they do not jump after a stall."""
 
 
 def _draw_diagram(canvas: Canvas, picture: Picture) -> None:
-    """The space-time diagram of a lesson's page."""
-    from tui.dashboard.space_time import Plot, draw_diagram  # The causes of a run are slow to import.
+    """Draw the space-time diagram of a lesson's page, if it has one."""
+    from tui.dashboard.space_time import Plot, draw_diagram  # Causal analysis is slow to import.
 
     if picture.view.diagram is not None:
         draw_diagram(canvas, Plot(picture.view.diagram, (canvas.width, canvas.height)))
 
 
 def _draw_first_line(canvas: Canvas, picture: Picture) -> None:
+    """Draw the dashboard's header, or in a lesson the header with the lesson's progress."""
     if picture.view.staging is None:
         draw_header(canvas, picture)
     else:
@@ -74,26 +82,34 @@ PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
     layout.EVENTS: draw_events,
     layout.DIAGRAM: _draw_diagram,
 }
+"""The function that draws each part other than a tile, by the part's name in the layout."""
 
 
 class Board:
-    """Keeps what animations need from one picture to the next."""
+    """The source of a screen's pictures. It keeps the state of animations from one picture to the next."""
 
     def __init__(self) -> None:
         self._time = ScreenTime()
         self._memories: dict[str, Memory] = {}
+        """What each service's tile keeps between pictures."""
         self._run: LiveRun | None = None
+        """The run of the last picture."""
         self._costs: CostRows
-        self._clock = 0.0
+        """The rows of the impact table. The first picture of each run sets this."""
+        self._last_frame_at = 0.0
 
     def film(self, run: LiveRun, view: Viewpoint, clock: float) -> Picture:
-        """The next picture of a live screen. `clock` is the real time in seconds."""
-        seconds = min(LONGEST_FRAME, clock - self._clock)
-        self._clock = clock
+        """Take the next picture for a live screen. `clock` is the real time in seconds."""
+        seconds = min(LONGEST_FRAME, clock - self._last_frame_at)
+        self._last_frame_at = clock
         return self.take(run, view, None if run.standing else seconds)
 
     def take(self, run: LiveRun, view: Viewpoint, seconds: float | None = None) -> Picture:
-        """Take a picture of the run as it is now, `seconds` after the last one; with None, a still picture."""
+        """Take a picture of the run's current state.
+
+        `seconds` is the real time by which animations advance. With None, the picture is a still, in which every
+        animation has finished.
+        """
         self._advance_animations(run, seconds)
 
         moment = _moment_of(run, view)
@@ -106,7 +122,7 @@ class Board:
             view=view,
             machines=machines,
             topology=topology,
-            scene=partial(self._scene, run, view, moment, topology, followed),
+            scene=partial(self._build_scene, run, view, moment, topology, followed),
             age=self._time.age,
             costs=lambda: self._costs.of(view.costed),
             followed=followed,
@@ -114,7 +130,7 @@ class Board:
         )
 
     def _advance_animations(self, run: LiveRun, seconds: float | None) -> None:
-        """Move the animations on by `seconds`. They start afresh if the run is another than in the last picture."""
+        """Advance the animations by `seconds`, or restart them if the run has been replaced since the last picture."""
         if run is not self._run:
             self._run = run
             self._memories = {}
@@ -122,16 +138,16 @@ class Board:
             self._costs = CostRows(run, self._time)
         self._time.advance(run.session.world.now, seconds)
         if self._time.is_still:
-            run.readings.forget()  # A picture that stays is exact to the microsecond.
+            run.readings.forget()  # A still stays on the screen, so it must not show cached health readings.
 
-    def _scene(
+    def _build_scene(
         self, run: LiveRun, view: Viewpoint, moment: Moment, topology: Topology, followed: Followed | None, service: str
     ) -> Scene:
         """Collect what the tile of one service draws. A picture calls this only for the services that it shows."""
         if service not in self._memories:
             self._memories[service] = Memory()
 
-        list_flights = self._all_flights if view.everything and view.zoom else self._flights
+        list_flights = self._all_flights if view.everything and view.zoom else self._service_flights
         flights = partial(list_flights, run, service)
         if view.staging is not None:
             flights = partial(quoted, flights, view, view.staging, run, service)
@@ -139,10 +155,12 @@ class Board:
         if followed is not None and followed.service != service:
             followed = None
         specs = {spec.name: spec for spec in moment.aim.services}
-        watched = run.monitor.services[service]
-        since = run.monitor.episode.since or 0
-        if topology.is_whole and not view.is_lesson:  # A tile shows the present, and the partition is over.
-            since = max(since, run.now - EXAMPLE_STAYS)
+        service_monitor = run.monitor.services[service]
+
+        # A tile shows the present, so once the network has healed, only a recent stale read is worth showing.
+        stale_reads_since = run.monitor.episode.since or 0
+        if topology.is_whole and not view.is_lesson:
+            stale_reads_since = max(stale_reads_since, run.now - EXAMPLE_STAYS)
 
         return Scene(
             session=run.session,
@@ -155,44 +173,51 @@ class Board:
             lines=run.log.lines,
             followed=followed,
             sentence=run.readings.of(service).status.sentence,
-            before=watched.account.before,
-            stale_read=watched.harm.example_since(since),
+            before=service_monitor.account.before,
+            stale_read=service_monitor.harm.example_since(stale_reads_since),
             down=run.readings.of(service).outcome.down,
         )
 
     def _all_flights(self, run: LiveRun, service: str) -> list[Flight]:
-        """The service's own messages, then those of the others, which have their service's name for words."""
-        others = [
-            flight._replace(words=name if flight.words else "", message=None)
-            for name in run.log.services
-            if name != service
-            for flight in self._flights(run, name)
-        ]
-        return [*self._flights(run, service), *others]
+        """Return the service's own messages, followed by those of the other services, labelled with their service."""
+        other_flights = []
+        for other_service in run.log.services:
+            if other_service == service:
+                continue
+            for flight in self._service_flights(run, other_service):
+                label = other_service if flight.words else ""
+                other_flights.append(flight._replace(words=label, message=None))
+        return self._service_flights(run, service) + other_flights
 
-    def _flights(self, run: LiveRun, service: str) -> list[Flight]:
+    def _service_flights(self, run: LiveRun, service: str) -> list[Flight]:
+        """Return the service's messages in flight between nodes, and those just lost on a blocked link."""
         world = run.session.world
         display = run.log.displays[service]
-        kind = display.kind
-        flights = list[Flight]()
-        names = cache(partial(ShortNames, run, service))
-        for due, packet in world.in_flight():
-            if packet.service == service and packet.source != packet.target:
-                message = packet.message
-                lasts = due - packet.sent or 1
-                is_readable = lasts >= READABLE * self._time.stride and not display.is_quiet(message)
-                words = display.words(message) if is_readable and len(flights) < MOST_WORDS else ""
-                words = words and names().in_text(words)
-                progress = (world.now - packet.sent) / lasts
-                flights.append(
-                    Flight(packet.source, packet.target, kind(message), progress, False, packet.number, words, message)
-                )
-        for lost in reversed(run.log.lost):
-            age = self._time.age(lost.at) / LOSS
-            if age >= 1:
+        short_names = cache(partial(ShortNames, run, service))  # Built only if some message gets a label.
+        flights: list[Flight] = []
+
+        for arrives_at, packet in world.in_flight():
+            if packet.service != service or packet.source == packet.target:
+                continue
+            message = packet.message
+            duration = (arrives_at - packet.sent) or 1
+            progress = (world.now - packet.sent) / duration
+
+            is_readable = duration >= READABLE * self._time.stride and not display.is_quiet(message)
+            label = display.words(message) if is_readable and len(flights) < MOST_WORDS else ""
+            if label:
+                label = short_names().in_text(label)
+
+            kind = display.kind(message)
+            flights.append(Flight(packet.source, packet.target, kind, progress, False, packet.number, label, message))
+
+        for loss in reversed(run.log.lost):
+            fraction_shown = self._time.age(loss.at) / LOSS
+            if fraction_shown >= 1:
                 break
-            if lost.service == service and world.network.blocked(lost.source, lost.target):
-                flights.append(Flight(lost.source, lost.target, kind(lost.message), min(1.0, 2 * age), lost=True))
+            if loss.service == service and world.network.blocked(loss.source, loss.target):
+                progress = min(1.0, 2 * fraction_shown)  # The message moves only during the first half.
+                flights.append(Flight(loss.source, loss.target, display.kind(loss.message), progress, lost=True))
         return flights
 
 
@@ -220,6 +245,7 @@ def _followed_in(run: LiveRun, view: Viewpoint) -> Followed | None:
     followed = run.following.followed if run.following is not None else None
     if followed is None:
         return None
+
     followed = ShortNames(run, followed.service).in_walk(followed)
     if view.hides_plans:
         return replace(followed, ahead=())
@@ -227,23 +253,38 @@ def _followed_in(run: LiveRun, view: Viewpoint) -> Followed | None:
 
 
 def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -> Canvas:
-    """One part, by its name in the layout."""
-    grounds = {layout.HEADER: look.palette.bar, layout.COSTS: look.palette.bar, layout.TABS: look.palette.ground}
-    canvas = Canvas.blank(*size, look, picture.machines, grounds.get(name, ""))
+    """Paint the part that has this name in the layout, on a new canvas of `size` (columns, rows).
+
+    The canvas stays blank if the name is neither in `PAINTERS` nor that of a tile.
+    """
+    palette = look.palette
+    backgrounds = {layout.HEADER: palette.bar, layout.COSTS: palette.bar, layout.TABS: palette.ground}
+    canvas = Canvas.blank(*size, look, picture.machines, backgrounds.get(name, ""))
     if name in PAINTERS:
         PAINTERS[name](canvas, picture)
-    elif service := service_in(name, picture.view):
-        canvas.marks.service = service
-        draw_tile(canvas, picture, service)
-        color_values(canvas.page, canvas.ground, labels=(look.palette.gold,) if picture.view.staging else ())
-        draw_spotlight(canvas, picture.view, service)
-        if picture.view.staging is not None and picture.view.staging.labels:
-            from tui.dashboard.translation import translate_labels  # Only translated lessons need it.
+        return canvas
 
-            translate_labels(canvas.page, picture.view.staging.labels)
+    service = service_in(name, picture.view)
+    if not service:
+        return canvas
+
+    staging = picture.view.staging
+    canvas.marks.service = service
+    draw_tile(canvas, picture, service)
+    label_colors = (palette.gold,) if staging else ()
+    color_values(canvas.page, canvas.ground, labels=label_colors)
+    draw_spotlight(canvas, picture.view, service)
+
+    if staging is not None and staging.labels:
+        from tui.dashboard.translation import translate_labels  # Only translated lessons need it.
+
+        translate_labels(canvas.page, staging.labels)
     return canvas
 
 
 def service_in(name: str, view: Viewpoint) -> str:
-    """The service that this part shows; empty if it is no tile."""
-    return next((service for place, service in enumerate(view.tiles) if layout.tile_id(place) == name), "")
+    """Return the service that the named part shows, or "" if the part is not a tile."""
+    for index, service in enumerate(view.tiles):
+        if layout.tile_id(index) == name:
+            return service
+    return ""

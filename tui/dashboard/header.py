@@ -1,6 +1,16 @@
-"""The dashboard's first line: what is running, the worst news, the key that mends it, the time and the pace."""
+"""Draws the dashboard's top row.
+
+From left to right, `draw_header` shows the title of the run, the most important news, a hint at a key that would help,
+the virtual time, and the pace (how fast that time passes). The news is a failed check, a scenario's conclusion, or
+*harm*: lost writes, and stale reads that the settings do not allow. The health of each service is left to its own tile
+or tab.
+
+Lessons use `draw_progress` instead. Both draw the items at the right first, and fit the rest into what remains.
+"""
 
 from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
 
 from rich.cells import cell_len
 
@@ -15,103 +25,142 @@ from tui.drawing.wrapping import first_fit
 from tui.input.remedies import Remedy, remedy_for
 from tui.live.what_if import WHAT_IF
 
+if TYPE_CHECKING:
+    from playground.runs.reports.on_screen.conclusion import Conclusion
+
+_GAP = 2
+"""The columns between two items of the header."""
+
+_PROGRESS_WIDTH = len(" 10 of 20 ")
+"""The columns reserved for a lesson's progress, so that the items beside it do not move."""
+
+
+class _News(NamedTuple):
+    """The message that follows the title, with its sign and colour."""
+
+    sign: str
+    text: str
+    color: str
+
 
 def draw_header(canvas: Canvas, picture: Picture) -> None:
-    """The health of the services is left to their tiles and tabs."""
+    """Draw the header of the dashboard on a canvas of one row."""
     run = picture.run
     colors = canvas.colors
-    glyphs = canvas.look.glyphs
-    end = _draw_clock(canvas, picture)
-    left = canvas.part(0, 0, end - 2, 1)
-    verdict = run.verdict
-    x = left.text(1, 0, f"{glyphs.logo} ", colors.gold, bold=True)
+
+    clock_start = _draw_clock(canvas, picture)
+    row = canvas.part(0, 0, clock_start - _GAP, 1)
+    x = row.text(1, 0, f"{canvas.look.glyphs.logo} ", colors.gold, bold=True)
+    hint_start = _draw_remedy(row, picture)
+    row = row.part(0, 0, hint_start, 1)
+
     conclusion = picture.conclusion
     if conclusion is not None and not (run.is_at_the_end or conclusion.harm):
-        conclusion = None  # The run has gone on, and may yet do harm.
-    left = left.part(0, 0, _draw_remedy(left, picture), 1)
+        conclusion = None  # The run has continued past the scenario's end, and harm may still occur.
+
+    verdict = run.verdict
     if verdict.violation and conclusion is None:
-        left.put(
-            x,
-            0,
-            clip(f" {_failure(picture)}: {verdict.violation} ", left.width - x),
-            ink(colors.ink, colors.vermilion, True),
-        )
+        banner = clip(f" {_failure_label(picture)}: {verdict.violation} ", row.width - x)
+        row.put(x, 0, banner, ink(colors.ink, colors.vermilion, True))
         return
-    sign = ""
-    color = ""
-    words = ""
-    is_calm = _is_calm(canvas, picture)
-    # If a check is expected to fail, that may take the whole run.
-    checks = "" if is_calm or run.expects_failure else _passing(verdict.watched)
-    if conclusion is not None and (run.is_at_the_end or not _harm(picture)):
-        words, tone = conclusion.sentence
-        checks = ""
-        sign = SIGNS[tone]
-        color = tone_color(canvas, tone)
-        words = "see the result below" if picture.view.telling == RESULT else words  # The result says it once.
-    elif run.is_at_the_end:
-        sign = "…"
-        color = colors.sky
-        words = "checking"
-        checks = ""
-    elif harm := _harm(picture):
-        sign = SIGNS["bad"]
-        color = colors.vermilion
-        words = harm
-        checks = ""
-    words, checks = ("", "") if "status" in picture.view.hidden else (words, checks)
+
+    shows_status = "status" not in picture.view.hidden
+    news = _latest_news(canvas, picture, conclusion) if shows_status else None
+    news_text = news.text if news else ""
+
     title = picture.view.title or "cluster playground"
-    for name in (title, WHAT_IF if title.startswith(f"{WHAT_IF} ") else "playground"):
-        if x + len(name) + len(words) + 4 <= left.width:
-            x = left.text(x, 0, name, colors.bright, bold=True) + 2
+    short_title = WHAT_IF if title.startswith(f"{WHAT_IF} ") else "playground"
+    for candidate in (title, short_title):
+        if x + len(candidate) + len(news_text) + 2 * _GAP <= row.width:
+            x = row.text(x, 0, candidate, colors.bright, bold=True) + _GAP
             break
-    if words:
-        x = left.fitted(x, 0, f"{sign} {words}", color, bold=True) + 2
-    for fact in (checks, "" if is_calm else f"seed {run.session.seed}"):
-        if fact and x + len(fact) <= left.width:
-            x = left.text(x, 0, fact) + 2
+    if news and news_text:
+        x = row.fitted(x, 0, f"{news.sign} {news_text}", news.color, bold=True) + _GAP
+
+    if _hides_details(canvas, picture):
+        return
+    # A check that is expected to fail may pass for most of the run, so a count would mislead.
+    shows_checks = shows_status and news is None and not run.expects_failure
+    checks = _format_passing_checks(verdict.watched) if shows_checks else ""
+    for detail in (checks, f"seed {run.session.seed}"):
+        if detail and x + len(detail) <= row.width:
+            x = row.text(x, 0, detail) + _GAP
+
+
+def _latest_news(canvas: Canvas, picture: Picture, conclusion: Conclusion | None) -> _News | None:
+    """Return the scenario's conclusion or the harm so far, or None if there is nothing to report."""
+    is_at_the_end = picture.run.is_at_the_end
+    if not is_at_the_end:
+        harm = _worst_harm(picture)
+        if harm:
+            return _News(SIGNS["bad"], harm, canvas.colors.vermilion)
+
+    if conclusion is not None:
+        text, tone = conclusion.sentence
+        if picture.view.telling == RESULT:
+            text = "see the result below"  # The result pane already has the sentence.
+        return _News(SIGNS[tone], text, tone_color(canvas, tone))
+
+    if is_at_the_end:
+        return _News("…", "checking", canvas.colors.sky)
+    return None
 
 
 def _draw_clock(canvas: Canvas, picture: Picture) -> int:
-    """The time and the pace, at the right end. Returns the column where they begin."""
+    """Draw the time and the pace at the right end of the canvas, and return their first column."""
     run = picture.run
     colors = canvas.colors
     glyphs = canvas.look.glyphs
-    icon, color = (glyphs.paused, colors.gold) if run.standing else (glyphs.playing.strip(), colors.text)
-    end = canvas.right(0, f"{icon} {_shortened(picture.view.pace, canvas.width // 2)} ", color, bold=True)
-    return canvas.part(0, 0, end, 1).right(0, f"{run.now / 1e6:.2f} s   ", colors.text)
+    if run.standing:
+        icon = glyphs.paused
+        color = colors.gold
+    else:
+        icon = glyphs.playing.strip()
+        color = colors.text
+
+    pace = _shorten_pace(picture.view.pace, canvas.width // 2)
+    pace_start = canvas.right(0, f"{icon} {pace} ", color, bold=True)
+    return canvas.part(0, 0, pace_start, 1).right(0, f"{run.now / 1e6:.2f} s   ", colors.text)
 
 
 def draw_progress(canvas: Canvas, picture: Picture, staging: Staging) -> None:
-    """A lesson's header. While time matters, the clock takes the place of the bar."""
+    """Draw a lesson's header: its title and a progress bar. Where time matters, the clock replaces the bar."""
     colors = canvas.colors
-    end = canvas.right(0, f" {staging.progress} ".rjust(len(" 10 of 20 ")))
+    end = canvas.right(0, f" {staging.progress} ".rjust(_PROGRESS_WIDTH))
     if staging.has_clock:
         end = _draw_clock(canvas.part(0, 0, end, 1), picture)
     elif canvas.width >= UPRIGHT:
-        width = canvas.width // 5
-        canvas.bar(end - width, 0, width, staging.share, colors.mint)
-        end -= width
-    left = canvas.part(0, 0, end - 1, 1)
-    x = left.text(1, 0, f"{canvas.look.glyphs.logo} ", colors.gold, bold=True)
-    left.fitted(x, 0, staging.title, colors.bright, bold=True)
+        bar_width = canvas.width // 5
+        end -= bar_width
+        canvas.bar(end, 0, bar_width, staging.share, colors.mint)
+
+    row = canvas.part(0, 0, end - 1, 1)
+    x = row.text(1, 0, f"{canvas.look.glyphs.logo} ", colors.gold, bold=True)
+    row.fitted(x, 0, staging.title, colors.bright, bold=True)
 
 
 def _draw_remedy(row: Canvas, picture: Picture) -> int:
-    """Name the key that a system waits for, if there is one. Returns the columns left of that."""
+    """Draw a hint at the key that would help a stuck or overloaded service, or else at a key that a service offers.
+
+    Returns the number of columns that remain to the left of the hint.
+    """
     view = picture.view
     if "status" in view.hidden or not view.keys:  # An exported page has no keys.
         return row.width
-    stuck = {service for service in view.watched if picture.outcome(service).cannot_recover}
+
     world = picture.run.session.world
-    nodes = [name for name in picture.machines if not stuck.isdisjoint(world.node(name).factories)]
-    remedy = remedy_for(world, nodes, view.node) if nodes else None
-    remedy = remedy or _remedy_for_load(picture)
+    stuck_services = {service for service in view.watched if picture.outcome(service).cannot_recover}
+    stuck_nodes = [name for name in picture.machines if not stuck_services.isdisjoint(world.node(name).factories)]
+    remedy = remedy_for(world, stuck_nodes, view.node) if stuck_nodes else None
+    if remedy is None:
+        remedy = _remedy_for_load(picture)
     if remedy is None or remedy.action not in view.keys:
         return _draw_offer(row, picture)
 
     key = view.keys[remedy.action]
-    hints = (f"{press}{key}: {words}" for words in remedy.wordings for press in ("press ", ""))
+    hints: list[str] = []
+    for wording in remedy.wordings:
+        hints += (f"press {key}: {wording}", f"{key}: {wording}")
     hint = first_fit(hints, row.width * 2 // 5)
     x = row.right(0, hint, row.colors.gold, bold=True)
     row.target(x, 0, len(hint), "key", key)
@@ -119,51 +168,82 @@ def _draw_remedy(row: Canvas, picture: Picture) -> int:
 
 
 def _remedy_for_load(picture: Picture) -> Remedy | None:
-    """Less load helps any system. Whether more nodes do is for the user to find out."""
+    """Suggest lowering the load if it is above normal and a server is saturated. Otherwise return None.
+
+    Less load helps any system. Whether more nodes would help is for the user to find out.
+    """
     session = picture.run.session
     loads = (picture.outcome(service).load for service in picture.view.watched)
-    if any(load and load.full for load in loads) and load_of(session.world, session.spec) > 1:
+    is_saturated = any(load and load.full for load in loads)
+    if is_saturated and load_of(session.world, session.spec) > 1:
         return Remedy("less_load", ("lower the load", "less load"))
     return None
 
 
 def _draw_offer(row: Canvas, picture: Picture) -> int:
-    """Name the key that the system of a tile offers, such as the one that gives a new node a vote."""
+    """Draw a hint at a key that a service offers, such as the one that makes a new node a voter.
+
+    Returns the number of columns that remain to the left of the hint.
+    """
     view = picture.view
     for service in view.tiles:
         offer = picture.outcome(service).response.offer
         if offer is None or not picture.offered(service, offer):
             continue
-        hints = (wording.replace("{key}", view.keys[offer.action]) for wording in offer.shorter)
-        if hint := first_fit(hints, row.width * 3 // 5):
+
+        key = view.keys[offer.action]
+        hints = (wording.replace("{key}", key) for wording in offer.shorter)
+        hint = first_fit(hints, row.width * 3 // 5)
+        if hint:
             return row.right(0, hint, row.colors.gold, bold=True) - 1
     return row.width
 
 
-def _is_calm(canvas: Canvas, picture: Picture) -> bool:
-    """Whether the seed and the checks that pass wait for a zoom or a larger screen. A scenario is known by its seed."""
+def _hides_details(canvas: Canvas, picture: Picture) -> bool:
+    """Return whether to omit the seed and the passing checks until the user zooms in or has a wider screen."""
     view = picture.view
-    return not (view.zoom or view.title) and canvas.width < 3 * ROOMY[0]
+    if view.zoom or view.title:  # A run with a title is usually a scenario, which is identified by its seed.
+        return False
+    roomy_tile_width, _ = ROOMY
+    return canvas.width < 3 * roomy_tile_width
 
 
-def _passing(count: int) -> str:
-    return {0: "", 1: "1 safety check passes"}.get(count, f"{count} safety checks pass")
+def _format_passing_checks(count: int) -> str:
+    """Format the number of safety checks that pass, or return "" if there are none."""
+    if count == 0:
+        return ""
+    if count == 1:
+        return "1 safety check passes"
+    return f"{count} safety checks pass"
 
 
-def _harm(picture: Picture) -> str:
-    """The worst that a service has lost or wrongly served stale, also if it has no tile."""
-    services = picture.run.monitor.services
-    name = max(services, key=lambda service: (services[service].harm.lost, services[service].harm.alarms))
-    words = services[name].harm.alarm
-    where = "" if name in picture.shown else " (tile hidden)"
-    return f"{words} in {picture.run.monitor.title(name)}{where}" if words and len(services) > 1 else words
+def _worst_harm(picture: Picture) -> str:
+    """Describe the harm in the worst affected service, even if it has no tile. Return "" if there is no harm."""
+    monitor = picture.run.monitor
+    services = monitor.services
+    worst = max(services, key=lambda name: (services[name].harm.lost, services[name].harm.alarms))
+    text = services[worst].harm.alarm
+    if not text or len(services) == 1:
+        return text
+
+    text += f" in {monitor.title(worst)}"
+    if worst not in picture.shown:
+        text += " (tile hidden)"
+    return text
 
 
-def _shortened(pace: str, room: int) -> str:
-    """A sentence that is too long loses its last clause before it loses letters."""
-    return pace if cell_len(pace) <= room else clip(pace.rpartition(", ")[0] or pace, room)
+def _shorten_pace(pace: str, width: int) -> str:
+    """Fit the description of the pace into `width` columns, by dropping its last clause and then clipping it."""
+    if cell_len(pace) <= width:
+        return pace
+    without_last_clause, _, _ = pace.rpartition(", ")
+    return clip(without_last_clause or pace, width)
 
 
-def _failure(picture: Picture) -> str:
-    how = f" ({picture.view.keys['help']} explains it)" if picture.view.keys else ""
-    return f"{'As expected, a' if picture.run.expects_failure else 'A'} check failed{how}"
+def _failure_label(picture: Picture) -> str:
+    """Return the text that introduces a failed check, with the key that explains it if there are keys."""
+    label = "As expected, a check failed" if picture.run.expects_failure else "A check failed"
+    if picture.view.keys:
+        help_key = picture.view.keys["help"]
+        label += f" ({help_key} explains it)"
+    return label

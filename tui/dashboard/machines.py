@@ -1,4 +1,14 @@
-"""The strip of machines. In a partition its sides move apart behind a wall, each with its clients."""
+"""Draws the strip that shows every machine of the cluster, with its faults, its role and its broken links.
+
+The strip has two rows inside a border. The upper row names the servers and clients, and the lower one has their
+captions. A server's name is drawn as a *chip*, on a background of the server's colour.
+
+During a network partition, each *side* (a set of servers that is cut off from the others) is drawn with its clients,
+and a *wall* of crosses separates the sides. Clients that reach several sides, or none, get a box at the right.
+
+`draw_machines` divides the machines into `Group`s, chooses a `Spacing` that fits, and draws them. `Room` tracks which
+cells are still free, so that captions and links never overlap.
+"""
 
 from __future__ import annotations
 
@@ -23,35 +33,45 @@ from tui.tiles.member import WALL
 WIDEST = 19
 """The most columns for one server."""
 COMFORTABLE = 7
-"""The fewest columns for one server with which there is room for the names of all clients."""
+"""The fewest columns that each server must keep for all clients to be shown by name."""
 
 PADDED = 3
 """Columns that a server needs besides its name: one on each side within its colour, and a gap."""
 
 WORDY = 100
-"""From so many columns on, the strip has room for a longer note."""
+"""The narrowest strip, in columns, that has room for the longer note on clients that reach both sides."""
 
 GAP = 2
-"""Columns between the words below two servers. With a single one, they read as one phrase."""
+"""The columns between the captions of two servers. With only one, the captions would read as one phrase."""
 
 TITLE = " nodes "
 
+_WIDE_WALL = 25
+"""The columns of a wall that has room for its text."""
+_NARROW_WALL = 5
+"""The columns of a wall without text."""
+_WALL_TEXT_WIDTH = 19
+"""The columns that are cleared for the text inside a wide wall."""
+
 
 class Group(NamedTuple):
-    """Machines that stand together. `label` is written above them, and `note` below the clients."""
+    """Machines that are drawn together: one side of the network, or clients that belong to no side."""
 
     side: Side
     label: SideLabel | None = None
+    """The label above a side during a partition, which shows whether the side has a quorum."""
     note: str = ""
+    """The text below the clients."""
     named: tuple[str, ...] = ()
-    """The clients that have their name written. The others are counted."""
+    """The clients that are shown by name. The others are only counted."""
     ailing: tuple[str, ...] = ()
-    """The named clients that are down or paused. Each has a chip, since a cross between two names reads as a cut."""
+    """The named clients that are down or paused. They get chips, as a cross between two names looks like a cut link."""
     is_cut_off: bool = False
+    """Whether these are clients that can reach no server."""
 
     @property
     def unnamed(self) -> str:
-        """What stands for the clients without a name: `4 clients`, or after the names of others `+3`."""
+        """The text that counts the clients not shown by name, such as `4 clients`, or `+3` after other names."""
         others = len(self.side.clients) - len(self.named)
         if not others:
             return ""
@@ -63,104 +83,148 @@ class Group(NamedTuple):
 
     @property
     def width_of_clients(self) -> int:
-        """With the gaps around them."""
+        """The columns that the clients need, including the gaps around them."""
         if not self.side.clients:
             return 0
         names = " ".join((*self.named, self.unnamed)).strip()
-        return max(len(self.note), len(names) + len(self.ailing) * len("✕ ")) + 3
+        names_width = len(names) + len(self.ailing) * len("✕ ")
+        return max(len(self.note), names_width) + 3
 
 
 class Spacing(NamedTuple):
-    """A server takes `slot` columns, or those of its name and `padding` more. A wall takes `wall`."""
+    """How the width of the strip is divided, in columns."""
 
     slot: int
+    """The width for each server, unless its name and `padding` need more."""
     padding: int
+    """The width that a server needs in addition to its name."""
     wall: int
+    """The width of each wall."""
     spare: int
-    """Columns that are left over; negative if the machines do not fit."""
+    """The width that is left over; negative if the machines do not fit."""
 
 
 def draw_machines(canvas: Canvas, picture: Picture) -> None:
-    """Two rows in a border: the machines, and below them their faults and their broken links.
+    """Draw the strip on the whole canvas.
 
-    What matters more is drawn first, and the rest takes the room that is left.
+    Items are drawn in order of importance, and each takes only the cells that are still free.
     """
     topology = picture.topology
+    colors = canvas.colors
     links = broken_links(picture.run.session.world.network, topology)
-    groups = _groups(picture, canvas.width, {name for link in links for name in (link.source, link.target)})
-    for group in reversed([group for group in groups if not group.side.servers]):
-        canvas = _set_apart(canvas, group, picture)
-    draw_box(canvas, "", canvas.colors.vermilion if topology.is_split else "")
+    link_ends: set[str] = set()
+    for link in links:
+        link_ends.update((link.source, link.target))
+    groups = _group_machines(picture, canvas.width, link_ends)
+
+    for group in reversed(groups):
+        if not group.side.servers:
+            canvas = _draw_client_box(canvas, group, picture)
+    draw_box(canvas, "", colors.vermilion if topology.is_split else "")
     room = Room(canvas)
-    groups = [group for group in groups if group.side.servers]
-    spacing = _spacing(picture, groups, canvas.width)
-    columns = _sides(canvas.part(0, 0, canvas.width - 1, canvas.height), groups, spacing, picture)
-    servers = {name: columns[name] for group in groups for name in group.side.servers}
-    _faults(canvas, picture, servers, spacing.slot, room)
+
+    sides = [group for group in groups if group.side.servers]
+    spacing = _fit_spacing(picture, sides, canvas.width)
+    columns = _draw_sides(canvas.part(0, 0, canvas.width - 1, canvas.height), sides, spacing, picture)
+    server_columns = {}
+    for group in sides:
+        for name in group.side.servers:
+            server_columns[name] = columns[name]
+
+    _draw_faults(canvas, picture, server_columns, spacing.slot, room)
     draw_links(canvas, links, columns, room)
-    for name in (name for group in groups for name in group.ailing):
-        _caption(canvas, columns[name], fault_of(picture, name), COMFORTABLE, canvas.colors.vermilion, room)
-    for name, place in servers.items():
-        most = max(spacing.slot, COMFORTABLE) - 1
-        _caption(canvas, place, role_of(picture, name), most, canvas.colors.dim, room, gap=GAP)
+    for group in sides:
+        for name in group.ailing:
+            _draw_caption(canvas, columns[name], fault_of(picture, name), COMFORTABLE, colors.vermilion, room)
+
+    role_width = max(spacing.slot, COMFORTABLE) - 1
+    for name, span in server_columns.items():
+        _draw_caption(canvas, span, role_of(picture, name), role_width, colors.dim, room, gap=GAP)
     if not topology.is_split and room.has(1, len(TITLE), ABOVE):
-        canvas.text(1, ABOVE, TITLE, canvas.colors.bright, bold=True)
+        canvas.text(1, ABOVE, TITLE, colors.bright, bold=True)
 
 
-# ------------------------------------------------------------ who stands where
+# ------------------------------------------------------------ layout
 
 
-def _groups(picture: Picture, width: int, troubled: Collection[str]) -> list[Group]:
-    """Clients are named where it matters which is which, as far as there is room. `troubled` have a broken link."""
+def _group_machines(picture: Picture, width: int, link_ends: Collection[str]) -> list[Group]:
+    """Divide the machines into groups, from left to right, and decide which clients are shown by name.
+
+    Clients are named where it matters which is which, as far as `width` allows. `link_ends` are the machines that have
+    a broken link.
+    """
     topology = picture.topology
     view = picture.view
     session = picture.run.session
-    groups = [Group(side) for side in topology.sides]
+
     if topology.is_split:
-        state = voting(session, sorted(view.tiles, key=lambda name: name != view.service))
+        selected_service_first = sorted(view.tiles, key=lambda name: name != view.service)
+        state = voting(session, selected_service_first)
         groups = [Group(side, side_label(state, side.servers)) for side in topology.sides]
-    elif (load := load_of(session.world, session.spec)) != 1:
-        groups = [Group(topology.sides[0], note=f"load {load:g}x")]
-    shared = "reach both sides" if width >= WORDY else "reach both"
-    if len(topology.sides) > 2:
-        shared = "span sides"
+    else:
+        groups = [Group(side) for side in topology.sides]
+        load = load_of(session.world, session.spec)
+        if load != 1:
+            groups = [Group(topology.sides[0], note=f"load {load:g}x")]
+
     if topology.shared:
-        groups.append(Group(Side((), topology.shared), note=shared))
+        note = "reach both sides" if width >= WORDY else "reach both"
+        if len(topology.sides) > 2:
+            note = "span sides"
+        groups.append(Group(Side((), topology.shared), note=note))
     if topology.stranded:
         groups.append(Group(Side((), topology.stranded), note="cut off", is_cut_off=True))
 
-    clients = tuple(name for group in groups for name in group.side.clients)
+    clients: list[str] = []
+    for group in groups:
+        clients += group.side.clients
     ailing = [name for name in clients if not picture.machines[name].up or picture.machines[name].paused]
-    notable = [name for name in clients if name == view.node or name in ailing or name in troubled]
-    are_divided = sum(bool(group.side.clients) for group in groups) > 1
-    if notable or are_divided or view.is_lesson or len(clients) == 1:
-        for names, least in ((clients, COMFORTABLE), (notable, 0)):
-            named = [_naming(group, names, ailing) for group in groups]
-            spacing = _spacing(picture, named, width)
-            if spacing.slot >= least and spacing.spare >= 0:
-                return named
-    return [_naming(group, [view.node], ailing) for group in groups]
+    notable = [name for name in clients if name == view.node or name in ailing or name in link_ends]
+    are_clients_divided = sum(1 for group in groups if group.side.clients) > 1
+
+    # Try to name all clients, then only the notable ones. Failing that, name only the selected one.
+    if notable or are_clients_divided or view.is_lesson or len(clients) == 1:
+        for names, min_slot in ((clients, COMFORTABLE), (notable, 0)):
+            named_groups = [_with_named_clients(group, names, ailing) for group in groups]
+            spacing = _fit_spacing(picture, named_groups, width)
+            if spacing.slot >= min_slot and spacing.spare >= 0:
+                return named_groups
+    return [_with_named_clients(group, [view.node], ailing) for group in groups]
 
 
-def _naming(group: Group, names: Collection[str], ailing: Collection[str]) -> Group:
-    """A name alone does not say that it is a client's. In a partition, the count takes two rows to be narrow."""
+def _with_named_clients(group: Group, names: Collection[str], ailing: Collection[str]) -> Group:
+    """Return a copy of the group in which the clients in `names` are shown by name."""
     named = tuple(name for name in group.side.clients if name in names)
-    group = group._replace(named=named, ailing=tuple(name for name in named if name in ailing))
-    if group.note or not (named or group.label):
-        return group
-    return group._replace(note="client" if len(group.side.clients) == 1 else "clients")
+    named_ailing = tuple(name for name in named if name in ailing)
+    group = group._replace(named=named, ailing=named_ailing)
+
+    # A name alone does not show that it is a client's. In a partition, the noun goes below the count to save width.
+    needs_noun = named or group.label
+    if needs_noun and not group.note:
+        noun = "client" if len(group.side.clients) == 1 else "clients"
+        return group._replace(note=noun)
+    return group
 
 
-def _spacing(picture: Picture, groups: list[Group], width: int) -> Spacing:
-    """The most generous one that fits. A group without servers has a box, whose border takes a column more."""
-    servers = [name for group in groups for name in group.side.servers]
-    walls = len(picture.topology.sides) - 1
-    room = width - 3 - sum(group.width_of_clients + (not group.side.servers) for group in groups)
-    wall = 25 if (room - 25 * walls) // len(servers) > COMFORTABLE else 5
-    room -= wall * walls
+def _fit_spacing(picture: Picture, groups: list[Group], width: int) -> Spacing:
+    """Return the most generous spacing that fits into `width` columns, or the tightest one if none does."""
+    servers: list[str] = []
+    available = width - 3
+    for group in groups:
+        servers += group.side.servers
+        available -= group.width_of_clients
+        if not group.side.servers:
+            available -= 1  # The group has a box of its own, whose border takes one more column.
+
+    wall_count = len(picture.topology.sides) - 1
+    slot_with_wide_walls = (available - _WIDE_WALL * wall_count) // len(servers)
+    wall = _WIDE_WALL if slot_with_wide_walls > COMFORTABLE else _NARROW_WALL
+    available -= wall * wall_count
+
+    widest_slot = max(0, min(WIDEST, available // len(servers)))
     for padding in (PADDED, 2, 1):
-        for slot in range(max(0, min(WIDEST, room // len(servers))), -1, -1):
-            spare = room - sum(max(slot, len(name) + padding) for name in servers)
+        for slot in range(widest_slot, -1, -1):
+            spare = available - sum(max(slot, len(name) + padding) for name in servers)
             if spare >= 0:
                 return Spacing(slot, padding, wall, spare)
     return Spacing(slot=0, padding=1, wall=wall, spare=spare)
@@ -169,135 +233,184 @@ def _spacing(picture: Picture, groups: list[Group], width: int) -> Spacing:
 # ------------------------------------------------------------ the machines
 
 
-def _set_apart(canvas: Canvas, group: Group, picture: Picture) -> Canvas:
-    """Draw clients that are on no side in a box of their own, at the right. Returns the room that is left."""
+def _draw_client_box(canvas: Canvas, group: Group, picture: Picture) -> Canvas:
+    """Draw clients that belong to no side in a box at the right, and return the rest of the canvas."""
     width = min(group.width_of_clients + 1, canvas.width // 2)
     box = canvas.part(canvas.width - width, 0, width, canvas.height)
     draw_box(box, "clients" if group.named else "")
-    _clients(box.part(0, 0, width - 1, box.height), 0, group, picture)
+    _draw_clients(box.part(0, 0, width - 1, box.height), 0, group, picture)
     return canvas.part(0, 0, canvas.width - width, canvas.height)
 
 
-def _sides(canvas: Canvas, groups: list[Group], spacing: Spacing, picture: Picture) -> dict[str, range]:
-    """Draw the sides and the walls between them. Returns the columns of each machine that is named."""
+def _draw_sides(canvas: Canvas, groups: list[Group], spacing: Spacing, picture: Picture) -> dict[str, range]:
+    """Draw the sides and the walls between them, and return the columns of each machine that is shown by name."""
     topology = picture.topology
     colors = canvas.colors
-    is_open = not (topology.stranded or any(side.clients for side in topology.sides))
-    effect = "nothing crosses" if not topology.shared else "clients can cross" if is_open else "some clients pass"
+    if not topology.shared:
+        wall_text = "nothing crosses"
+    elif topology.stranded or any(side.clients for side in topology.sides):
+        wall_text = "some clients pass"
+    else:
+        wall_text = "clients can cross"
+
+    # A partitioned cluster is centred. Otherwise a quarter of the spare columns go to the left.
+    spare = max(0, spacing.spare)
+    indent = spare // 2 if topology.is_split else spare // 4
+    x = 1 + indent
+
     columns: dict[str, range] = {}
-    x = 1 + max(0, spacing.spare) // (2 if topology.is_split else 4)
-    for place, group in enumerate(groups):
-        if place:
-            x = _wall(canvas, x, spacing.wall, effect)
+    for index, group in enumerate(groups):
+        if index > 0:
+            x = _draw_wall(canvas, x, spacing.wall, wall_text)
+
+        side_start = x
         edges = [x]
         for name in group.side.servers:
-            columns[name] = _server(canvas, x, name, spacing)
+            columns[name] = _draw_server(canvas, x, name, spacing)
             x = max(x + spacing.slot, columns[name].stop)
             edges.append(x)
-        _zones(canvas, group, edges, zoning_of(picture.run.session.spec))
-        columns |= _clients(canvas, x, group, picture)
+        _draw_zones(canvas, group, edges, zoning_of(picture.run.session.spec))
+        columns |= _draw_clients(canvas, x, group, picture)
         x += group.width_of_clients
-        if label := group.label:
-            words = str(label) if len(str(label)) + 2 <= x - edges[0] + 4 else label.word
-            color = colors.bright if label.has_quorum else colors.vermilion
-            canvas.centred((edges[0] + x) // 2, ABOVE, f" {words} ", color, bold=True)
-    if picture.view.node in picture.servers:  # After the names, since a neighbour may stand in its cells.
-        _pointer(canvas, columns[picture.view.node])
+
+        if group.label:
+            text = str(group.label)
+            if len(text) > x - side_start + 2:  # A label may overhang its side by one column at each end.
+                text = group.label.word
+            color = colors.bright if group.label.has_quorum else colors.vermilion
+            canvas.centred((side_start + x) // 2, ABOVE, f" {text} ", color, bold=True)
+
+    # The pointer comes last, because a neighbour's chip may share its cells.
+    if picture.view.node in picture.servers:
+        _draw_pointer(canvas, columns[picture.view.node])
     return columns
 
 
-def _wall(canvas: Canvas, x: int, width: int, effect: str) -> int:
+def _draw_wall(canvas: Canvas, x: int, width: int, effect: str) -> int:
+    """Draw the wall between two sides, and return the column after it. `effect` describes what can cross it."""
     color = canvas.colors.vermilion
     canvas.explain("╳", color, WALL)
-    for y, words in enumerate(("network partition", effect), 1):
+    for y, text in enumerate(("network partition", effect), 1):
         canvas.text(x + 1, y, "╳" * (width - 2), color, bold=True)
-        if width > len(words) + 3:
-            canvas.centred(x + width // 2, y, words.center(19), color, bold=y == 1)
+        if width > len(text) + 3:
+            canvas.centred(x + width // 2, y, text.center(_WALL_TEXT_WIDTH), color, bold=y == 1)
     return x + width
 
 
-def _server(canvas: Canvas, x: int, name: str, spacing: Spacing) -> range:
-    before = " " if spacing.padding > 1 else ""
-    after = " " if spacing.padding == PADDED else ""
-    start = x + max(1, (spacing.slot - len(before + name + after) + 1) // 2)
-    return range(start, canvas.chip(start, NAMES, name, before, after))
+def _draw_server(canvas: Canvas, x: int, name: str, spacing: Spacing) -> range:
+    """Draw a server's chip, centred in the slot that starts at `x`, and return the chip's columns."""
+    prefix = " " if spacing.padding > 1 else ""
+    suffix = " " if spacing.padding == PADDED else ""
+    chip_width = len(prefix + name + suffix)
+    start = x + max(1, (spacing.slot - chip_width + 1) // 2)
+    stop = canvas.chip(start, NAMES, name, prefix, suffix)
+    return range(start, stop)
 
 
-def _clients(canvas: Canvas, left: int, group: Group, picture: Picture) -> dict[str, range]:
-    """A click on their count selects one of them, which brings out the names."""
+def _draw_clients(canvas: Canvas, left: int, group: Group, picture: Picture) -> dict[str, range]:
+    """Draw a group's clients from the column `left`, and return the columns of those that are shown by name."""
     colors = canvas.colors
-    columns: dict[str, range] = {}
     x = left + 2
     if group.side.clients:
-        canvas.text(x, BELOW, group.note, colors.vermilion if group.is_cut_off else colors.dim)
+        note_color = colors.vermilion if group.is_cut_off else colors.dim
+        canvas.text(x, BELOW, group.note, note_color)
+
+    columns: dict[str, range] = {}
     for name in group.named:
-        draw = canvas.chip if name in group.ailing else canvas.name
-        columns[name] = range(x, draw(x, NAMES, name))
-        x = columns[name].stop + 1
+        draw_name = canvas.chip if name in group.ailing else canvas.name
+        stop = draw_name(x, NAMES, name)
+        columns[name] = range(x, stop)
+        x = stop + 1
+
     if group.unnamed:
-        first = next(name for name in group.side.clients if name not in group.named)
-        canvas.target(x, NAMES, canvas.text(x, NAMES, group.unnamed) - x, "clients", first)
-    if (selected := picture.view.node) in columns:
+        # A click on the count selects one of these clients, which reveals the names.
+        first_unnamed = next(name for name in group.side.clients if name not in group.named)
+        stop = canvas.text(x, NAMES, group.unnamed)
+        canvas.target(x, NAMES, stop - x, "clients", first_unnamed)
+
+    selected = picture.view.node
+    if selected in columns:
         if selected not in group.ailing:
-            canvas.put(columns[selected].start, NAMES, selected, ink(colors.ink, canvas.color_of(selected), True))
-        _pointer(canvas, columns[selected])
+            highlight = ink(colors.ink, canvas.color_of(selected), True)
+            canvas.put(columns[selected].start, NAMES, selected, highlight)
+        _draw_pointer(canvas, columns[selected])
     return columns
 
 
-def _zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) -> None:
-    """Bracket each zone in the upper border, or below if a side's label is there. `edges` lie between the servers."""
-    first = 0
+def _draw_zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) -> None:
+    """Draw a bracket for each zone in the top border, or in the bottom border if the side has a label.
+
+    The group's server number `i` lies between the columns `edges[i]` and `edges[i + 1]`.
+    """
+    y = canvas.height - 1 if group.label else 0
+    left_corner, right_corner = ("└", "┘") if group.label else ("┌", "┐")
+
+    servers_passed = 0
     for zone, servers in groupby(group.side.servers, partial(zone_in, zoning)):
-        after = first + len(list(servers))
-        left = edges[first]
-        right = edges[after]
-        first = after
-        if zone:
-            words = next((label for label in (f" zone {zone} ", f" {zone} ") if len(label) <= right - left - 2), zone)
-            y, ends = (canvas.height - 1, "└┘") if group.label else (0, "┌┐")
-            bracket = f"{ends[0]}{words[: right - left - 2].center(right - left - 2, '─')}{ends[1]}"
-            canvas.text(left, y, bracket if right - left > 2 else zone[:1], canvas.colors.text)
+        left = edges[servers_passed]
+        servers_passed += len(list(servers))
+        right = edges[servers_passed]
+        if not zone:
+            continue
+
+        inner_width = right - left - 2
+        if inner_width <= 0:
+            canvas.text(left, y, zone[:1], canvas.colors.text)
+            continue
+        labels = (f" zone {zone} ", f" {zone} ")
+        label = next((label for label in labels if len(label) <= inner_width), zone[:inner_width])
+        bracket = left_corner + label.center(inner_width, "─") + right_corner
+        canvas.text(left, y, bracket, canvas.colors.text)
 
 
-def _pointer(canvas: Canvas, place: range) -> None:
-    canvas.sign(place.start - 1, NAMES, canvas.look.glyphs.pointer, canvas.colors.bright, "the selected node")
-    canvas.text(place.stop, NAMES, "◂", canvas.colors.bright, bold=True)
+def _draw_pointer(canvas: Canvas, span: range) -> None:
+    """Mark the selected machine with an arrow on each side of the columns `span`."""
+    canvas.sign(span.start - 1, NAMES, canvas.look.glyphs.pointer, canvas.colors.bright, "the selected node")
+    canvas.text(span.stop, NAMES, "◂", canvas.colors.bright, bold=True)
 
 
-# ------------------------------------------------------------ below the servers
+# ------------------------------------------------------------ captions
 
 
-def _faults(canvas: Canvas, picture: Picture, servers: Mapping[str, range], slot: int, room: Room) -> None:
-    """The words for a server that has stopped may reach below its neighbours, since its sign shows whose they are."""
+def _draw_faults(canvas: Canvas, picture: Picture, servers: Mapping[str, range], slot: int, room: Room) -> None:
+    """Draw a caption below each server that is stopped or degraded. `servers` maps each name to its columns.
+
+    The caption of a stopped server may extend below its neighbours, because the sign on its chip shows whose it is.
+    """
     faults = {name: fault_of(picture, name) for name in servers}
     degradations = {name: degradation_of(picture, name) for name in servers if not faults[name]}
     captioned = [name for name in servers if faults[name] or degradations[name]]
     with_roles = [name for name in servers if role_of(picture, name) and name not in captioned]
 
-    def room_beside(name: str, others: list[str]) -> int:
+    def width_clear_of(others: list[str], name: str) -> int:
+        """Return the widest caption for `name` that keeps its distance from the nearest of `others`."""
         distances = (abs(servers[other].start - servers[name].start) for other in others if other != name)
         return min(distances, default=canvas.width) - GAP
 
     for name in captioned:
-        if not faults[name]:
-            _caption(canvas, servers[name], degradations[name], slot - 1, canvas.colors.gold, room)
+        wordings = faults[name]
+        if not wordings:
+            _draw_caption(canvas, servers[name], degradations[name], slot - 1, canvas.colors.gold, room)
             continue
-        # For a neighbour's role, a fault gives up its longest wording, but not its age.
-        longest, *shorter = faults[name]
-        is_role_near = len(longest) > room_beside(name, with_roles)
-        wordings = tuple(shorter) if is_role_near else faults[name]
-        _caption(canvas, servers[name], wordings, room_beside(name, captioned), canvas.colors.vermilion, room)
+
+        # Drop only the longest wording to make room for a neighbour's role, so that the fault's age can still be shown.
+        if len(wordings[0]) > width_clear_of(with_roles, name):
+            wordings = wordings[1:]
+        _draw_caption(canvas, servers[name], wordings, width_clear_of(captioned, name), canvas.colors.vermilion, room)
 
 
-def _caption(
-    canvas: Canvas, place: range, wordings: tuple[str, ...], most: int, color: str, room: Room, gap: int = 1
+def _draw_caption(
+    canvas: Canvas, span: range, wordings: tuple[str, ...], max_width: int, color: str, room: Room, gap: int = 1
 ) -> None:
-    """Write the first of the wordings that has at most so many letters, and `gap` free columns on each side."""
-    for words in wordings:
-        start = max(2, (place.start + place.stop - len(words) + 1) // 2)
+    """Draw the first of `wordings` that fits, centred below the columns `span`. Draw nothing if none fits.
+
+    A wording fits if it has at most `max_width` characters, and `gap` free columns on each side.
+    """
+    for text in wordings:
+        start = max(2, (span.start + span.stop - len(text) + 1) // 2)
+        stop = start + len(text)
         left = max(1, start - gap)
-        right = min(canvas.width - 1, start + len(words) + gap)
-        is_inside = start + len(words) < right
-        if len(words) <= most and is_inside and room.has(left, right - left, BELOW):
-            canvas.text(start, BELOW, words, color, bold=color == canvas.colors.vermilion)
+        right = min(canvas.width - 1, stop + gap)
+        if len(text) <= max_width and stop < right and room.has(left, right - left, BELOW):
+            canvas.text(start, BELOW, text, color, bold=color == canvas.colors.vermilion)
             return

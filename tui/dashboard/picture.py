@@ -1,4 +1,15 @@
-"""What the parts of the dashboard are drawn from: one moment of a run, and what the user looks at."""
+"""The data from which the dashboard is drawn, and a few drawing helpers that its panes share.
+
+A `Picture` is one moment of a run, together with a `Viewpoint`: what the user has selected, zoomed into or scrolled to.
+`tui.dashboard.board` takes one for each frame, and passes it to the function that draws each pane.
+
+Terms used throughout the dashboard:
+
+- A *tile* is the pane that shows one service.
+- The *story* is the running narration of what happens.
+- A service's *outcome* summarizes how it is doing now, and its *harm* is data that was lost or returned incorrectly.
+- The *table of costs* shows the impact of each action (a row) on each service (a column).
+"""
 
 from __future__ import annotations
 
@@ -37,307 +48,373 @@ if TYPE_CHECKING:
 
 
 class EventPlace(Struct):
-    """The lines of the event log, and the user's place in them."""
+    """The lines in the event log pane, with the user's scroll position and selection."""
 
     shown: LogExcerpt = field(default_factory=LogExcerpt)
     back: int = 0
-    """So many lines are newer than the last one in sight."""
+    """The number of lines that are newer than the last visible one."""
     picked: int = 0
-    """The number of the selected line."""
+    """The number of the selected line, or 0 if none is selected."""
 
     @property
     def is_following(self) -> bool:
-        """Whether new lines come into sight."""
+        """Whether the pane scrolls to show new lines."""
         return not (self.back or self.picked)
 
 
 class NodePlace(Struct):
-    """The rows of the inspector as last drawn, and the user's place in them."""
+    """The rows of the node inspector as last drawn, with the user's cursor and scroll position."""
 
     rows: list[Row] = field(default_factory=list)
     opened: dict[Path, bool] = field(default_factory=dict)
+    """Whether the entry at each path of the tree is expanded."""
     cursor: int = 0
     first: int = 0
-    """The first row in sight."""
+    """The index of the first visible row."""
     before: Record | None = None
-    """The machine's view before its last turn, if that is known."""
+    """The state machine's view of itself before it handled its last event, if that is known."""
 
     @property
     def row(self) -> Row | None:
-        """The row with the cursor."""
+        """The row under the cursor, or None if there are no rows."""
         return self.rows[self.cursor] if self.rows else None
 
     def select(self, at: int) -> None:
-        """Put the cursor on this row, or on the nearest one."""
+        """Move the cursor to the row with index `at`, or to the nearest row that exists."""
         self.cursor = max(0, min(len(self.rows) - 1, at))
 
     def show(self, rows: list[Row]) -> None:
-        """The cursor stays on its entry, or goes to what contained it."""
-        path = self.row.path if self.row else ()
+        """Replace the rows. The cursor stays on its entry or, if that is gone, moves to the closest ancestor."""
+        cursor_path = self.row.path if self.row else ()
         self.rows = rows
-        same = [at for at, row in enumerate(rows) if row.path == path[: len(row.path)]]
-        self.select(min(same, key=lambda at: (-len(rows[at].path), abs(at - self.cursor)), default=self.cursor))
+
+        def depth_then_distance(index: int) -> tuple[int, int]:
+            return -len(rows[index].path), abs(index - self.cursor)
+
+        on_path = [index for index, row in enumerate(rows) if row.path == cursor_path[: len(row.path)]]
+        self.select(min(on_path, key=depth_then_distance, default=self.cursor))
 
 
 class Spotlight(NamedTuple):
-    """What the tour or a lesson speaks of: a service, and in its picture the kind and the value of a `Target`."""
+    """The part of the dashboard that the tour or a lesson is describing."""
 
     service: str = ""
     thing: tuple[str, str] | None = None
+    """An element within the service's tile, as the kind and the value of its `Target`."""
 
 
 class Cell(NamedTuple):
-    """A cell of the table of costs: the time from its action to the next (us), and its service."""
+    """A cell in the table of costs."""
 
     time: range
+    """The interval from the row's action to the next action (microseconds)."""
     service: str
 
 
 class Staging(NamedTuple):
-    """What a lesson's scene adds to the viewpoint. The picture then stands alone, below a plain header."""
+    """What a lesson adds to the viewpoint. The diagram is then shown on its own, below a plain header."""
 
     title: str
     progress: str
+    """The reader's position in the lesson, such as "3 of 12"."""
     share: float
-    """How much of the lesson is behind the reader."""
+    """The fraction of the lesson that the reader has completed."""
     has_clock: bool
     has_events: bool
     has_outcome: bool
-    """Whether the rows for the outcome are kept even while a question hides it, so that the picture stands still."""
+    """Whether to reserve the rows for the outcome even while a question hides it, so that the diagram does not move."""
     names: tuple[str, ...]
     """The machines, keys and partitions that the caption names."""
     messages: tuple[str, ...]
-    """The types of messages that it may name."""
+    """The message types that the caption may name."""
     case: tuple[tuple[str, ...], ...]
-    """A table, headings first, in place of the selected service's tile."""
+    """The rows of a table, headings first, that replaces the selected service's tile."""
     conversation: Conversation | None = None
-    """A sequence diagram in that place."""
+    """A sequence diagram that replaces the selected service's tile."""
     labels: tuple[tuple[str, str], ...] = ()
-    """The picture's English labels, each with its translation."""
+    """The diagram's English labels, each paired with its translation."""
 
 
 class Viewpoint(Struct):
-    """What the user has selected, and the texts that the run does not have."""
+    """The state of the dashboard that is not part of the run: selection, zoom, scroll positions and texts."""
 
     tiles: tuple[str, ...]
-    """The services that are shown."""
+    """The services that have a tile."""
     node: str = ""
+    """The selected node."""
     service: str = ""
+    """The selected service."""
     chosen: Mapping[str, str] = field(default_factory=dict)
-    """By service: the selected item, such as a key."""
+    """The selected item of each service, such as a key."""
     everything: bool = False
+    """Whether to show internal state, and the messages and events of other services."""
     focus: str = ""
     """The part that the arrow keys act on: `tiles`, `story`, `time`, `node`, `events` or `charts`."""
     zoom: str = ""
-    """What takes the place of the tiles: `tile` for that of `service`, or the name of a part; empty for nothing."""
+    """What is enlarged in place of the tiles: `tile` for the selected service, the name of a part, or empty."""
     is_full: bool = False
-    """Whether the story has made room for it, too."""
+    """Whether the enlarged part also takes the space of the story."""
     is_upright: bool = False
-    """Whether the screen is so narrow, as a phone's, that it shows one of the tiles at a time."""
+    """Whether the screen is so narrow, as on a phone, that it shows one tile at a time."""
     is_lesson: bool = False
-    """A lesson keeps the details that it teaches, however small its tiles are."""
+    """Whether this is a lesson, whose tiles keep their details however small they are."""
     link: tuple[str, str] | None = None
+    """The two ends of the selected link."""
     events: EventPlace = field(default_factory=EventPlace)
     inspector: NodePlace = field(default_factory=NodePlace)
     scrolled: int = 0
     """Rows by which the charts are scrolled."""
     diagram: Diagram | None = None
+    """The space-time diagram of a lesson's page."""
     line: Line | None = None
     """The selected sentence of the story."""
     title: str = ""
     description: str = ""
-    """A scenario's, with an empty line between its paragraphs."""
+    """The scenario's description, with an empty line between paragraphs."""
     telling: str = ""
-    """What takes the place of the story: `request`, `opening` or `result`; empty for nothing."""
+    """What is shown in place of the story: `request`, `opening` or `result`. Empty for the story itself."""
     telling_rows: int = 0
     message: str = ""
-    """The answer to the latest key."""
+    """The response to the latest key press."""
     is_refusal: bool = False
+    """Whether `message` is a warning or an error."""
     pace: str = ""
+    """How fast virtual time passes, as text for the header."""
     keys: Mapping[str, str] = field(default_factory=dict)
     """The names of the keys, by action."""
     spotlight: Spotlight = Spotlight()
     modulo: tuple[int, ...] = ()
     """The numbers of nodes for which a lesson sketches hash mod n, in place of the selected service's tile."""
     replicas: Replicas | None = None
-    """A lesson's picture of one key, in place of a store's own picture."""
+    """A lesson's diagram of the replicas of one key, which replaces the system's own diagram."""
     hidden: frozenset[Detail] = frozenset()
-    """What a lesson's page leaves out."""
+    """The details that a lesson's page omits."""
     hides_plans: bool = False
-    """Whether the planned steps of a followed request are left out, because they would answer a lesson's question."""
+    """Whether to omit the planned steps of a followed request, because they would answer a lesson's question."""
     staging: Staging | None = None
     rows_read: int = 0
     """Rows by which a scenario's description or result is scrolled."""
     actions: int = 0
-    """For how many actions the table of costs wants a row."""
+    """The number of actions for which the table of costs needs a row."""
     clicked_cell: tuple[int, str] | None = None
-    """The instant of the action, and the service, of the cell that the user has clicked since the last command."""
+    """The cell that the user has clicked since the last command, as the instant of its action and its service."""
     is_tile_chosen: bool = False
     """Whether the user has selected `service`, which is otherwise only the default."""
 
     @property
     def watched(self) -> tuple[str, ...]:
-        """The services that the story tells of: the enlarged one, or else all that have a tile."""
+        """The services that the story covers: the enlarged one, or else all that have a tile."""
         return (self.service,) if self.zoom == TILE else self.tiles
 
     @property
     def costed(self) -> tuple[str, ...]:
-        """The services that have a column in the table of costs: those whose tiles are in sight."""
-        return self.tiles if self.shows_several or not self.service else (self.service,)
+        """The services whose tiles are visible, and which therefore have a column in the table of costs."""
+        if self.shows_several or not self.service:
+            return self.tiles
+        return (self.service,)
 
     @property
     def shows_several(self) -> bool:
-        """Whether tiles stand side by side."""
+        """Whether several tiles are visible at once."""
         return len(self.tiles) > 1 and not (self.zoom or self.is_upright)
 
     def is_aside(self, service: str) -> bool:
-        """Whether the tour or a lesson speaks of a tile beside this one."""
+        """Return whether the spotlight is on a visible tile other than this service's."""
         return self.shows_several and self.spotlight.service in self.tiles and service != self.spotlight.service
 
 
 class Picture(Struct, frozen=True):
-    """A run and the user's viewpoint on it. Valid until the run goes on."""
+    """One moment of a run, with the user's viewpoint on it. It is valid only until the run advances."""
 
     run: LiveRun
     view: Viewpoint
     machines: Mapping[str, Machine]
-    """The servers, and the clients that have something to do."""
+    """The servers, and the clients that are not idle, by name."""
     topology: Topology
     scene: Callable[[str], Scene]
-    """Returns the scene of a service."""
+    """Returns the data from which a service's tile is drawn."""
     age: Callable[[int], float]
-    """Seconds since the screen showed an instant."""
+    """Returns the real seconds since the screen showed a given instant."""
     costs: Callable[[], list[CostRow]] = list
     """Returns the latest rows of the table of costs, oldest first."""
     followed: Followed | None = None
+    """The request or reaction that the user is following step by step, if any."""
     progress: tuple[int, ...] = ()
     """The run's `progress_of` when the picture was taken."""
     outcomes: dict[str, Outcome] = field(default_factory=dict)
-    """The outcomes that have been asked for."""
+    """The cache of `outcome`, by service."""
 
     @property
     def is_outdated(self) -> bool:
-        """Whether the run has gone on. Scenes read the present world, which `machines` may then contradict."""
+        """Whether the run has advanced since. Scenes read the current world, so they may then contradict `machines`."""
         return self.progress != progress_of(self.run.session)
 
     @property
     def conclusion(self) -> Conclusion | None:
-        """What the scenario has come to, from its end on."""
+        """The scenario's result. None before the scenario's end, or if there is no scenario."""
         run = self.run
         return run.finale.known_at(run.branches, run.now) if run.finale is not None else None
 
     def status(self, service: str) -> Status:
-        """How the service is doing, in its own terms. A sentence that names a command names the key instead."""
+        """Return the service's status in its own terms. If that suggests a command, name the key for it instead."""
         status = self.run.monitor.services[service].told()
-        offered = self.offered(service, status.offer)
-        return replace(status, sentence=offered) if offered else status
+        sentence = self.offered(service, status.offer)
+        return replace(status, sentence=sentence) if sentence else status
 
     def outcome(self, service: str) -> Outcome:
-        """How the service is doing now, for the sign and the line of its tile."""
+        """Return how the service is doing now, for the sign and the caption of its tile."""
         if service not in self.outcomes:
-            self.outcomes[service] = self._with_result(service, self.run.readings.of(service).outcome)
+            live_outcome = self.run.readings.of(service).outcome
+            self.outcomes[service] = self._with_concluded_harm(service, live_outcome)
         return self.outcomes[service]
 
-    def _with_result(self, service: str, outcome: Outcome) -> Outcome:
-        """The checks of a scenario's result may have found harm that no watcher sees."""
-        found = self.conclusion.harm.get(service, "") if self.conclusion is not None else ""
-        is_newer = not self.run.is_at_the_end and self.run.monitor.services[service].harm.alarm
-        return replace(outcome, harm=found) if found and not is_newer else outcome
+    def _with_concluded_harm(self, service: str, outcome: Outcome) -> Outcome:
+        """Add the harm that the scenario's final checks found, which the live checks may have missed."""
+        conclusion = self.conclusion
+        harm = conclusion.harm.get(service, "") if conclusion is not None else ""
+        if not harm:
+            return outcome
+
+        # Once the run has continued past the scenario's end, a live alarm is more up to date.
+        if not self.run.is_at_the_end and self.run.monitor.services[service].harm.alarm:
+            return outcome
+        return replace(outcome, harm=harm)
 
     def totals(self, service: str) -> Totals | None:
-        """The harm of the whole run so far; None without requests. Above a result, it has the result's figures."""
-        totals = self.run.monitor.services[service].totals()
-        if totals is None or self.conclusion is None or not self.run.is_at_the_end:
-            return totals
-        figures = self.conclusion.result.figures.get(service)
-        return Totals(figures.failed, figures.stale_reads, figures.lost_writes) if figures else totals
+        """Return the service's failed requests, stale reads and lost writes so far, or None if it had no requests.
+
+        At the end of a scenario the numbers come from its result, so that they match the result shown below them.
+        """
+        live_totals = self.run.monitor.services[service].totals()
+        if live_totals is None or self.conclusion is None or not self.run.is_at_the_end:
+            return live_totals
+
+        metrics = self.conclusion.result.figures.get(service)
+        if not metrics:
+            return live_totals
+        return Totals(metrics.failed, metrics.stale_reads, metrics.lost_writes)
 
     def selected_cell(self) -> Cell | None:
-        """The cell of the table that the user has clicked, or else the worst of the latest action; None without any.
+        """Return the selected cell in the table of costs, or None if the table is empty.
 
-        A tile that the user has chosen, or that the tour speaks of, decides the column.
+        This is the cell that the user clicked, or else one in the latest row. There, the column is the selected service
+        if the user, a lesson or the tour chose it, and otherwise the worst affected service.
         """
         view = self.view
         rows = self.costs()
         if not rows:
             return None
+
         if view.clicked_cell is not None:
             at, service = view.clicked_cell
             for row in rows:
                 if row.time.start == at and service in row.cells:
                     return Cell(row.time, service)
-        is_chosen = view.is_tile_chosen or view.is_lesson or bool(view.spotlight.service)
-        return Cell(rows[-1].time, view.service if is_chosen else rows[-1].worst(view.service))
+
+        latest_row = rows[-1]
+        if view.is_tile_chosen or view.is_lesson or view.spotlight.service:
+            return Cell(latest_row.time, view.service)
+        return Cell(latest_row.time, latest_row.worst(view.service))
 
     def offered(self, service: str, offer: Offer | None) -> str:
-        """The offer's sentence with the user's key; empty if no key does that here, as on an exported page."""
-        if offer is None or offer.action not in self.view.keys:
+        """Return the sentence of an offer (an action that the service suggests), with the user's key filled in.
+
+        Returns "" if there is no offer, or if no key performs it for this service, as on an exported page.
+        """
+        view = self.view
+        if offer is None or offer.action not in view.keys:
             return ""
-        able = [name for name, display in self.run.log.displays.items() if offer.action in display.actions]
-        if able and service not in able:
+        supporting = [name for name, display in self.run.log.displays.items() if offer.action in display.actions]
+        if supporting and service not in supporting:
             return ""
-        key = self.view.keys[offer.action]
-        acted_on = self.view.service if self.view.service in able else next(iter(able), service)
-        where = "" if acted_on == service else f" in {self.called(service)}"
-        return offer.sentence.replace("{press}", f"select it{where} and press {key}")
+
+        # The key acts on the selected service if that supports the action, and otherwise on the first one that does.
+        if view.service in supporting:
+            key_target = view.service
+        elif supporting:
+            key_target = supporting[0]
+        else:
+            key_target = service
+
+        location = "" if key_target == service else f" in {self.called(service)}"
+        key = view.keys[offer.action]
+        return offer.sentence.replace("{press}", f"select it{location} and press {key}")
 
     @property
     def servers(self) -> tuple[str, ...]:
-        """The machines that have a colour of their own."""
+        """The names of the servers, which unlike clients have a colour of their own."""
         return tuple(name for name, machine in self.machines.items() if machine.hue is not None)
 
     @property
     def shown(self) -> tuple[str, ...]:
-        """The services that the screen speaks of: those with a tile, and in the charts all."""
+        """The services on the screen: those with a tile, or all of them while the charts are enlarged."""
         return tuple(self.run.log.services) if self.view.zoom == "charts" else self.view.tiles
 
     def called(self, service: str) -> str:
-        """The service's name in a heading."""
+        """Return the service's name for use in a heading, without a leading "the"."""
         return self.run.monitor.title(service).removeprefix("the ")
 
     def heading(self, service: str) -> tuple[str, str]:
-        """What a tile is, and which real system it is like. A name that the user gave a service stays as it is."""
-        watched = self.run.monitor.services[service]
-        heading = watched.timeline.kind.heading_with(watched.timeline.spec.settings)
-        if heading is None or service != watched.system.name:
+        """Return the title of a service's tile, and a note that names the real system that it is modelled on.
+
+        A service that the user has named keeps that name as its title, and its note is empty.
+        """
+        monitor = self.run.monitor.services[service]
+        timeline = monitor.timeline
+        heading = timeline.kind.heading_with(timeline.spec.settings)
+        has_custom_name = service != monitor.system.name
+        if heading is None or has_custom_name:
             return self.called(service), ""
         return heading.title, f"like {heading.model}"
 
 
 def machines_of(session: Session) -> dict[str, Machine]:
-    """The servers, each with the number of its colour, then the clients that have something to do."""
+    """Return the machines to show, by name: the servers with their colour numbers, then the non-idle clients."""
     world = session.world
     clients = session.spec.clients
     idle = idle_clients(session)
-    hues = {name: hue for hue, name in enumerate(name for name in world.names if name not in clients)}
-    names = (*hues, *(name for name in clients if name not in idle))
-    return {name: Machine(name, hues.get(name), world.node(name).up, world.node(name).paused) for name in names}
+    servers = [name for name in world.names if name not in clients]
+    active_clients = [name for name in clients if name not in idle]
+    hues = {name: hue for hue, name in enumerate(servers)}
+
+    machines = {}
+    for name in servers + active_clients:
+        node = world.node(name)
+        machines[name] = Machine(name, hues.get(name), node.up, node.paused)
+    return machines
 
 
 def topology_on_screen(session: Session, machines: Mapping[str, Machine]) -> Topology:
-    """Where the `machines_of` the session stand. The servers of a zone stand together."""
+    """Return the network topology of `machines`, ordered so that the servers of each zone are adjacent."""
     servers = tuple(name for name, machine in machines.items() if machine.hue is not None)
-    if zones := zone_names(session.spec):
-        by_zone = (name for zone in zones for name in nodes_in(session.spec, zone, servers))
-        servers = tuple(dict.fromkeys((*by_zone, *servers)))
+    zones = zone_names(session.spec)
+    if zones:
+        by_zone: list[str] = []
+        for zone in zones:
+            by_zone += nodes_in(session.spec, zone, servers)
+        servers = tuple(dict.fromkeys((*by_zone, *servers)))  # Servers without a zone come last.
+
     clients = tuple(name for name in machines if name not in servers)
     return topology_of(session.world, servers, clients, session.spec.nodes)
 
 
 def gateways_of(session: Session, service: str) -> list[WithClients]:
-    """The machines at which real clients of the service connect."""
+    """Return the state machines through which real clients connect to the service."""
     machines: list[object] = [session.world.machine(node, service) for node in session.spec.gateways]
     return [machine for machine in machines if isinstance(machine, WithClients)]
 
 
+# ------------------------------------------------------------ drawing helpers
+
+
 def health_color(canvas: Canvas, health: Health) -> str:
-    """Green, amber or red."""
+    """Return the colour for a health level: green, amber or red."""
     colors = canvas.colors
     return {Health.OK: colors.mint, Health.DEGRADED: colors.gold, Health.DOWN: colors.vermilion}[health]
 
 
 def tone_color(canvas: Canvas, tone: Tone) -> str:
-    """The colour of a step, a figure or a note."""
+    """Return the colour for the tone of a step, a metric or a note."""
     colors = canvas.colors
     return {"plain": colors.text, "waiting": colors.gold, "good": colors.mint, "bad": colors.vermilion}[tone]
 
@@ -348,19 +425,20 @@ MEANINGS = {
     "!": "the system is degraded, or some clients are waiting",
     "✕": "the system is unavailable, has lost data or has returned incorrect data",
 }
+"""The legend's text for each sign that an outcome can have."""
 
 
 def outcome_badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
-    """The sign and the colour of a service's outcome, which this enters in the legend."""
+    """Return the sign and the colour of a service's outcome, and add them to the legend unless status is hidden."""
     outcome = picture.outcome(service)
     sign = outcome.sign.value
-    color = _color_of(canvas, outcome)
+    color = _outcome_color(canvas, outcome)
     if "status" not in picture.view.hidden:
         canvas.explain(sign, color, MEANINGS[sign])
     return sign, color
 
 
-def _color_of(canvas: Canvas, outcome: Outcome) -> str:
+def _outcome_color(canvas: Canvas, outcome: Outcome) -> str:
     colors = canvas.colors
     if outcome.sign is Sign.AT_WORK:
         return colors.gold if outcome.is_unwell else colors.sky
@@ -368,38 +446,61 @@ def _color_of(canvas: Canvas, outcome: Outcome) -> str:
 
 
 def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = False) -> int:
-    """Draw a border around the canvas, with a title. Returns the column after the title."""
+    """Draw a border around the canvas, tinted with `color`, and return the column after its title."""
     colors = canvas.colors
     glyphs = canvas.look.glyphs
-    line = mix(colors.line, color or colors.dim, 0.9 if is_selected else 0.55 if color else 0.0)
+    if is_selected:
+        tint = 0.9
+    elif color:
+        tint = 0.55
+    else:
+        tint = 0.0
+    line_color = mix(colors.line, color or colors.dim, tint)
     border = glyphs.selected if is_selected and glyphs.braille else glyphs.panel
-    canvas.page.box(canvas.left, canvas.top, canvas.width, canvas.height, border, ink(line, canvas.ground))
-    return canvas.text(1, 0, f" {clip(title, canvas.width - 4)} ", colors.bright, bold=True) if title else 1
+    canvas.page.box(canvas.left, canvas.top, canvas.width, canvas.height, border, ink(line_color, canvas.ground))
+
+    if not title:
+        return 1
+    clipped_title = clip(title, canvas.width - 4)
+    return canvas.text(1, 0, f" {clipped_title} ", colors.bright, bold=True)
 
 
 def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12, color: str = "") -> None:
-    """Write as many of the hints as fit at the right end of a border, whose title ends at the column `after`.
+    """Draw as many of the hints as fit at the right end of the border in row `y`.
 
-    A click on one of the form `key: words` presses that key.
+    `after` is the column at which the border's title ends. Clicking a hint of the form `key: text` presses that key.
     """
-    shown = list(hints)
-    while shown and len("  ".join(shown)) > canvas.width - after - 4:
-        shown.pop()
-    if shown:
-        x = canvas.part(0, y, canvas.width - 2, 1).right(0, f" {'  '.join(shown)} ", color)
-        for hint in shown:
-            if ": " in hint:
-                canvas.target(x, y, len(hint) + 2, "key", hint.partition(": ")[0].split()[-1])
-            x += len(hint) + 2
+    available = canvas.width - after - 4
+    visible_hints = list(hints)
+    while visible_hints and len("  ".join(visible_hints)) > available:
+        visible_hints.pop()
+    if not visible_hints:
+        return
+
+    text = "  ".join(visible_hints)
+    x = canvas.part(0, y, canvas.width - 2, 1).right(0, f" {text} ", color)
+    for hint in visible_hints:
+        width = len(hint) + 2
+        keys, separator, _ = hint.partition(": ")
+        if separator:
+            last_key = keys.split()[-1]
+            canvas.target(x, y, width, "key", last_key)
+        x += width
 
 
 def draw_scrolled(canvas: Canvas, whole: Canvas, rows: int, view: Viewpoint, part: str) -> None:
-    """Show as much of the first `rows` rows of `whole` as fits inside the canvas's border, from where the user is."""
-    room = canvas.height - 2
-    first = 0
+    """Copy the visible portion of `whole`, whose content is `rows` high, into the canvas's border.
+
+    The content is scrolled only while `part` has the focus, and `view.scrolled` is then clamped to the valid range.
+    """
+    visible_rows = canvas.height - 2
+    first_row = 0
     if view.focus == part:
-        first = view.scrolled = max(0, min(view.scrolled, rows - room))
-    canvas.part(2, 1, canvas.width - 4, room).copy(whole, 0, first)
-    if rows > room:
-        below = rows - room - first
-        draw_hint(canvas, canvas.height - 1, f"PgUp, PgDn: {counted(below, 'more row') if below else 'scroll'}")
+        view.scrolled = max(0, min(view.scrolled, rows - visible_rows))
+        first_row = view.scrolled
+    canvas.part(2, 1, canvas.width - 4, visible_rows).copy(whole, 0, first_row)
+
+    if rows > visible_rows:
+        rows_below = rows - visible_rows - first_row
+        hint = counted(rows_below, "more row") if rows_below else "scroll"
+        draw_hint(canvas, canvas.height - 1, f"PgUp, PgDn: {hint}")

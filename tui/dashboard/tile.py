@@ -1,4 +1,11 @@
-"""What every tile has around its system's picture: a title above, and below it one line and a strip of requests."""
+"""Draws a *tile*, the pane of the dashboard that shows one service.
+
+This module draws what all tiles have in common: a border with the title at the top and a strip of recent requests at
+the bottom, a caption with the service's status, and any real clients that are connected. The system's own display, from
+`tui.systems`, draws the diagram in the remaining space.
+
+A lesson, which sets `Viewpoint.staging`, can omit the border or replace the whole tile with an illustration.
+"""
 
 from __future__ import annotations
 
@@ -16,53 +23,80 @@ from tui.frame.scene import Scene
 from tui.tiles.case_table import draw_case
 
 LARGEST_SCENE = 140, 34
-"""Columns and rows. A larger picture would stand far from its caption."""
+"""The most columns and rows of a diagram without a border. A larger one would be too far from its caption."""
 AIRY = 16
-"""A picture without a frame keeps a row's distance from the header if it has so many rows."""
+"""The fewest rows at which a diagram without a border leaves an empty row below the header."""
+
+_NARROW_TILE = 34
+"""A tile with fewer columns than this has no padding inside its border."""
+_MIN_DIAGRAM_WIDTH = 16
+_MIN_DIAGRAM_HEIGHT = 3
 
 
 def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     """Draw the tile of one service on the whole canvas."""
     view = picture.view
     staging = view.staging
-    if staging is not None and staging.case and service == view.service:
-        draw_case(canvas, staging.case)
+    if service == view.service and _draw_illustration(canvas, picture):
         return
-    if view.modulo and service == view.service:
-        draw_modulo(canvas, view.modulo)
-        return
-    if staging is not None and staging.conversation is not None and service == view.service:
-        from tui.dashboard.sequence import draw_newest  # The causes of a run are slow to import.
 
-        width = min(LARGEST_SCENE[0], canvas.width - 2)
-        inner = canvas.part((canvas.width - width) // 2, int(canvas.height >= AIRY), width, canvas.height)
-        draw_newest(inner, staging.conversation.layout(picture.run.session.recording(), width))
-        return
-    margin = 1 if canvas.width < 34 else 2
-    if staging is not None and len(picture.run.log.services) == 1:  # The lesson says what this is.
-        width = min(LARGEST_SCENE[0], canvas.width - 2 * margin)
-        top = max(int(canvas.height >= AIRY), (canvas.height - LARGEST_SCENE[1]) // 2)
-        inner = canvas.part((canvas.width - width) // 2, top, width, LARGEST_SCENE[1])
+    margin = 1 if canvas.width < _NARROW_TILE else 2
+    if staging is not None and len(picture.run.log.services) == 1:
+        # The lesson's text introduces its only service, so the tile needs no border or title.
+        max_width, max_height = LARGEST_SCENE
+        width = min(max_width, canvas.width - 2 * margin)
+        min_top = 1 if canvas.height >= AIRY else 0
+        top = max(min_top, (canvas.height - max_height) // 2)
+        inner = canvas.part((canvas.width - width) // 2, top, width, max_height)
     else:
-        _frame(canvas, picture, service)
+        _draw_frame(canvas, picture, service)
         inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
-    rows = 0
+
+    # The caption and the real clients take rows from the bottom, and the diagram gets the rest.
+    free_rows = inner.height
     if "captions" not in view.hidden:
-        rows = draw_line(inner, picture, service)
+        free_rows -= draw_line(inner, picture, service)
     elif staging is not None and staging.has_outcome:
-        rows = rows_of_line(inner.width, inner.height, has_sentences=True)
-    if inner.height - rows >= 4 and (connected := _real_clients(picture, service)):
-        rows += 1
-        _connected(inner.part(0, inner.height - rows, inner.width, 1), connected)
-    if inner.height - rows >= 3 and inner.width >= 16:
+        free_rows -= rows_of_line(inner.width, inner.height, has_sentences=True)
+
+    if free_rows > _MIN_DIAGRAM_HEIGHT:
+        clients = _real_clients(picture, service)
+        if clients:
+            free_rows -= 1
+            _draw_real_clients(inner.part(0, free_rows, inner.width, 1), clients)
+
+    if free_rows >= _MIN_DIAGRAM_HEIGHT and inner.width >= _MIN_DIAGRAM_WIDTH:
         scene = picture.scene(service)
-        said = " ".join((scene.sentence, *picture.outcome(service).response.wordings[:1]))
-        scene = replace(scene, sentence=said, is_calm=_is_calm(canvas, picture))
-        _draw_service(inner.part(0, 0, inner.width, inner.height - rows), picture, scene)
+        wordings = picture.outcome(service).response.wordings
+        sentence = f"{scene.sentence} {wordings[0]}" if wordings else scene.sentence
+        scene = replace(scene, sentence=sentence, is_calm=_hides_details(canvas, picture))
+        _draw_service(inner.part(0, 0, inner.width, free_rows), picture, scene)
+
+
+def _draw_illustration(canvas: Canvas, picture: Picture) -> bool:
+    """Draw the table, sketch or sequence diagram with which a lesson replaces a tile. Return whether there is one."""
+    view = picture.view
+    staging = view.staging
+    if staging is not None and staging.case:
+        draw_case(canvas, staging.case)
+        return True
+    if view.modulo:
+        draw_modulo(canvas, view.modulo)
+        return True
+    if staging is None or staging.conversation is None:
+        return False
+    from tui.dashboard.sequence import draw_newest  # Causal analysis is slow to import.
+
+    max_width, _ = LARGEST_SCENE
+    width = min(max_width, canvas.width - 2)
+    top = 1 if canvas.height >= AIRY else 0
+    inner = canvas.part((canvas.width - width) // 2, top, width, canvas.height)
+    draw_newest(inner, staging.conversation.layout(picture.run.session.recording(), width))
+    return True
 
 
 def _draw_service(canvas: Canvas, picture: Picture, scene: Scene) -> None:
-    """The system's own picture, unless a lesson shows one key of it."""
+    """Draw the system's own diagram or, if a lesson requests it and it fits, the replicas of a single key."""
     if picture.view.replicas is not None:
         from tui.tiles.one_key.picture import draw_key, has_room  # Only lessons need it.
 
@@ -70,33 +104,50 @@ def _draw_service(canvas: Canvas, picture: Picture, scene: Scene) -> None:
         if state is not None and has_room(canvas, scene):
             draw_key(canvas, scene, state)
             return
-    picture.run.log.displays[scene.spec.name].picture(canvas, scene)
+
+    display = picture.run.log.displays[scene.spec.name]
+    display.picture(canvas, scene)
 
 
-def _frame(canvas: Canvas, picture: Picture, service: str) -> None:
-    """The border has the outcome's colour while the service is unwell."""
+def _draw_frame(canvas: Canvas, picture: Picture, service: str) -> None:
+    """Draw the border with its title, hints and request strip. It is coloured if the service is unhealthy or harmed."""
     view = picture.view
-    has_status = "status" not in view.hidden
-    is_unwell = has_status and (picture.outcome(service).is_unwell or picture.outcome(service).harm)
-    color = outcome_badge(canvas, picture, service)[1] if is_unwell else ""
+    shows_status = "status" not in view.hidden
+
+    color = ""
+    utilization: dict[str, int] = {}
+    if shows_status:
+        outcome = picture.outcome(service)
+        utilization = getting_full(outcome.load)
+        if outcome.is_unwell or outcome.harm:
+            _, color = outcome_badge(canvas, picture, service)
+
     title, model = picture.heading(service)
-    end = draw_box(canvas, title, color, is_selected=service == view.service and view.shows_several)
+    x = draw_box(canvas, title, color, is_selected=service == view.service and view.shows_several)
+
+    # While a request is being followed, the same key ends that instead of zooming out.
     hints = []
-    zooms_out = view.zoom and view.focus != "node" and picture.followed is None  # The key ends a walk first.
-    if zooms_out and view.keys and len(picture.run.log.services) > 1:
+    can_zoom_out = view.zoom and view.focus != "node" and picture.followed is None
+    if can_zoom_out and view.keys and len(picture.run.log.services) > 1:
         hints.append(f"{view.keys['out']}: zoom out")
-    if has_status and (shares := getting_full(picture.outcome(service).load)):
-        kept_for_hints = sum(len(hint) + 4 for hint in hints)
-        end = draw_gauges(canvas.part(0, 0, canvas.width - 1 - kept_for_hints, 1), end, shares)
-    elif model and end + len(model) + sum(len(hint) + 3 for hint in hints) + 2 < canvas.width:
-        end = canvas.text(end, 0, f"{model} ")
-    draw_hint(canvas, 0, *hints, after=end)
-    if has_status:
-        draw_tile_strip(canvas.part(1, canvas.height - 1, canvas.width - 2, 1), picture, service)
+
+    # Between the title and the hints go the gauges of busy servers, or else the real system that this one models.
+    if utilization:
+        hints_width = sum(len(hint) + 4 for hint in hints)
+        x = draw_gauges(canvas.part(0, 0, canvas.width - 1 - hints_width, 1), x, utilization)
+    elif model:
+        hints_width = sum(len(hint) + 3 for hint in hints)
+        if x + len(model) + hints_width + 2 < canvas.width:
+            x = canvas.text(x, 0, f"{model} ")
+    draw_hint(canvas, 0, *hints, after=x)
+
+    if shows_status:
+        bottom_border = canvas.part(1, canvas.height - 1, canvas.width - 2, 1)
+        draw_tile_strip(bottom_border, picture, service)
 
 
-def _is_calm(canvas: Canvas, picture: Picture) -> bool:
-    """Whether details wait for a zoom or a larger screen."""
+def _hides_details(canvas: Canvas, picture: Picture) -> bool:
+    """Return whether the tile omits details until the user zooms in or has a larger screen."""
     view = picture.view
     if view.zoom or view.is_lesson or len(view.tiles) == 1:
         return False
@@ -105,24 +156,33 @@ def _is_calm(canvas: Canvas, picture: Picture) -> bool:
 
 
 def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:
-    """By the id of each real client that is connected to the service: its servers."""
-    gateways = gateways_of(picture.run.session, service)
-    return {name: servers for gateway in gateways for name, servers in gateway.clients().items()}
+    """Map the id of each real client that is connected to the service to the servers that it is connected to."""
+    clients: dict[str, list[str]] = {}
+    for gateway in gateways_of(picture.run.session, service):
+        clients.update(gateway.clients())
+    return clients
 
 
-def _connected(canvas: Canvas, clients: dict[str, list[str]]) -> None:
-    """As many clients as fit, with their servers if there is room for all of those."""
+def _draw_real_clients(canvas: Canvas, clients: dict[str, list[str]]) -> None:
+    """List as many clients as fit in one row, and count the rest. Their servers are shown only if all of them fit."""
     colors = canvas.colors
+    # Each client also needs two columns for its sign and two for the gap after it.
+    full_width = sum(len(" ".join((name, *servers))) + 4 for name, servers in clients.items())
+    shows_servers = full_width <= canvas.width
+
     x = 0
-    with_servers = sum(len(" ".join((name, *servers))) + 4 for name, servers in clients.items()) <= canvas.width
-    for place, (name, servers) in enumerate(clients.items()):
-        left = len(clients) - place
-        room = canvas.width - x - 2 - (len(f"  +{left - 1}") if left > 1 else 0)
-        if place and len(name) > room:
-            canvas.text(x, 0, f"+{left}")
+    for index, (name, servers) in enumerate(clients.items()):
+        remaining = len(clients) - index
+        name_width = canvas.width - x - 2
+        if remaining > 1:
+            name_width -= len(f"  +{remaining - 1}")  # Leave room to count the clients after this one.
+        if index > 0 and len(name) > name_width:
+            canvas.text(x, 0, f"+{remaining}")
             return
+
         x = canvas.sign(x, 0, "⇄", colors.bright, "a real client, and the nodes that it is connected to")
-        x = canvas.text(x + 1, 0, clip(name, room), colors.bright)
-        for server in servers if with_servers else ():
-            x = canvas.name(x + 1, 0, server)
+        x = canvas.text(x + 1, 0, clip(name, name_width), colors.bright)
+        if shows_servers:
+            for server in servers:
+                x = canvas.name(x + 1, 0, server)
         x += 2

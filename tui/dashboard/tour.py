@@ -1,7 +1,11 @@
-"""The tour for a newcomer: it asks for a key, says what the systems do, and stops once the picture shows the result.
+"""The guided tour of the dashboard, as a state machine over a list of steps.
 
-What it says about the run comes from `sights`, which read the present state. So it stays true if the user presses
-other keys than it asks for.
+Each `Step` has two phases. The tour first prompts for a key, such as the one that kills the Raft leader. It then
+describes how the systems react, until the dashboard shows the result. `tui.control.touring` reports the user's actions
+and the passing of time to `Tour`, and displays its `text` and `way_on`.
+
+The descriptions come from the functions in `sights`, which read the run's current state. They therefore stay true even
+if the user presses other keys than the tour suggests.
 """
 
 from __future__ import annotations
@@ -20,40 +24,45 @@ from tui.input.actions import LOADS
 from tui.live.live import LiveRun
 
 AT_MOST = 8_000_000
-"""After so long the tour goes on without a result, because other faults keep the service busy (us)."""
+"""How long the tour waits for a result, which other faults can delay indefinitely (virtual microseconds)."""
 
-# The parts that Raft and the ring play in the tour. A service is known by having a key for this action.
+# The values of `Step.part`. They identify a service by what it can do, and not by its name.
 ELECTING = "elect"
+"""Raft: the service that supports the action "elect"."""
 GROWING = "grow"
-
+"""The ring: the service that supports the action "grow"."""
 SHARDED = "sharded"
-"""The part of the broker, which is known by having a leader for each shard."""
+"""The broker: the service that has a leader for each shard."""
 
 
 class Phase(Enum):
-    """What a step waits for."""
+    """What the current step is waiting for."""
 
     ASKING = "asking"
-    """Its key."""
+    """Waiting for the user to press the step's key."""
     WATCHING = "watching"
-    """The result, while time passes."""
+    """Waiting for the result, while time passes."""
 
 
 class Step(NamedTuple):
-    """The user is asked to carry out `action`, whose key `does` something, and then watches what follows."""
+    """One step of the tour: an action for the user to perform, and the description of what follows."""
 
     number: int
+    """The number shown to the user. A repair shares the number of the step before it."""
     action: str
+    """The action whose key the user is prompted to press."""
     does: str
+    """What that key does, for the prompt. `{node}` stands for the node that it acts on."""
     ask: str = ""
-    """What is said until then. Without it, time stands on the result of the step before, and that is said."""
+    """The text shown until the key is pressed. If empty, the tour stays paused on the previous step's result."""
     sight: Callable[[Situation], Sight | None] | None = None
-    """What is said from then on, about the service that plays the `part`."""
+    """Describes the run after the key is pressed. None for a general description."""
     part: str = ELECTING
+    """The service that the description is about: `ELECTING`, `GROWING` or `SHARDED`."""
     dims: bool = False
-    """Whether the other tiles are dimmed meanwhile."""
+    """Whether the tiles of the other services are dimmed during the description."""
     is_repair: bool = False
-    """A repair may be left out. It is watched until all services are at rest."""
+    """Whether the step undoes a fault. A repair can be skipped, and is watched until all services have recovered."""
 
 
 STEPS = (
@@ -103,17 +112,19 @@ STEPS = (
         "shows the report, {save} saves the run, and {help} lists the keys.",
     ),
 )
+"""The steps of the tour, in order."""
 
 ON_LOAD = ("more_load", "less_load")
 """The actions whose steps need servers with a capacity."""
 WITHOUT_LOAD = (*(step for step in STEPS[:-1] if step.action not in ON_LOAD), STEPS[-1]._replace(number=7))
+"""The steps of the tour for a cluster whose servers have no capacity limit."""
 
 IN_WINDOW = {
     "links": "Choose the other node, and then cut the link.",
     "partition": "Enter: apply the partition.",
     "what_if": "Choose a question to see its answer.",
 }
-"""How to go on in the window that an action opens."""
+"""The prompt to show while the window of an action is open."""
 
 ACTIONS = {
     "kill": "kill",
@@ -124,231 +135,278 @@ ACTIONS = {
     "heal": "heal",
     "calm": "heal",
 }
-"""The tour's actions, by the verb of the command that carries one out."""
+"""Maps the verb of a command to the action of the tour that it performs."""
 
 
 class Tour:
-    """Follows the leader of `service`. `keys` are the keys' names by action."""
+    """The user's progress through the tour.
+
+    `service` is the service whose leader the tour follows, and `keys` maps each action to the name of its key. Without
+    `has_capacity`, the steps about load are omitted.
+    """
 
     def __init__(self, service: str, keys: Mapping[str, str], has_capacity: bool = True) -> None:
         self._steps = STEPS if has_capacity else WITHOUT_LOAD
-        self._load = 1.0
         self._service = service
-        self._keys = {action: key.capitalize() if key[1:] else key for action, key in keys.items()}
-        self._keys["restart"] = self._keys["kill"]
-        self._place = 0
+        self._keys = {action: _capitalize_key(key) for action, key in keys.items()}
+        self._keys["restart"] = self._keys["kill"]  # One key does both.
+
+        self._index = 0
         self.phase = Phase.ASKING
-        self._since = 0
-        """When the user carried out the action that is watched."""
+        self._watching_since = 0
+        """The instant at which the user performed the action that is being watched."""
+        self._is_off_script = False
+        """Whether the user has done something other than what the current step suggests."""
+        self._window_action = ""
+        """The action whose window is open, if the current step has suggested its key."""
+
+        self._last_load = 1.0
+        """The load factor as last seen, to tell an increase from a decrease."""
         self._old_leader = ""
+        """The last leader at the time of the kill that the tour prompted for."""
         self._killed: list[str] = []
-        self._has_strayed = False
-        """Whether the user has done something else than this step asks for."""
-        self._window = ""
-        """The action whose window is open, if this step has named its key."""
+        """The nodes that the user has killed during the tour."""
 
     @property
     def step(self) -> Step:
-        return self._steps[self._place]
+        """The current step."""
+        return self._steps[self._index]
 
     @property
     def is_at_last_step(self) -> bool:
-        return self._place == len(self._steps) - 1
+        """Whether the tour has reached its closing step."""
+        return self._index == len(self._steps) - 1
 
     @property
     def is_at_result(self) -> bool:
-        """Whether it shows the result of the step before. Time should stand while the user reads that."""
+        """Whether the tour is showing the previous step's result. The run should be paused while the user reads it."""
         return self.phase is Phase.ASKING and not self.step.ask
 
     @property
-    def _shown(self) -> Step:
-        """The step that the text is about."""
-        return self._steps[self._place - 1] if self.is_at_result else self.step
+    def _described_step(self) -> Step:
+        """The step that the text is about: the previous one while its result is shown, or else the current one."""
+        return self._steps[self._index - 1] if self.is_at_result else self.step
 
-    def _place_of(self, action: str) -> int | None:
-        """The step that this action begins, if it may come next. The user need not wait until it is asked for."""
-        first = self._place if self.phase is Phase.ASKING else self._place + 1
-        for place, step in enumerate(self._steps[first:], first):
+    def _upcoming_index(self, action: str) -> int | None:
+        """Return the index of the step that `action` starts, or None if no such step may come next.
+
+        The user need not wait to be prompted, and may skip ahead as far as the next step that has an `ask` text.
+        """
+        first = self._index if self.phase is Phase.ASKING else self._index + 1
+        for index, step in enumerate(self._steps[first:], first):
             if step.action == action:
-                return place
+                return index
             if step.ask:
                 break
         return None
 
-    # ------------------------------------------------------------ what the user does
+    # ------------------------------------------------------------ the user's actions
 
     def acted(self, command: str, run: LiveRun, at: int) -> None:
-        """The user has given this command, resolved, at the instant `at`."""
-        verb, *names = command.split()
+        """Record a command that the user gave at the instant `at`. Its node names must already be resolved."""
+        verb, *arguments = command.split()
         action = ACTIONS.get(verb, "")
         if verb == "load":
-            before = self._load
-            self._load = load_of(run.session.world, run.session.spec)
-            action = "more_load" if self._load > before else "less_load"
+            load = load_of(run.session.world, run.session.spec)
+            action = "more_load" if load > self._last_load else "less_load"
+            self._last_load = load
         if action == "kill":
-            self._killed += names
-        place = self._place_of(action)
-        if place is None:
-            self._has_strayed = True
-            self._skip_needless(run)
+            self._killed += arguments
+
+        index = self._upcoming_index(action)
+        if index is None:
+            self._is_off_script = True
+            self._skip_if_done(run)
             return
+
         if action == "kill":
             self._old_leader = run.session.timelines[self._service].seat.last
-        self._watch(place, at)
+        self._start_watching(index, at)
 
     def go_on(self, run: LiveRun) -> None:
-        """The user has read a result, and lets time run."""
-        self._watch(self._place, run.now)
+        """Start watching the current step, because the user has read a result and resumed the run."""
+        self._start_watching(self._index, run.now)
 
     def opened(self, action: str) -> bool:
-        """The user opens the window of an action. Returns whether the tour was about to ask for it."""
-        if action == "what_if" and self.step.action == "less_load":  # This step offers the question on the side.
-            self._window = action
-        place = self._place_of(action)
-        if place is None:
+        """Record that the user opened the window of `action`, and return whether that is an upcoming step."""
+        if action == "what_if" and self.step.action == "less_load":  # This step suggests the window as an aside.
+            self._window_action = action
+
+        index = self._upcoming_index(action)
+        if index is None:
             return False
-        self._turn_to(place, Phase.ASKING)
-        self._window = action
+        self._go_to_step(index, Phase.ASKING)
+        self._window_action = action
         return True
 
     def closed(self, run: LiveRun) -> None:
-        """The last window has closed. That ends a step which leaves nothing to watch."""
-        if self._window == self.step.action and self.step.sight is None:
-            self._turn_to(self._place + 1, Phase.ASKING)
-            self._skip_needless(run)
-        self._window = ""
+        """Record that the last window has closed. This completes a step that has nothing to watch afterwards."""
+        if self._window_action == self.step.action and self.step.sight is None:
+            self._go_to_step(self._index + 1, Phase.ASKING)
+            self._skip_if_done(run)
+        self._window_action = ""
 
-    def _watch(self, place: int, since: int) -> None:
-        self._turn_to(place, Phase.WATCHING)
-        self._since = since
+    def _start_watching(self, index: int, since: int) -> None:
+        self._go_to_step(index, Phase.WATCHING)
+        self._watching_since = since
 
-    def _turn_to(self, place: int, phase: Phase) -> None:
-        self._place = place
+    def _go_to_step(self, index: int, phase: Phase) -> None:
+        self._index = index
         self.phase = phase
-        self._has_strayed = False
-        self._window = ""
+        self._is_off_script = False
+        self._window_action = ""
 
-    def _skip_needless(self, run: LiveRun) -> None:
-        """Leave out what the user has done in another way: a repair, or the highest load."""
-        load = load_of(run.session.world, run.session.spec)
-        if self.phase is Phase.ASKING and self.step.action == "more_load" and load >= LOADS[-1]:
-            self._load = load
-            self._watch(self._place, run.now)
-        if self.phase is not Phase.ASKING or not self.step.is_repair:
+    def _skip_if_done(self, run: LiveRun) -> None:
+        """Skip the current prompt if the user has already made the repair, or reached the highest load, another way."""
+        if self.phase is not Phase.ASKING:
             return
-        session = run.session
-        if self.step.action == "restart":
-            is_needless = not self.subject(run)
-        elif self.step.action == "less_load":
-            is_needless = load < 1
-        else:
-            servers = tuple(session.state(self._service).servers)
-            is_needless = topology_of(session.world, servers, session.spec.clients).is_whole
-        if is_needless:
-            self._turn_to(self._place + 1, Phase.ASKING)
 
-    # ------------------------------------------------------------ what time does
+        load = load_of(run.session.world, run.session.spec)
+        if self.step.action == "more_load" and load >= LOADS[-1]:
+            self._last_load = load
+            self._start_watching(self._index, run.now)
+        elif self.step.is_repair and self._is_repaired(run, load):
+            self._go_to_step(self._index + 1, Phase.ASKING)
+
+    def _is_repaired(self, run: LiveRun, load: float) -> bool:
+        """Return whether the current step, which is a repair, has nothing left to repair."""
+        if self.step.action == "restart":
+            return not self.subject(run)
+        if self.step.action == "less_load":
+            return load < 1
+
+        session = run.session
+        servers = tuple(session.state(self._service).servers)
+        return topology_of(session.world, servers, session.spec.clients).is_whole
+
+    # ------------------------------------------------------------ waiting for results
 
     def has_result(self, run: LiveRun) -> bool:
-        """Whether the watching is over."""
-        return self.phase is Phase.WATCHING and (self._sight(run).is_final or run.now - self._since >= AT_MOST)
+        """Return whether the step that is being watched has reached its result, or has timed out."""
+        if self.phase is not Phase.WATCHING:
+            return False
+        return self._sight(run).is_final or run.now - self._watching_since >= AT_MOST
 
     def look(self, run: LiveRun) -> None:
-        """Ask for the next key if the result has come. The caller stops time if it then `is_at_result`."""
+        """Move to the next step if the result has arrived. If the tour then `is_at_result`, the caller should pause."""
         if self.has_result(run):
-            self._turn_to(self._place + 1, Phase.ASKING)
-            self._skip_needless(run)
+            self._go_to_step(self._index + 1, Phase.ASKING)
+            self._skip_if_done(run)
 
     def _sight(self, run: LiveRun) -> Sight:
-        step = self._shown
-        waited = run.now - self._since
+        """Describe the current effect of the action that is being watched, and report whether it is final."""
+        step = self._described_step
+        waited = run.now - self._watching_since
         if step.sight is None:
-            is_busy = any(run.monitor.status(name).episode for name in run.watched)
-            is_busy |= any(load.troubled for load in _loads(run).values())
+            is_reacting = any(run.monitor.status(name).episode for name in run.watched)
+            has_load_trouble = any(load.troubled for load in _loads_by_title(run).values())
             return Sight(
                 "The tiles show the systems recovering. The table shows the impact of each action.",
-                is_final=waited >= NOTICED and not is_busy,
+                is_final=waited >= NOTICED and not (is_reacting or has_load_trouble),
             )
+
         service = self.service(run)
         title = run.monitor.title(service)
-        examples = (watched.harm.example_since(self._since) for watched in run.monitor.services.values())
+        stale_reads = (monitor.harm.example_since(self._watching_since) for monitor in run.monitor.services.values())
         situation = Situation(
             state=run.session.state(service),
             title=title,
             old_leader=self._old_leader,
             waited=waited,
-            stale_read=next(filter(None, examples), None),
+            stale_read=next(filter(None, stale_reads), None),
             has_shards_down=bool(run.monitor.services[service].shards_down()),
-            loads=_loads(run),
+            loads=_loads_by_title(run),
         )
         sight = step.sight(situation)
         if sight is not None:
             return sight
-        is_over = waited >= NOTICED and not run.monitor.status(service).episode
-        return Sight(f"Watch {title}'s tile to see the effect.", is_final=is_over)
 
-    # ------------------------------------------------------------ what it shows
+        # The step has no description for this situation.
+        is_final = waited >= NOTICED and not run.monitor.status(service).episode
+        return Sight(f"Watch {title}'s tile to see the effect.", is_final=is_final)
+
+    # ------------------------------------------------------------ what the tour shows
 
     def text(self, run: LiveRun) -> str:
-        """What to read."""
+        """Return the tour's current text, prefixed with the number of the step."""
         if self.phase is Phase.ASKING and self.step.ask:
-            words = self.step.ask.format_map(self._keys)
+            body = self.step.ask.format_map(self._keys)
         else:
-            words = self._sight(run).sentence
-        return f"Tour, {self._shown.number} of {self._steps[-1].number}: {words}"
+            body = self._sight(run).sentence
+        return f"Tour, {self._described_step.number} of {self._steps[-1].number}: {body}"
 
     def subject(self, run: LiveRun) -> str:
-        """The node that must be selected for the key that it asks for; empty if any will do, or there is none."""
+        """Return the node that must be selected for the suggested key, or "" if any node will do or none qualifies."""
         if self.phase is not Phase.ASKING:
             return ""
+        if self.step.action in ("kill", "links"):
+            return run.session.state(self._service).leader
         if self.step.action == "restart":
             world = run.session.world
-            return next((name for name in self._killed if name in world.nodes and not world.node(name).up), "")
-        return run.session.state(self._service).leader if self.step.action in ("kill", "links") else ""
+            still_down = (name for name in self._killed if name in world.nodes and not world.node(name).up)
+            return next(still_down, "")
+        return ""
 
     def way_on(self, run: LiveRun, selected: str) -> str:
-        """The key that leads on from here, and what it does."""
+        """Return the prompt that names the next key and what it does. `selected` is the selected node."""
         keys = self._keys
-        step = self.step
-        subject = self.subject(run)
         if run.is_covered:
-            return IN_WINDOW[self._window] if self._window else f"{keys['out']}: close the window."
+            if self._window_action:
+                return IN_WINDOW[self._window_action]
+            return f"{keys['out']}: close the window."
         if run.following is not None:
             return f"{keys['pause']}: next step. {keys['out']}: back to the tour."
         if run.is_past:
             return f"Viewing the past. {keys['pause']}: resume." if run.paused else "Viewing the past."
         if self.phase is Phase.WATCHING:
             return f"{keys['pause']}: resume." if run.paused else "Keep watching."
+        return self._step_prompt(run, selected)
+
+    def _step_prompt(self, run: LiveRun, selected: str) -> str:
+        """Return the prompt for the current step's key, with any optional keys that are worth trying here."""
+        keys = self._keys
+        step = self.step
+        subject = self.subject(run)
         if step.action == "kill" and not subject:
             return f"Raft has no leader now. {keys['calm']}: end all faults. {keys[step.action]}: kill another node."
-        press = f"{keys[step.action]}: {step.does.format(node=subject or selected)}."
-        if self.is_at_result and self._shown.action == "kill" and not self._has_strayed:
-            press += f" {keys['diagram']}: sequence diagram."
-        if step.action == "restart" and not self._has_strayed:
-            press += f" {keys['repeat']}: replay it step by step."
+
+        effect = step.does.format(node=subject or selected)
+        prompt = f"{keys[step.action]}: {effect}."
+        if not self._is_off_script:
+            if self.is_at_result and self._described_step.action == "kill":
+                prompt += f" {keys['diagram']}: sequence diagram."
+            if step.action == "restart":
+                prompt += f" {keys['repeat']}: replay it step by step."
         if step.action == "less_load":
-            press = f"{keys['what_if']}: try more nodes or fewer retries. {press}"
+            prompt = f"{keys['what_if']}: try more nodes or fewer retries. {prompt}"
+
         if subject and subject != selected:
-            return f"Select {subject} with the arrows, then {press}"
-        return press
+            return f"Select {subject} with the arrows, then {prompt}"
+        return prompt
 
     def service(self, run: LiveRun) -> str:
-        """The service that the text is about."""
-        if self._shown.part == ELECTING:
+        """Return the name of the service that the text is about."""
+        if self._described_step.part == ELECTING:
             return self._service
-        if self._shown.part == SHARDED:
+        if self._described_step.part == SHARDED:
             return next(name for name, timeline in run.session.timelines.items() if timeline.kind.has_shards)
         return next(name for name, display in run.log.displays.items() if GROWING in display.actions)
 
     def spotlight(self, run: LiveRun) -> Spotlight:
-        """The only tile that stays lit, if the text speaks of one. A user who tries something else sees all tiles."""
-        is_under_way = self.phase is Phase.WATCHING or self.is_at_result
-        if self._shown.dims and is_under_way and not self._has_strayed and run.following is None:
+        """Return the tile to highlight while the text describes it. An empty spotlight dims no tile."""
+        is_exploring = self._is_off_script or run.following is not None
+        is_describing = self.phase is Phase.WATCHING or self.is_at_result
+        if self._described_step.dims and is_describing and not is_exploring:
             return Spotlight(self.service(run))
         return Spotlight()
 
 
-def _loads(run: LiveRun) -> dict[str, PresentLoad]:
-    """How full the services are that the user watches, by their titles."""
+def _capitalize_key(key: str) -> str:
+    """Capitalize a key name such as "space". A single character stays as it is, because its case matters."""
+    return key.capitalize() if len(key) > 1 else key
+
+
+def _loads_by_title(run: LiveRun) -> dict[str, PresentLoad]:
+    """Return the current load of each service on the screen that has one, by the service's title."""
     loads = {run.monitor.title(name): run.monitor.services[name].present_load() for name in run.watched}
     return {title: load for title, load in loads.items() if load is not None}

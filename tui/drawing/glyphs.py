@@ -1,8 +1,15 @@
-"""Glyphs, each with one meaning, in two sets.
+"""The symbols with which the dashboard draws roles, messages, events and borders.
 
-Every glyph is one cell wide, and none is a character that terminals may show as an emoji. No message has the
-glyph of a role, and a node that is down (a cross) differs from the event of its going down (an arrow).
-A request is solid and its reply is hollow.
+There are two sets of `Glyphs`, `UNICODE` and `ASCII`, and the user's settings choose one. Drawing code looks a glyph up
+by its meaning: a node's `Role`, a message's `Kind`, a log line's `Sort`, or a named field. `in_ascii` converts any
+other character that occurs in text.
+
+When you add a glyph, keep to these rules:
+
+- It has one meaning, is one cell wide, and is not a character that terminals may show as an emoji.
+- No message has the glyph of a role.
+- A node that is down (a cross) differs from the event of its going down (an arrow).
+- A request is solid, and its response is hollow.
 """
 
 from __future__ import annotations
@@ -16,7 +23,7 @@ from playground.session.events.log_line import Sort
 
 
 class Role(Enum):
-    """What a node is in the service shown. The value is the word for it."""
+    """The role of a node in the service that is shown. The value is the label that the user sees."""
 
     LEADER = "leader"
     FOLLOWER = "follower"
@@ -56,10 +63,11 @@ class Role(Enum):
 
 
 class Kind(Enum):
-    """What kind of message it is. The value is the word for it."""
+    """The category of a message, which determines its glyph. The value is the label that the user sees."""
 
     APPEND = "append"
     BEAT = "beat"
+    """A heartbeat."""
     ACK = "ack"
     REFUSAL = "refusal"
     VOTE_REQUEST = "vote?"
@@ -100,14 +108,14 @@ class Kind(Enum):
     SESSION = "session"
     WATCH_EVENT = "watch event"
     SEGMENT = "channel"
-    """A message of a channel itself: an acknowledgement or a reset."""
+    """A control message of a channel itself: an acknowledgement or a reset."""
     OTHER = "message"
     LOST = "lost"
-    """What is left of a message of any kind where it was lost."""
+    """The mark that a message of any kind leaves where it was lost."""
 
 
 class Border(Struct, frozen=True):
-    """The corners clockwise from the upper left, then the top, the sides and the bottom."""
+    """The characters of a box: its corners clockwise from the upper left, then its top, sides and bottom."""
 
     upper_left: str
     upper_right: str
@@ -119,73 +127,110 @@ class Border(Struct, frozen=True):
 
 
 def border(text: str) -> Border:
-    """Build a border from seven characters, in the order of the fields."""
+    """Build a border from seven characters, in the order of the fields of `Border`."""
     return Border(*text)
 
 
 class Glyphs(Struct, frozen=True, eq=False):
-    """One set. If `braille` is set, links are drawn in Braille dots, else in `thin` and `tail` characters."""
+    """A complete set of glyphs, for one kind of terminal."""
 
     name: str
+    """The name by which the user selects this set."""
     braille: bool
+    """Whether links are drawn in Braille dots. Otherwise they are drawn in ordinary characters, such as `thin`."""
+
     roles: Mapping[Role, str]
     kinds: Mapping[Kind, str]
     sorts: Mapping[Sort, str]
+    """The sign before each sort of line in the event log."""
+
+    # Borders
     borders: Mapping[Role, Border]
+    """The border of a node's box, by the node's role."""
     panel: Border
+    """The border of an ordinary pane."""
     selected: Border
+    """The border of the selected pane."""
     troubled: Border
+
+    # Faults and links
     frozen: str
+    """A node whose process is paused."""
     isolated: str
     lost: str
+    """A lost message."""
     ill: str
-    """A service or a session that does not work."""
+    """A service or a session that is not working."""
     slash: str
     arrow: str
     both: str
+
+    # Bars and stored data
     bar_full: str
+    """A filled cell of a progress bar."""
     bar_half: str
+    """A half-filled cell of a progress bar."""
     bar_rest: str
+    """An empty cell of a progress bar."""
     missing: str
+    """Data that a node does not have."""
     block: str
+    """Data that a node stores."""
     open_block: str
+    """Data that is not settled yet, such as a replica that is moving."""
     compacted: str
+    """A compacted part of a log, or a chunk that is being transferred."""
     sparks: str
-    """From empty to full."""
+    """The levels of a sparkline, from empty to full."""
+
+    # Time
     past: str
     future: str
     head: str
+    """The moment that is shown, on a timeline."""
     needle: str
     tick: str
     paused: str
+    """The icon for a paused run. It is two cells wide."""
     playing: str
+    """The icon for a run in progress, padded to the width of `paused`."""
+
+    # Other signs
     logo: str
     pointer: str
+    """Points at the selected item."""
     separator: str
     ellipsis: str
     left_end: str
     right_end: str
     thin: str
+    """One cell of a dotted line."""
     disturbed: str
+    """A link that is degraded but not cut."""
     good: str
+    """A service that is working."""
     landed: str
     landed_faint: str
     stripe: str
-    """A range that is moving, in two colours."""
+    """A range that is moving, drawn in two colours."""
     chosen: str
-    """The position of the chosen key."""
+    """The position of the selected key."""
 
     def refused(self, number: int) -> str:
-        """The number of requests that certainly failed; empty for none."""
-        return f"{self.kinds[Kind.REFUSAL]}{number:,}" if number else ""
+        """Format a count of requests that definitely failed, with its sign. Return "" for 0."""
+        if not number:
+            return ""
+        sign = self.kinds[Kind.REFUSAL]
+        return f"{sign}{number:,}"
 
     def unknown(self, number: int) -> str:
-        """The number of requests that may or may not be done; empty for none."""
+        """Format a count of requests that may or may not have taken effect, with its sign. Return "" for 0."""
         return f"?{number:,}" if number else ""
 
     def otherwise(self, refused: int, unknown: int) -> str:
-        """Both numbers, to follow the number of successful requests."""
-        return "".join(f" {label}" for label in (self.refused(refused), self.unknown(unknown)) if label)
+        """Format the counts of failed and indeterminate requests, as a suffix for the count of successful ones."""
+        labels = (self.refused(refused), self.unknown(unknown))
+        return "".join(f" {label}" for label in labels if label)
 
 
 UNICODE = Glyphs(
@@ -239,6 +284,7 @@ UNICODE = Glyphs(
     separator="│", ellipsis="…", left_end="▐", right_end="▌", thin="·", disturbed="≈", good="✓",
     landed="★", landed_faint="☆", stripe="▞", chosen="◉",
 )  # fmt: skip
+"""The glyphs for terminals that can display Unicode."""
 
 ASCII = Glyphs(
     name="ascii",
@@ -291,8 +337,10 @@ ASCII = Glyphs(
     separator="|", ellipsis="~", left_end="[", right_end="]", thin=".", disturbed="~", good="v",
     landed="*", landed_faint="+", stripe="%", chosen="@",
 )  # fmt: skip
+"""The glyphs for terminals and fonts that are limited to ASCII."""
 
 SETS = {glyphs.name: glyphs for glyphs in (UNICODE, ASCII)}
+"""The sets of glyphs, by name."""
 
 PLAIN = str.maketrans({
     "→": ">", "←": "<", "⇄": "=", "–": "-", "—": "-", "×": "x", "…": "~", "·": ".", "≥": ">", "≤": "<", "µ": "u",
@@ -303,9 +351,11 @@ PLAIN = str.maketrans({
     "┼": "+", "┬": "+", "┴": "+", "○": "o", "⠪": ".", "▚": "%", "╱": "/", "╲": "\\", "▲": "^", "■": "#", "□": "_",
     "►": ">", "▸": ">", "»": ">", "◄": "<", "⋯": "~", "═": "=", "┌": ".", "┐": ".",
 })  # fmt: skip
-"""ASCII for characters that occur in texts."""
+"""A `str.translate` table with an ASCII substitute for the non-ASCII characters that occur in text."""
 
 
 def in_ascii(char: str) -> str:
-    """The character in ASCII, as one cell."""
-    return char if char.isascii() else char.translate(PLAIN).encode("ascii", "replace").decode()
+    """Return a one-cell ASCII substitute for a character, or "?" if `PLAIN` has none. ASCII is returned unchanged."""
+    if char.isascii():
+        return char
+    return char.translate(PLAIN).encode("ascii", "replace").decode()

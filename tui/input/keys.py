@@ -1,11 +1,12 @@
-"""Defines every key of the dashboard, in one table from which the bindings, footer, help and palette are made.
+"""Defines every key of the dashboard, in one table from which the bindings, footer, help and palette are built.
 
-A `Key` ties keys to an *action*, such as "kill". Pressing one calls the method `action_kill` of the first controller
-that has it (see `tui.control.controls`). `KEYS` is the whole table, and `LESSON_KEYS` has what differs in a lesson.
+A `Key` binds keys to an *action*, such as "kill". Pressing one calls the method `action_kill` of the first controller
+that has it (see `tui.control.controls`). `KEYS` is the whole table, and `LESSON_KEYS` lists what differs in a lesson.
 `rebound` applies the user's own key settings.
 
-The footer offers only the actions in `FOOTER`; the command palette finds the others. No other module names a key, and
-menus and hints begin with its label. No action is only on a function key or a chord, because terminals intercept those.
+The footer shows only the actions in `FOOTER`, and the command palette finds the others. No other module hard-codes a
+key: menus and hints take its name from here. No action is bound only to a function key or a chord, because terminals
+intercept those.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ class Key(Struct, frozen=True):
     """One action of the dashboard, with its keys and the texts that describe it."""
 
     action: str
-    """Names the method `action_NAME` of a view or a controller. With the prefix "app.", it is Textual's own."""
+    """Names the method `action_NAME` of a view or a controller. With the prefix "app.", it is an action of Textual."""
     keys: str
     """Textual's names for the keys, separated by commas."""
     shown: str
@@ -35,12 +36,12 @@ class Key(Struct, frozen=True):
     help: str
     """A sentence, for the help and the palette."""
     opens: bool = False
-    """Whether the action opens something that takes keys. The next keys must go there, however fast they come."""
+    """Whether the action opens something that takes input, to which the next keys must go however fast they come."""
     is_listed: bool = True
-    """Whether the palette lists it. Of a series of similar keys, such as the digits, it lists only the first."""
+    """Whether the palette lists the action. Of a series of similar keys, such as the digits, it lists the first."""
 
     def binding(self) -> Binding:
-        """Return the binding for Textual. Its id is the action, so that a keymap can change it."""
+        """Return the Textual binding. Its id is the action, so that a keymap can rebind it."""
         action = self.action if self.action.startswith("app.") else f"perform('{self.action}')"
         return Binding(self.keys, action, self.label, show=False, key_display=self.shown, id=self.action)
 
@@ -52,8 +53,8 @@ class Key(Struct, frozen=True):
 def _digit_key(number: int) -> Key:
     """Return the key that selects the node with this number."""
     digit = str(number)
-    sentence = "Select a node by its number, 1 to 9."
-    return Key(f"select_node({number})", digit, digit, "Node by number", sentence, is_listed=number == 1)
+    help_text = "Select a node by its number, 1 to 9."
+    return Key(f"select_node({number})", digit, digit, "Node by number", help_text, is_listed=number == 1)
 
 
 # ---------------------------------------------------------------- the table of keys
@@ -72,11 +73,11 @@ TWELVE: tuple[Key, ...] = (
     Key("follow_write", "f", "f", "Follow write", "Watch one write, step by step."),
     Key("help", "question_mark,f1", "?", "Help", "Explain the keys and symbols.", opens=True),
 )  # fmt: skip
-"""The twelve most important keys, with which every list of all keys begins."""
+"""The twelve most important keys, which come first in every list of all keys."""
 
 KEYS: tuple[Key, ...] = (
     *TWELVE,
-    # Looking into the run
+    # Inspecting the run
     Key("console", "colon,c", ":", "Console",
         "Type a command. Tab completes it; Up and Down browse the history.", opens=True),
     Key("node_menu", "asterisk", "*", "Node menu",
@@ -166,6 +167,7 @@ LESSON_KEYS: tuple[Key, ...] = (
 """Keys that exist only in a lesson, or mean something else there."""
 
 BY_ACTION = {key.action: key for key in KEYS}
+"""The default `Key` of each action outside a lesson."""
 
 # ---------------------------------------------------------------- what the help and the footer show
 
@@ -207,13 +209,13 @@ FIRST_PAGE = {
         "tutor": "Tour",
     },
 }
-"""What help shows before any search: groups of actions, each in a few words. It must fit into 80 by 24 cells."""
+"""The first page of the help: a short description of each main action, by heading. It must fit in 80 by 24 cells."""
 
 FOOTER = (
     "forth", "kill", "partition", "links", "heal", "calm", "grow", "add_consumer", "zoom", "repeat", "what_if",
     "overview", "jump_back", "library", "follow_write", "slower", "faster", "pause", "help", "leave",
 )  # fmt: skip
-"""The actions that the footer can show, in its order."""
+"""The actions that the footer can show, from left to right."""
 
 OPTIONAL = (
     "follow_write", "slower", "faster", "add_consumer", "library", "jump_back", "calm", "overview", "zoom", "forth",
@@ -222,7 +224,7 @@ OPTIONAL = (
 """The actions that the footer drops, in this order, until the others fit into one row."""
 
 SHORT_LABELS = {"forth": "Pick", "links": "Link", "grow": "Add"}
-"""By action: what the footer says in place of the key's label, so that more keys fit."""
+"""Shorter labels that the footer uses for some actions, so that more keys fit."""
 
 LONGEST_LABELS = {"kill": "Restart", "zoom": "Zoom", "pause": "Resume"}
 """The longest label of each action whose label changes. The footer keeps room for these, so that no key moves."""
@@ -234,10 +236,11 @@ LONGEST_LABELS = {"kill": "Restart", "zoom": "Zoom", "pause": "Resume"}
 def rebound(wanted: Mapping[str, str]) -> tuple[Key, ...]:
     """Return `KEYS` with the user's keys in place of the defaults.
 
-    `wanted` maps an action to its keys, separated by commas. A wanted key beats a default, so that a release can add
-    keys without breaking anybody's settings. Raises BadInput for an unknown action or key, or a key wanted twice.
+    `wanted` maps an action to its keys, separated by commas. A user's key takes precedence over a default, so that a
+    release can add keys without breaking existing settings. Raises BadInput for an unknown action or key, or for a key
+    that is bound to two actions.
     """
-    custom = {action: _with_keys(_key_of(action), text) for action, text in wanted.items()}
+    custom = {action: _rebind(_default_key(action), text) for action, text in wanted.items()}
     taken = _actions_by_key(custom.values())
 
     keys = []
@@ -245,12 +248,12 @@ def rebound(wanted: Mapping[str, str]) -> tuple[Key, ...]:
         if default.action in custom:
             keys.append(custom[default.action])
         else:
-            keys.append(_without(default, taken))
+            keys.append(_without_taken_keys(default, taken))
     return tuple(keys)
 
 
-def _key_of(action: str) -> Key:
-    """Look up an action that the user has named. Raises BadInput if there is none."""
+def _default_key(action: str) -> Key:
+    """Return the default `Key` of an action that the user has named. Raises BadInput if the action is unknown."""
     if action in BY_ACTION:
         return BY_ACTION[action]
     advice = nearest(action, BY_ACTION)
@@ -259,9 +262,9 @@ def _key_of(action: str) -> Key:
     raise BadInput(f'unknown action "{action}"{advice}')
 
 
-def _with_keys(key: Key, text: str) -> Key:
-    """Bind the action to the keys that the user has listed in `text`."""
-    if text == ",":  # The comma key itself, and no separator.
+def _rebind(key: Key, text: str) -> Key:
+    """Return a copy of `key` that is bound to the comma-separated keys in `text`."""
+    if text == ",":  # A lone comma is the comma key, not a separator.
         text = "comma"
     names = [name.strip() for name in text.split(",")]
     textual_names = [_textual_name(name) for name in names]
@@ -279,21 +282,25 @@ def _actions_by_key(keys: Iterable[Key]) -> dict[str, str]:
     return actions
 
 
-def _without(key: Key, taken: Container[str]) -> Key:
+def _without_taken_keys(key: Key, taken: Container[str]) -> Key:
     """Remove the `taken` keys from an action's defaults. An action that loses all its keys stays in the palette."""
     names = key.keys.split(",")
-    free = [name for name in names if name not in taken]
-    if not free:
+    remaining = [name for name in names if name not in taken]
+    if not remaining:
         return replace(key, keys="", shown="no key")
-    shown = key.shown if free[0] == names[0] else format_key(free[0])
-    return replace(key, keys=",".join(free), shown=shown)
+
+    keeps_first_key = remaining[0] == names[0]
+    shown = key.shown if keeps_first_key else format_key(remaining[0])
+    return replace(key, keys=",".join(remaining), shown=shown)
 
 
 def _textual_name(name: str) -> str:
-    """Translate a user's name for a key into Textual's, such as "?" into "question_mark". Raises BadInput."""
-    known = ["comma", *(key.value for key in Keys)]
+    """Return Textual's name for a key, such as "question_mark" for "?". Raises BadInput if the key is unknown."""
+    known_names = ["comma", *(key.value for key in Keys)]
     is_character = len(name) == 1 and name.isprintable()
-    if name not in known and not is_character:
-        raise BadInput(f'unknown key "{name}"{nearest(name, known)}')
+    if name not in known_names and not is_character:
+        raise BadInput(f'unknown key "{name}"{nearest(name, known_names)}')
+
+    # Textual normalizes the name when it builds a binding.
     bindings = Binding.make_bindings([(name, "")])
     return next(iter(bindings)).key

@@ -1,4 +1,14 @@
-"""A lesson as a live run. Import this only to open a lesson, because it loads slowly."""
+"""Runs a lesson on the dashboard, by connecting its `LessonPlayer` to a `LiveRun`.
+
+The player decides what each page shows and when time may pass. It runs the pages on a *scene*, which is one simulated
+cluster, and a lesson can have several scenes. The *reader* is the person who takes the lesson.
+
+- `LessonScript` lasts for the whole lesson, and tells the run when to call the player and when to hold time still.
+- `LessonRun` shows one scene, passes the reader's commands to the player, and speeds up long waits.
+- `PageWalk` is the state of a *walk*, in which a page's commands are shown one step at a time.
+
+This module is slow to import, so import it only to open a lesson.
+"""
 
 from __future__ import annotations
 
@@ -30,30 +40,32 @@ from tui.live.story import Story
 from tui.live.verdict import Verdict
 
 LEISURE = 4.0
-"""Real seconds for which a lesson's commands run at the reader's pace."""
+"""Real seconds for which a lesson's own commands run at the reader's pace, before the run speeds up."""
 LEISURE_OF_REACTION = 2.0
-"""Real seconds for which the reaction to a command runs at the reader's pace."""
+"""Real seconds for which the reaction to a reader's command runs at the reader's pace, before the run speeds up."""
 LONGEST_WAIT = 30_000_000
-"""Virtual microseconds for which the screen stands still to finish a step of the reader."""
+"""The most virtual time that is run, with the screen blocked, to finish the reader's last command (microseconds)."""
 QUICKENING = 0.5
-"""After that the speed goes up one step in each such time, so that no run takes longer than about ten seconds."""
+"""Real seconds between two further speed increases, so that no run takes longer than about ten seconds."""
 SKIPPED_FRAME = 0.1
-"""Real seconds of a frame that is not shown, on the way to the next step of a walk."""
+"""The length, in real seconds, of the unpainted frames that lead to the next step of a walk."""
 
 
 @dataclass
 class PageWalk:
-    """The walk through the run of the page with this index. The page stays on the screen until the walk is left.
+    """A step-by-step walk through the commands of one page, which stays on the screen until the walk is left.
 
-    The player turns the page when the run ends, as it does without a walk, so a record does not depend on the steps.
-    It has no outcome, since the lesson's text says what the run meant.
+    The player turns the page when the commands end, as it does without a walk, so the lesson's record does not depend
+    on the steps. A walk shows no outcome, because the lesson's text explains the result.
     """
 
     following: Following
     page: int
+    """The index of the page."""
     began: int
+    """The instant at which the walk started (microseconds)."""
     commands: int
-    """How many commands had been given when it `began`."""
+    """The number of commands that had been given when the walk started."""
     back: int = 0
     """How many steps the reader has gone back."""
 
@@ -64,25 +76,33 @@ class PageWalk:
 
 
 class LessonScript:
-    """A lesson as the script of a live run. It outlives its runs: each scene of the player has one."""
+    """A lesson in the form of a `Story`, the interface through which a live run lets a script act.
+
+    It outlives the runs, since each scene has a run of its own. `log`, `watchers`, `monitor` and `experiment` belong to
+    the scene that was opened last.
+    """
 
     def __init__(self, sitting: LessonSession) -> None:
         self.sitting = sitting
-        self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open)
+        self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open_session)
         self.player.stays_for_answers = True
         self.on_screen = self.player.scene
-        """The cluster of the latest live run. The player may have gone on to another."""
-        self._released = 0
-        """The visit of a page in which the reader has started time."""
+        """The scene of the latest live run. The player may already have moved on to another."""
+        self._released_visit = 0
+        """The value of `player.visits` when the reader let time pass, so that this applies to one page visit only."""
         self.walk: PageWalk | None = None
         self.first_slide = 0
         """The index of the slide at which the next page opens; -1 for a reader who goes back."""
 
-    def _open(self, spec: Spec, seed: int) -> Session:
-        """The log and the checkers must see the earlier pages too, which are played before there is a run."""
+    def _open_session(self, spec: Spec, seed: int) -> Session:
+        """Create the session for a new scene, with its observers attached.
+
+        The log and the checkers must also see the earlier pages, which are replayed before there is a live run.
+        """
         self.log = ScreenLog.of(spec)
         session = Session(spec, seed, (self.log,))
         self.log.world = session.world
+
         self.watchers = watching(session, None)
         self.monitor = Monitor(session.world, spec, self.watchers)
         self.monitor.follow(session)
@@ -90,38 +110,46 @@ class LessonScript:
         return session
 
     def release(self, time_passes: bool = True) -> None:
-        """Let time pass while this goal is open, or stop it again."""
-        self._released = self.player.visits if time_passes else 0
+        """Let time pass while the current page's goal is open or, with `time_passes` false, stop it again."""
+        self._released_visit = self.player.visits if time_passes else 0
 
     def due(self) -> int | None:
-        """An instant of the next cluster may lie in this one's past, where it would be due for ever."""
-        return self.player.wants_at if self.player.scene is self.on_screen else None
+        """Return the instant at which `play` must be called next, or None if there is none."""
+        if self.player.scene is not self.on_screen:
+            return None  # An instant of the next scene may lie in this one's past, where it would be due forever.
+        return self.player.wants_at
 
     def play(self) -> None:
+        """Let the player do what is due at the current instant."""
         self.player.catch_up()
 
     def holds(self) -> bool:
-        """Time stops while the reader reads, which includes a goal that is not begun. After the end it is free."""
+        """Return whether time must stand still for the reader.
+
+        It must while the reader reads, answers or writes code, and until the reader starts on a goal. After the end of
+        the lesson, time runs freely.
+        """
         player = self.player
-        if player.has_strayed:
+        if player.has_strayed:  # The reader is experimenting outside the lesson's script.
             return not player.is_reacting
         if self.walk is not None:
             return player.stage is not Stage.RUNNING
         if player.stage is Stage.TRYING:
-            return self._released != player.visits and not player.is_reacting
+            is_released = self._released_visit == player.visits
+            return not is_released and not player.is_reacting
         return player.stage in (Stage.READING, Stage.ASKING, Stage.CODING)
 
     def after_action(self) -> Story:
-        """The lesson continues."""
+        """Return this story, because a lesson continues after a command of the reader."""
         return self
 
     def can_go_back(self) -> bool:
-        """A lesson goes back by pages."""
+        """Return False, because a lesson goes back by pages and not by time travel."""
         return False
 
 
 class LessonRun(LiveRun):
-    """The current scene of a lesson. The reader's commands go through its player."""
+    """The live run of a lesson's current scene. The reader's commands go through the lesson's player."""
 
     def __init__(self, taught: LessonScript, pace: Pace) -> None:
         self.taught = taught
@@ -130,63 +158,75 @@ class LessonRun(LiveRun):
         for checker in taught.watchers:
             self.scene.session.world.remove_observer(checker.observe)  # A live run attaches them itself.
         super().__init__(self.scene.session, taught.log, pace, watchers=taught.watchers, monitor=taught.monitor)
+
         self.story = taught
         self.actor = "step"
         taught.walk = None
         self.own_pace = pace
-        """The reader's, which returns after a run that was hurried."""
-        self._leisure = LEISURE
+        """The pace that the reader chose. It is restored after the run has been sped up."""
+        self._seconds_until_speedup = LEISURE
         self._is_in_action = False
+        """Whether a `one_action` block is open."""
         self.has_cut_walk_short = False
-        """Whether the reader has strayed from the last steps of a walk, and so has not seen the player's page yet."""
+        """Whether a command interrupted the last steps of a walk, so that the reader has not seen the next page."""
 
     @property
     def verdict(self) -> Verdict:
-        """Counts no checks as passing, because a page may show the failure of one that is not watched live."""
+        """The invariant violation, if any, without a count of passing checks.
+
+        A count would mislead, because a page may show the failure of a check that is not evaluated live.
+        """
         return Verdict(violation=super().verdict.violation)
 
     @property
     def walk(self) -> PageWalk | None:
-        """The walk that the page has asked for, while it goes on."""
+        """The current page's walk, or None if none is in progress."""
         return self.taught.walk
 
     @property
     def is_page_held(self) -> bool:
-        """Whether the run has ended, and the player has gone on, while the reader is still on a step of its walk."""
+        """Whether the reader is still on a step of a walk, although the player has finished that page's commands."""
         return self.walk is not None and self.taught.player.stage is not Stage.RUNNING
 
     @property
     def is_playing(self) -> bool:
-        """Whether commands of the lesson, or of the reader, are playing out."""
+        """Whether the lesson's commands, or the reaction to the reader's, are still running."""
         return self.taught.player.is_running or self.taught.player.is_reacting
 
     def go_on(self) -> None:
-        """Let the player go on. If that starts a run with a walk, stop at its first step."""
+        """Advance the lesson. If that starts a page's walk, pause at its first step."""
         player = self.taught.player
         self.paused = False
-        service = walked_service(player.lesson, player.number)
         page = player.number
+        service = walked_service(player.lesson, page)
         if service is None or player.is_explaining:
             player.advance()
             return
+
         self.stop_following()
-        self.following = following = Following(self.session, service=service)
-        self.taught.walk = PageWalk(following, page, self.now, len(self.session.interventions))
+        following = Following(self.session, service=service)
+        self.following = following
+        self.taught.walk = PageWalk(following, page, began=self.now, commands=len(self.session.interventions))
         player.advance()
+
         following.look()
         if following.has_unseen:
             following.show_next()
             self.paused = True
 
     def run_to_next_step(self) -> None:
-        """Run the frames up to the walk's next stop at once."""
+        """Run to the walk's next stop immediately, without painting the frames in between."""
         while not (self.standing or self.closed):
             self.advance(SKIPPED_FRAME)
             self.work(MOMENT)
 
     def look_at_walk(self) -> None:
-        """Call this before each picture. A walk ends with its run, unless it stands at a step."""
-        if (walk := self.walk) is None:
+        """Discard the walk if it is over. Call this before painting each frame.
+
+        A walk ends with its page's commands, unless it is paused at a step.
+        """
+        walk = self.walk
+        if walk is None:
             return
         if walk.following is not self.following:  # The reader follows something else.
             self.taught.walk = None
@@ -194,44 +234,56 @@ class LessonRun(LiveRun):
             self.stop_following()
 
     def stop_following(self) -> None:
-        """This also ends the page's walk."""
+        """Stop showing steps, and end the page's walk."""
         super().stop_following()
         self.taught.walk = None
 
     def do(self, command: str | Command, where: str = "console") -> Done:
-        """Time then runs until the cluster has reacted, unless the goal leaves the timing to the reader."""
+        """Execute a command of the reader through the lesson's player. Raises BadInput or CannotNow.
+
+        Time then runs until the cluster has reacted, unless the page's goal leaves the timing to the reader.
+        """
         text = command if isinstance(command, str) else write(command)
-        carry_out = partial(super().do, where=where)
-        with self._acting():
-            return self.taught.player.command(text, carry_out, at_once=True)
+        execute = partial(super().do, where=where)
+        with self._reader_action():
+            return self.taught.player.command(text, execute, at_once=True)
 
     def take_step(self, text: str) -> None:
-        """Carry out a step of the reader. A mere `wait` runs at full speed. Raises BadInput."""
-        with self._acting():
+        """Execute a script step that the reader typed. A plain `wait` runs at full speed. Raises BadInput."""
+        with self._reader_action():
             self.taught.player.step(text, at_once=True)
         if self.scene.reaction is None:
             self.hurry()
 
     @contextmanager
-    def _acting(self) -> Iterator[None]:
+    def _reader_action(self) -> Iterator[None]:
+        """Enclose a command or step of the reader. Afterwards, end any walk and let the cluster react.
+
+        Raises CannotNow if this run no longer shows the player's scene.
+        """
         player = self.taught.player
         if self.closed or player.scene is not self.scene:
             raise CannotNow("the lesson has moved to another cluster")
-        is_page_held = self.is_page_held
-        player.is_before_goal |= is_page_held
+
+        was_page_held = self.is_page_held
+        if was_page_held:
+            player.is_before_goal = True  # The reader has not seen the next page, and so not its goal either.
         with self.one_action(), self.taught.experiment.acting():
             yield
-        self.has_cut_walk_short |= is_page_held
+
+        if was_page_held:
+            self.has_cut_walk_short = True
         if self.walk is not None:
             self.stop_following()
         if player.is_reacting:
-            self.taught.release(False)
+            self.taught.release(time_passes=False)
             self.paused = False
             self.pace = self.own_pace
-            self._leisure = LEISURE_OF_REACTION
+            self._seconds_until_speedup = LEISURE_OF_REACTION
 
     @contextmanager
     def one_action(self) -> Iterator[None]:
+        """Group the commands of one key press or console line, so that `arrive` lets no time pass between them."""
         self.arrive()
         was_in_action = self._is_in_action
         self._is_in_action = True
@@ -241,52 +293,59 @@ class LessonRun(LiveRun):
             self._is_in_action = was_in_action
 
     def arrive(self, within: int = 0) -> None:
-        """A line comes after all that the one before it has started, however fast it is typed or pasted."""
+        """Finish the reaction to the reader's previous command, in addition to what `LiveRun.arrive` does.
+
+        Each line thus takes effect after everything that the previous one started, however fast it is typed or pasted.
+        """
         super().arrive(within)
         self.settle()
         if self.taught.player.is_reacting and not (self.closed or self._is_in_action):
             self.run_to(self.now + LONGEST_WAIT)
 
     def pace_words(self) -> str:
-        """Says so if time waits for the reader."""
+        """Describe the pace for the header: the step of a walk, a wait for the reader, or else the speed."""
         player = self.taught.player
         if self.walk is not None and self.walk.step:
             return player.say("walk-step", self.walk.step)
         if self.taught.holds():
-            return player.say("time-stands" if player.has_manual_time else "time-waits")
+            phrase = "time-stands" if player.has_manual_time else "time-waits"
+            return player.say(phrase)
         return super().pace_words()
 
     def hurry(self) -> None:
-        """Run at full speed until time stands again."""
+        """Run at full speed until the current commands have finished."""
         self.pace = replace(self.pace, speed=UNLIMITED)
 
     def keep_pace(self) -> None:
-        """The reader has chosen the speed, so the current run does not quicken."""
+        """Adopt the current pace as the reader's choice, and do not speed up the commands that are running."""
         self.own_pace = self.pace
-        self._leisure = UNLIMITED
+        self._seconds_until_speedup = UNLIMITED
 
     def relax(self) -> None:
-        """Return to the reader's pace, unless something is running."""
+        """Restore the reader's pace, unless commands are still running."""
         if not self.is_playing:
             self.pace = self.own_pace
-            self._leisure = LEISURE
+            self._seconds_until_speedup = LEISURE
 
     def advance(self, seconds: float) -> None:
+        """Start a frame, and increase the speed if the current commands have been running for too long."""
         self.relax()
         if self.is_playing and not self.paused:
-            self._leisure -= seconds
-            if self._leisure < 0:
+            self._seconds_until_speedup -= seconds
+            if self._seconds_until_speedup < 0:
                 self.pace = self.pace.faster()
-                self._leisure = QUICKENING
+                self._seconds_until_speedup = QUICKENING
         super().advance(seconds)
 
     def as_of(self, at: int, commands: int | None = None) -> LessonRun:
-        """A stand-in for an earlier instant, which is good for taking frames and nothing else.
+        """Return a copy of this run at the earlier instant `at`. The copy can be drawn, but must not be advanced.
 
-        It has only the first `commands`, if that is given.
+        If `commands` is given, only that many of the recorded commands are replayed.
         """
-        past = copy(self)
         session = self.session
+        past = copy(self)
+
+        # The copy is shallow, so it needs its own session and observers.
         past.log = ScreenLog.of(session.spec)
         past.session = Session(session.spec, session.seed, (past.log,))
         past.log.world = past.session.world
@@ -296,20 +355,22 @@ class LessonRun(LiveRun):
         past.readings = HealthCache(past.monitor, past.session.world)
         past.session.kept = session.kept
         past.following = None
+
         play_again(past.session, session.recording().first(commands), at)
         return past
 
     def as_of_step(self, walk: PageWalk) -> LessonRun:
-        """A stand-in for the step that the reader has gone back to. As on the dashboard, the walk is told again."""
+        """Return a copy of this run at the step that the reader has gone back to, by replaying the walk."""
         past = self.as_of(walk.began, walk.commands)
         past.following = Following(past.session, service=walk.following.service)
-        at = walk.following.steps[walk.step - 1].at
-        replay(past.session, self.session.recording(), [past.following], at, stops_at_end=False)
+
+        step = walk.following.steps[walk.step - 1]
+        replay(past.session, self.session.recording(), [past.following], step.at, stops_at_end=False)
         past.following.most_shown = walk.step
         past.following.show_passed()
         return past
 
     def close(self) -> None:
-        """Also remove the scene's bug."""
+        """Stop the run and close its scene, which removes any bug that the scene planted."""
         super().close()
         self.scene.close()

@@ -1,7 +1,18 @@
-"""A cluster while it is on the screen: its session, its pump, and how far it may run.
+"""`LiveRun`: a simulation that advances frame by frame while the user watches it and gives commands.
 
-Between two slices the world has reached its horizon. Whatever the user does then is recorded at an instant that is
-complete, and replays identically. This module knows nothing of Textual.
+Each frame, `advance` sets a *goal*: the instant that the simulated world should reach. `work` approaches the goal by
+raising the *horizon*, the instant up to which the world may run, one *stride* at a time. The *pump* runs the world in
+short slices of real time, so that keys are still handled. Commands execute only once the world has reached its horizon.
+They are therefore recorded at an instant that is complete, and replay identically.
+
+At each horizon, these may act or stop time:
+
+- the *story*, which gives commands by itself: a scenario, a lesson, or the replay of recorded commands;
+- `following`, which shows one request, or the reaction to one action, step by step;
+- breakpoints, and the `stops` of presentation mode.
+
+The run also saves *keyframes*, snapshots from which an earlier instant can be rebuilt quickly. Instants are in virtual
+microseconds, and parameters named `seconds` in real seconds. This module does not depend on Textual.
 """
 
 from __future__ import annotations
@@ -46,33 +57,32 @@ if TYPE_CHECKING:
     from tui.live.pump import Pump
 
 MOMENT = 1.0
-"""Real seconds that a user waits without noticing."""
+"""The longest delay, in real seconds, that a user is assumed not to notice."""
 
 BLANK_STEPS = 1_000
-"""A step skips at most this many agenda items without a visible effect, such as timers that were set again."""
-
+"""A step skips at most this many agenda items without a visible effect, such as timers that were reset."""
 
 TIME_PER_KEYFRAME = 7
-"""The next keyframe waits until the run has gone on this many times as long as the last one took to make."""
+"""The interval between two keyframes, as a multiple of the real time that it took to save the first."""
 QUICK_REPLAY = 0.11
-"""Real seconds of the world's work between two keyframes, where there is time for them. Going back repeats it."""
+"""Real seconds of simulation between two keyframes, where there is time for them. Going back repeats that work."""
 FEWEST_TURNS = 500
-"""Between two keyframes. A slow-motion run spends its time between turns, and needs none for that."""
+"""The fewest turns (handled events) between two keyframes. A slow-motion run mostly idles, which needs no keyframes."""
 LONG_JUMP = 3_000_000
-"""A jump has time for few keyframes. From this length on, it keeps one near its goal (us)."""
+"""A jump of at least this length saves a keyframe near its goal, since it has time for few others (microseconds)."""
 LANDING = 350_000
-"""How far before the goal that keyframe lies, for questions asked there (us)."""
+"""How far before the goal of a long jump that keyframe is saved, to serve queries made there (microseconds)."""
 UNPICKLABLE = (PicklingError, TypeError, AttributeError)
-"""What pickling another package's watcher may raise. Going back then starts at time 0."""
+"""The errors that pickling a third-party watcher may raise. Without keyframes, going back replays from time 0."""
 
 
 class LiveRun:
-    """A cluster on the screen. Call `advance` once per frame, `work` in between, and always `close`."""
+    """A simulation on the screen. Call `advance` once per frame, `work` between frames, and `close` at the end."""
 
     max_blocking_time = MOMENT
-    """Real seconds for which a jump in time may hold up everything else."""
+    """Real seconds for which a jump in time may block the screen."""
     actor = ""
-    """Who gives the commands that the user does not, in a run whose scenario is not in `branches`."""
+    """The source of commands other than the user's, such as "step", if the run's scenario is not in `branches`."""
     is_covered = False
     """Whether a window is open over the screen, so that nobody would see what happens."""
 
@@ -88,8 +98,9 @@ class LiveRun:
     ) -> None:
         """Attach to a session, and start running its world.
 
-        `watchers` and `monitor` are those that have watched the session so far, if it is not a new one. A run that
-        `defers_host` shows its first picture sooner, and its world must be run directly until `catch_up`.
+        If the session is not new, pass the `watchers` (invariant checkers) and the `monitor` (narrator) that have
+        observed it so far. `defers_host` postpones starting the pump, so that the first frame appears sooner. The
+        caller must then run the world directly, and call `catch_up` afterwards.
         """
         self.session = session
         self.log = log
@@ -102,14 +113,14 @@ class LiveRun:
         self._init_stopping(paused)
         self._init_pacing(session, pace)
 
-        session.world.add_observer(self._count)
+        session.world.add_observer(self._observe)
         if not defers_host:
             self.pump.run()
 
     def _attach_observers(self, session: Session, watchers: list[Watcher] | None, monitor: Monitor | None) -> None:
-        """Attach what checks, records and describes the run, unless the session has it already."""
+        """Attach the observers that check, record and narrate the run, unless the session already has them."""
         self.watchers = watching(session, watchers)
-        """They report at once if an invariant of a system is broken."""
+        """The invariant checkers, which report a violation as soon as it happens."""
         if past_of(session) is NO_PAST:
             Journal(session)
 
@@ -127,57 +138,62 @@ class LiveRun:
         self.watched = tuple(service.name for service in session.spec.services)
         """The services on the screen. The automatic pace slows down for no others."""
         self.story: Story | None = None
-        self._due: int | None = None
-        """When the story acts next, as it said before the horizon was raised to that instant."""
+        self._story_due_at: int | None = None
+        """When the story acts next, as it reported before the horizon was raised to that instant."""
         self.following: Following | None = None
         self.finale: Finale | None = None
-        """Set for a scenario that is presented: it stops at its end, on its result."""
+        """Set if the run presents a scenario, and so stops at its end to show the result."""
         self.awaited: dict[int, str] = {}
-        """The user's requests whose answers are yet to be shown, by number."""
+        """The text of each user request whose response has not been shown yet, by request id."""
 
     def _init_time_travel(self, session: Session) -> None:
         """Start with one branch, and with no keyframe to go back to."""
         self.branches = Branches(session.spec)
-        self._contents: Contents = {}
+        self._keyframe_contents: Contents = {}
         self._time_until_keyframe = 0.0
         """Real seconds until the next keyframe is due."""
         self._work_until_keyframe = 0.0
-        """The same, counting only the world's work."""
+        """Real seconds of simulation until the next keyframe is due; infinite if the run cannot be pickled."""
         self._keeping: Iterator[bool] | None = None
-        self._landing_at: int | None = None
+        """The remaining steps of the keyframe that is being saved, if any."""
+        self._landing_keyframe_at: int | None = None
+        """The instant at which a long jump saves a keyframe."""
         self._is_jumping = False
-        """Whether it runs to an instant that was asked for, so that nothing on the way stops it."""
+        """Whether the run is heading for a requested instant, and so ignores the stops on the way."""
 
     def _init_stopping(self, paused: bool) -> None:
         """Start with no breakpoint, and no instant to stop at."""
         self.paused = paused
         self.stops = Stops()
         self.rushing_to: int | None = None
-        """Run as fast as possible up to this instant, then pause."""
+        """The instant to which the run is fast-forwarding, and at which it will pause."""
         self.breakpoints = Breakpoints()
         self.seeking = False
-        """Run as fast as possible until a breakpoint is hit."""
+        """Whether the run is fast-forwarding until a breakpoint is hit."""
         self.hit = ""
         """The breakpoint that has paused the run, until the screen has reported it."""
         self._breaking = False
-        """Whether breakpoints count. On the way to a given instant they do not."""
+        """Whether breakpoints are active. They are ignored during a jump."""
 
     def _init_pacing(self, session: Session, pace: Pace) -> None:
-        """Start at the world's present instant, with no frame under way."""
+        """Start at the world's present instant, with no frame in progress."""
         self.pace = pace
         self.real_speed = 0.0
         """Virtual seconds per real second, over the last frame."""
         self._slowdown = SlowdownDetector()
         self.behind = False
-        """The last frame had too much work, so virtual time is slower than requested."""
+        """Whether the last frame missed its goal, so that virtual time is slower than requested."""
         self.horizon = session.world.now
-        """The horizon of the world, or that of the current slice."""
+        """The instant up to which the world may run."""
         self._pump: Pump | None = None
         self._goal: int | None = session.world.now
+        """The instant that the current frame should reach; None for no limit."""
         self._frame_began_at = session.world.now
         self._stride = Stride()
-        self._happened = 0
+        self._visible_events = 0
+        """The number of turns and lost messages so far."""
         self._hurrying = False
+        """Whether the current frame must end early if something happens that is worth watching."""
 
     @cached_property
     def clock(self) -> SteppingClock:
@@ -188,44 +204,47 @@ class LiveRun:
 
     @property
     def pump(self) -> Pump:
-        """Runs the world. It is started, and Trio is imported, when it is first needed."""
+        """The pump that runs the world. It is started, and Trio is imported, on first use."""
         if self._pump is None:
             self._pump = self._new_pump()
         return self._pump
 
     def _new_pump(self) -> Pump:
+        """Create the pump. A subclass overrides this to run its world without Trio."""
         from tui.live.pump import Pump, hosting
 
         return Pump(partial(hosting, self.session.world), self.clock)
 
-    def _count(self, observation: Observation) -> None:
-        self._happened += isinstance(observation, Turn | Lost)
+    def _observe(self, observation: Observation) -> None:
+        """Count the observation if it is visible, and pass it on to the cache of health readings."""
+        if isinstance(observation, Turn | Lost):
+            self._visible_events += 1
         self.readings.observe(observation)
 
     @property
     def verdict(self) -> Verdict:
-        """What the invariants say so far."""
+        """The result of the invariant checks so far."""
         return verdict_of(self.watchers)
 
     @property
     def expects_failure(self) -> bool:
-        """Whether a scenario plays that shows how a check fails."""
+        """Whether the run's scenario is meant to make a check fail."""
         scenario = self.branches.scenario
         return scenario is not None and bool(scenario.expect.fails)
 
     @property
     def is_at_the_end(self) -> bool:
-        """Whether time stands at the end of a scenario that is presented."""
+        """Whether the run is paused at the end of the scenario that it presents."""
         return self.finale is not None and self.paused and self.finale.is_at(self.branches, self.now)
 
     @property
     def violation_count(self) -> int:
-        """How often an invariant has been broken so far."""
+        """The number of invariant violations so far."""
         return sum(len(watcher.violations) for watcher in self.watchers)
 
     @property
     def now(self) -> int:
-        """True time, microseconds."""
+        """The world's true time, in microseconds."""
         return self.session.world.now
 
     @property
@@ -243,6 +262,8 @@ class LiveRun:
         """Whether the user can look at an earlier moment. In a lesson that would lose the page."""
         return self.story is None or self.story.can_go_back()
 
+    # ------------------------------------------------------------ branches and keyframes
+
     def note_branch(self) -> None:
         """Bring the current branch up to date with what has happened."""
         self.settle()
@@ -254,61 +275,71 @@ class LiveRun:
             branch.violation = self.verdict.violation
 
     def _begin_keyframe(self) -> None:
-        """Begin one if it is due. Where the run has been before, there are some already."""
-        is_due = max(self._time_until_keyframe, self._work_until_keyframe) <= 0
-        if self._landing_at is not None and self.now >= self._landing_at:
-            self._landing_at = None
+        """Start saving a keyframe if one is due."""
+        is_due = self._time_until_keyframe <= 0 and self._work_until_keyframe <= 0
+        if self._landing_keyframe_at is not None and self.now >= self._landing_keyframe_at:
+            self._landing_keyframe_at = None
             is_due = self._work_until_keyframe < inf
         if not is_due or not self.can_go_back:
             return
-        known = self.branches.current.interventions if self.is_past else self.session.interventions
-        last = self.branches.keyframes.before(self.end, known)
-        if self.session.world.turns >= (last.turns if last is not None else 0) + FEWEST_TURNS:
-            self._keeping = self._keyframe_steps()
-            self._time_until_keyframe = 0.0
-            self._continue_keyframe(self._keeping)
+
+        # Compare with the last keyframe of the whole branch: a stretch that has been run before already has keyframes.
+        commands = self.branches.current.interventions if self.is_past else self.session.interventions
+        last_keyframe = self.branches.keyframes.before(self.end, commands)
+        turns_at_last_keyframe = last_keyframe.turns if last_keyframe is not None else 0
+        if self.session.world.turns < turns_at_last_keyframe + FEWEST_TURNS:
+            return
+
+        self._keeping = self._keyframe_steps()
+        self._time_until_keyframe = 0.0
+        self._continue_keyframe(self._keeping)
 
     def _continue_keyframe(self, steps: Iterator[bool]) -> None:
-        began = perf_counter()
+        """Take one step of saving a keyframe, and postpone the next keyframe in proportion to the time it took."""
+        started_at = perf_counter()
         try:
-            self._keeping = steps if next(steps, False) else None
+            has_more_steps = next(steps, False)
         except UNPICKLABLE:
             self._keeping = None
             self._work_until_keyframe = inf
             return
-        self._time_until_keyframe += TIME_PER_KEYFRAME * (perf_counter() - began)
+
+        self._keeping = steps if has_more_steps else None
+        self._time_until_keyframe += TIME_PER_KEYFRAME * (perf_counter() - started_at)
         self._work_until_keyframe = min(QUICK_REPLAY, self._time_until_keyframe)
 
     def _keyframe_steps(self) -> Iterator[bool]:
-        """Keep a keyframe in steps of a few milliseconds. In one piece, it would hold up a key for several frames.
+        """Save a keyframe, yielding True after each step of a few milliseconds.
 
-        It is given up if a command changes the world between two steps.
+        Saving it all at once would delay a key press by several frames. The keyframe is abandoned if a command changes
+        the world between two steps.
         """
-        draft = Draft((Display, LogLine), self._contents)
-        moment = progress_of(self.session)
+        draft = Draft((Display, LogLine), self._keyframe_contents)
+        progress_at_start = progress_of(self.session)
         for part in (*parts_of(self.session.world, self.watchers), self.log):
             draft.write(part)
             if part is self.session.world:
                 draft.write_session(self.session)
             yield True
-            if progress_of(self.session) != moment:
+            if progress_of(self.session) != progress_at_start:
                 return
+
         keyframe = Keyframe(self.session, (self.log, self.watchers, self.monitor), draft=draft)
         yield True
         self.branches.keyframes.add(keyframe)
 
     @property
     def is_keeping(self) -> bool:
-        """Whether the world waits for a keyframe that `work` has begun."""
+        """Whether a keyframe is being saved. The world does not advance meanwhile."""
         return self._keeping is not None
 
     def put_off_keyframes(self, seconds: float) -> None:
-        """Keep no keyframe until the world has run for this many more real seconds."""
+        """Abandon any keyframe in progress, and postpone the next one by `seconds` of simulation work."""
         self._keeping = None
         self._work_until_keyframe += seconds
 
     def keep(self) -> bool:
-        """Keep a keyframe of this moment at once. Returns False if the run cannot be pickled."""
+        """Save a keyframe of this instant immediately. Return False if the run cannot be pickled."""
         try:
             return all(self._keyframe_steps())
         except UNPICKLABLE:
@@ -322,33 +353,49 @@ class LiveRun:
     # ------------------------------------------------------------ time
 
     def note_speed(self, seconds: float) -> None:
-        """Measure the frame that has just ended. It took so many real seconds, with all its stalls."""
-        self.real_speed = (self.now - self._frame_began_at) / (seconds * 1e6) if seconds > 0 else 0.0
-        wanted = self._pacer.tempo.speed if self.pace.automatic else self.pace.speed
-        self._slowdown.note(wanted if self.following is None else 0.0, self.real_speed, seconds)
+        """Record the speed of the frame that has just ended. `seconds` is its real duration, including stalls."""
+        virtual_time = self.now - self._frame_began_at
+        self.real_speed = virtual_time / (seconds * 1e6) if seconds > 0 else 0.0
+
+        if self.following is not None:
+            target_speed = 0.0
+        elif self.pace.automatic:
+            target_speed = self._pacer.tempo.speed
+        else:
+            target_speed = self.pace.speed
+        self._slowdown.note(target_speed, self.real_speed, seconds)
 
     def advance(self, seconds: float) -> None:
-        """Start a frame: set how far `work` may run. `seconds` is the real time since the last frame.
+        """Start a frame by setting the goal for `work`. `seconds` is the real time since the last frame.
 
-        The world does not catch up on work that the last frame left: under overload, virtual time slows down and the
-        keys do not.
+        The world does not make up for a goal that the last frame missed. Under overload, virtual time slows down and
+        the keys stay responsive.
         """
-        world = self.session.world
-        self.behind = not self.standing and self._goal is not None and world.now < self._goal
+        now = self.session.world.now
+        self.behind = not self.standing and self._goal is not None and now < self._goal
         had_time_to_spare = not self.behind and self._goal is not None
         if had_time_to_spare:
             self._time_until_keyframe -= seconds
-        self._frame_began_at = world.now
-        if self.rushing_to is not None and world.now >= self.rushing_to:
+        self._frame_began_at = now
+
+        if self.rushing_to is not None and now >= self.rushing_to:
             self.rushing_to = None
             self.paused = True
-        if not self._breaking and self.breakpoints.looked_at != world.now:
-            self.breakpoints.look(self.session, self.violation_count)  # What a jump has passed is no hit.
-        self._breaking = bool(self.breakpoints.all) and self.rushing_to is None
-        if self.standing or self.rushing_to is not None or self.seeking or not self.pace.automatic:
-            self._pacer.skip()
         self._is_jumping = self.rushing_to is not None
-        self._goal = self.horizon if self.standing else self.rushing_to or self._next_goal(seconds)
+
+        if not self._breaking and self.breakpoints.looked_at != now:
+            # Discard the result, because whatever a jump has passed must not count as a hit.
+            self.breakpoints.look(self.session, self.violation_count)
+        self._breaking = bool(self.breakpoints.all) and not self._is_jumping
+
+        is_fast_forwarding = self._is_jumping or self.seeking
+        if self.standing or is_fast_forwarding or not self.pace.automatic:
+            self._pacer.skip()
+
+        if self.standing:
+            self._goal = self.horizon
+        else:
+            self._goal = self.rushing_to or self._next_goal(seconds)
 
     @property
     def standing(self) -> bool:
@@ -361,32 +408,41 @@ class LiveRun:
         return self.story is not None and self.story.holds()
 
     def _next_goal(self, seconds: float) -> int | None:
-        self.seeking = self.seeking and self._breaking
+        """Return the goal for a frame of `seconds`, or None for no limit. Also update `seeking` and `_hurrying`."""
+        if not self._breaking:
+            self.seeking = False
         if self.seeking:
             self._hurrying = False
             return None
-        if self.following is not None and self.following.sets_the_pace:
-            self._hurrying = False
-            return self.horizon + self.following.distance(seconds)
-        if self.following is not None and self.following.present is not None and self.now < self.following.present.at:
-            self._hurrying = False
-            return self.following.present.at  # A replay hurries over the time between its steps.
+
+        following = self.following
+        if following is not None:
+            if following.sets_the_pace:
+                self._hurrying = False
+                return self.horizon + following.distance(seconds)
+            if following.present is not None and self.now < following.present.at:
+                self._hurrying = False
+                return following.present.at  # A replay skips the time between its steps.
+
         if self.pace.automatic:
             return self._automatic_goal(seconds)
-        waiting = self.waiting
-        self._hurrying = waiting and self.pace.waiting_speed() > self.pace.speed
-        distance = self.pace.distance(seconds, waiting)
+
+        is_waiting = self.waiting
+        self._hurrying = is_waiting and self.pace.waiting_speed() > self.pace.speed
+        distance = self.pace.distance(seconds, is_waiting)
         return None if distance is None else self.horizon + distance
 
     def _automatic_goal(self, seconds: float) -> int:
-        speed = self._pacer.decide(seconds, self.watched, self.story is not None and self.story.due() is not None).speed
+        """Return the goal for a frame of `seconds`, at the speed that the pacer chooses."""
+        story_has_more_steps = self.story is not None and self.story.due() is not None
+        speed = self._pacer.decide(seconds, self.watched, story_has_more_steps).speed
         self._hurrying = True
         if speed and speed != self.pace.speed:
             self.pace = replace(self.pace, speed=speed)  # So + and - continue from what the user sees.
         return self.horizon + round(seconds * speed * 1e6)
 
     def pace_words(self) -> str:
-        """How fast time passes and why, for the header: "slowed down for Raft's election", "1/4 speed", "paused"."""
+        """Describe the pace for the header, such as "paused", "1/4 speed" or "slowed down for Raft's election"."""
         if self.following is not None and self.following.shown:
             return self.following.words()
         if self.standing:
@@ -400,90 +456,117 @@ class LiveRun:
         return speed_words(self.pace.speed) + self._slowdown.words(self.pace.speed)
 
     def is_lively(self, service: str) -> bool:
-        """Whether the service's tile needs every frame. At the automatic pace, a wait does not."""
-        is_paced = self.pace.automatic and self.following is None
-        return self._pacer.is_in_motion(service) if is_paced else bool(self.monitor.services[service].latest.episode)
+        """Return whether the service's tile must be repainted in every frame.
+
+        At the automatic pace, a service that is only waiting does not need that.
+        """
+        if self.pace.automatic and self.following is None:
+            return self._pacer.is_in_motion(service)
+        return bool(self.monitor.services[service].latest.episode)
 
     def next_step(self) -> NextStep | None:
-        """What the scenario, or the recorded future, does next; None if nothing is to come."""
+        """Return the next step of the scenario or of the replay, or None if there is none."""
         return self.story.next_step() if isinstance(self.story, Scripted | Remembered) else None
 
-    def _is_overtaken(self) -> bool:
-        """Whether something has begun that is worth a slower pace than that of this frame."""
-        return self._pacer.is_overtaken(self.watched) if self.pace.automatic else not self.waiting
+    def _should_slow_down(self) -> bool:
+        """Return whether something has started that calls for a slower pace than this frame's."""
+        if self.pace.automatic:
+            return self._pacer.is_overtaken(self.watched)
+        return not self.waiting
 
     @property
     def waiting(self) -> bool:
-        """Whether only periodic messages are under way, so that there is nothing to watch."""
+        """Whether only periodic messages are in flight, so that there is nothing to watch."""
         is_quiet = self.log.is_quiet
-        under_way = (packet for packet in self.session.world.agenda.packets() if packet.source != packet.target)
-        return all(is_quiet(packet.service, packet.message) for packet in under_way)
+        in_flight = (packet for packet in self.session.world.agenda.packets() if packet.source != packet.target)
+        return all(is_quiet(packet.service, packet.message) for packet in in_flight)
 
     def work(self, seconds: float) -> bool:
-        """Run towards the goal for `seconds` of real time. Returns True once it is reached or the run has ended."""
-        end = perf_counter() + seconds
+        """Run towards the goal for up to `seconds`. Return True if the goal was reached or the run has ended."""
+        deadline = perf_counter() + seconds
         while not self.closed:
-            began = perf_counter()
-            if began >= end:
+            time_left = deadline - perf_counter()
+            if time_left <= 0:
                 return False
+
             if self._keeping is not None:
                 self._continue_keyframe(self._keeping)
-            elif not self._run_slice(end - began, is_jump=seconds >= MOMENT):
+            else:
+                is_at_horizon = self._run_slice(time_left, is_jump=seconds >= MOMENT)
+                if not is_at_horizon:
+                    continue
+                if not self.closed:
+                    self._begin_keyframe()
+
+            if self.is_keeping:
                 continue
-            elif not self.closed:
-                self._begin_keyframe()
-            if not self.is_keeping and not self._go_on():
+            has_more_to_do = self._act_at_horizon()
+            if not has_more_to_do:
                 return True
         return True
 
     def _run_slice(self, seconds: float, is_jump: bool) -> bool:
-        """Returns whether the world has reached its horizon."""
-        before = self.now
-        began = perf_counter()
+        """Run the world for up to `seconds`, and return whether it has reached its horizon."""
+        virtual_start = self.now
+        real_start = perf_counter()
         is_at_horizon = self.pump.run(seconds)
-        took = perf_counter() - began
-        self._stride.learn(self.now - before, took, is_jump=is_jump)
-        self._work_until_keyframe -= took
-        self._time_until_keyframe -= took
+        elapsed = perf_counter() - real_start
+
+        self._stride.learn(self.now - virtual_start, elapsed, is_jump=is_jump)
+        self._work_until_keyframe -= elapsed
+        self._time_until_keyframe -= elapsed
         return is_at_horizon
 
-    def _go_on(self) -> bool:
-        """The world has reached its horizon: let the story act, then raise the horizon. Returns False at the goal."""
-        if self.story and self._due is not None and self._due <= self.horizon:
-            self._due = None
+    def _act_at_horizon(self) -> bool:
+        """Let the story act, check every reason to stop, and raise the horizon. Return False at the goal.
+
+        The world must have reached its horizon. Setting the goal to the horizon ends the frame here.
+        """
+        if self.story and self._story_due_at is not None and self._story_due_at <= self.horizon:
+            self._story_due_at = None
             self.story.play()
             if self.finale is not None and self.finale.notice(self.branches, self.now, self.monitor):
                 self._stop_at_the_end()
-        if self.following is not None:
-            self._look_at_request(self.following)
-        is_following = self.following is not None and self.following.sets_the_pace  # It has stops of its own.
-        if self.stops.is_reached(self.monitor.story, () if is_following else self.watched, self.now):
-            self._stop()
-        self._due = self.story.due() if self.story else None
-        if (self.story and self.story.holds()) or (self._hurrying and self._is_overtaken()):
-            self._goal = self.horizon
-        if self._breaking and (hit := self.breakpoints.look(self.session, self.violation_count)):
-            self.hit = hit
-            self.paused = True
-            self._goal = self.horizon
-        before = self.horizon
-        self._raise_horizon(self._next_horizon())
-        return self.horizon > before or (self._due is not None and self._due <= before)
 
-    def _stop(self) -> None:
-        """Pause here, unless the run is on its way to a given instant."""
+        if self.following is not None:
+            self._update_following(self.following)
+        has_own_stops = self.following is not None and self.following.sets_the_pace
+        services_to_stop_for = () if has_own_stops else self.watched
+        if self.stops.is_reached(self.monitor.story, services_to_stop_for, self.now):
+            self._pause_unless_jumping()
+
+        self._story_due_at = self.story.due() if self.story else None
+        is_held = self.story and self.story.holds()
+        if is_held or (self._hurrying and self._should_slow_down()):
+            self._goal = self.horizon
+
+        if self._breaking:
+            hit = self.breakpoints.look(self.session, self.violation_count)
+            if hit:
+                self.hit = hit
+                self.paused = True
+                self._goal = self.horizon
+
+        old_horizon = self.horizon
+        self._raise_horizon(self._next_horizon())
+        is_story_due = self._story_due_at is not None and self._story_due_at <= old_horizon
+        return self.horizon > old_horizon or is_story_due
+
+    def _pause_unless_jumping(self) -> None:
+        """Pause at the horizon, unless the run is heading for a requested instant."""
         if not self._is_jumping:
             self.paused = True
             self._goal = self.horizon
 
     def _stop_at_the_end(self) -> None:
-        """The end of a scenario stops a rush too, or else nobody would see its result."""
+        """Pause at the end of a scenario. This also ends a fast-forward, which would otherwise skip the result."""
         if self.rushing_to is not None:
             self.rushing_to = None
             self._is_jumping = False
-        self._stop()
+        self._pause_unless_jumping()
 
-    def _look_at_request(self, following: Following) -> None:
+    def _update_following(self, following: Following) -> None:
+        """Collect the new steps of the followed request, and pause to show the next one unless this is a jump."""
         self.session.run_until(self.now)  # A replayed command may have left work in this instant.
         if self._is_jumping:
             following.show_passed()
@@ -492,10 +575,10 @@ class LiveRun:
             self._goal = self.horizon
         if following.has_unseen and not self.paused:
             following.show_next()
-            self._stop()
+            self._pause_unless_jumping()
 
     def stop_following(self) -> None:
-        """The request or the reaction goes on unwatched."""
+        """Stop showing a request or a reaction step by step. It continues in the simulation."""
         if self.following is not None:
             self.following.close()
             self.following.forget_count()
@@ -507,30 +590,34 @@ class LiveRun:
             self.clock.horizon = horizon
 
     def _next_horizon(self) -> int:
-        """One stride further, but not past the goal or the story's next action.
-
-        Every instant at which something happens is looked at in a hurry, and wherever time may have to stop.
-        """
+        """Return the instant one stride ahead, or an earlier one at which the run may have to act or stop."""
         may_stop = self.following is not None or self.stops.at_outcomes
-        is_told = self.following is not None and self.following.sets_the_pace  # A jump must find the same steps.
-        is_exact = self._breaking or is_told or (may_stop and not self._is_jumping)
-        next_at = self.session.world.next_at() if self._hurrying or is_exact else None
-        if next_at is not None and self.pace.automatic and not is_exact:
-            next_at = max(next_at, self.horizon + self._pacer.stride)
-        instants = self._goal, self._due, next_at, self.stops.next_after(self.horizon)
-        limits = [at for at in instants if at is not None]
-        if self._landing_at is not None and self._landing_at > self.horizon:
-            limits.append(self._landing_at)
-        return max(self.horizon, min([self.horizon + self._stride.length, *limits]))
+        # This holds during a jump too, which must find the same steps as normal playback does.
+        is_following_steps = self.following is not None and self.following.sets_the_pace
+        checks_every_event = self._breaking or is_following_steps or (may_stop and not self._is_jumping)
+
+        next_event_at = None
+        if checks_every_event or self._hurrying:
+            next_event_at = self.session.world.next_at()
+        if next_event_at is not None and self.pace.automatic and not checks_every_event:
+            next_event_at = max(next_event_at, self.horizon + self._pacer.stride)
+
+        candidates = (self._goal, self._story_due_at, next_event_at, self.stops.next_after(self.horizon))
+        limits = [at for at in candidates if at is not None]
+        if self._landing_keyframe_at is not None and self._landing_keyframe_at > self.horizon:
+            limits.append(self._landing_keyframe_at)
+
+        earliest = min([self.horizon + self._stride.length, *limits])
+        return max(self.horizon, earliest)
 
     def settle(self) -> None:
-        """Run the world to its horizon."""
+        """Run the world to its horizon, and end the current frame there."""
         self.pump.run()
         self._goal = self.horizon
         self._hurrying = False
 
     def catch_up(self) -> None:
-        """Continue from where the world is, after it has been run directly."""
+        """Move the horizon to the world's time, after the caller has run the world directly."""
         self._raise_horizon(self.now)
         self._goal = self._frame_began_at = self.now
         if self._pump is not None:
@@ -538,30 +625,36 @@ class LiveRun:
         self._pacer.skip()
 
     def step(self) -> bool:
-        """Pause, and run until something visible happens. Returns False if nothing will ever happen."""
+        """Pause, and run until something visible happens. Return False if nothing does within `BLANK_STEPS`."""
         self.paused = True
         self.settle()
-        before = self._happened
+
+        events_before = self._visible_events
         for _ in range(BLANK_STEPS):
-            due = self.story.due() if self.story else None
-            next_at = min((at for at in (self.session.world.next_at(), due) if at is not None), default=None)
+            story_due_at = self.story.due() if self.story else None
+            candidates = (self.session.world.next_at(), story_due_at)
+            next_at = min((at for at in candidates if at is not None), default=None)
             if next_at is None or self.closed:
                 return False
+
             self.run_to(next_at)
-            if self._happened > before:
+            if self._visible_events > events_before:
                 return True
         return False
 
+    # ------------------------------------------------------------ jumps
+
     def _begin_jump(self, at: int) -> None:
+        """Make `at` the goal, and ignore stops and breakpoints on the way there."""
         self._goal = max(at, self.horizon)
         self._hurrying = False
         self._breaking = False
         self._is_jumping = True
         if at - self.now >= LONG_JUMP:
-            self._landing_at = at - LANDING
+            self._landing_keyframe_at = at - LANDING
 
     def run_to(self, at: int) -> None:
-        """Run up to and including the instant `at`, however long it takes. Raises `failure`."""
+        """Run up to and including the instant `at`, however long that takes. Raises `failure`, if there is one."""
         self._begin_jump(at)
         while not self.work(1.0):
             pass
@@ -570,10 +663,10 @@ class LiveRun:
             raise self.failure
 
     def rush_to(self, at: int) -> None:
-        """Run to the instant `at` as fast as possible, and pause there, or where a scenario first ends.
+        """Fast-forward to the instant `at` and pause there, or earlier where a scenario first ends.
 
-        After `max_blocking_time` the work continues from frame to frame, so that keys are still handled. Raises
-        `failure`.
+        After `max_blocking_time` the work continues frame by frame, so that keys are still handled. Raises `failure`,
+        if there is one.
         """
         self._begin_jump(at)
         self.rushing_to = at
@@ -583,20 +676,28 @@ class LiveRun:
             raise self.failure
 
     def arrive(self, within: int = 0) -> None:
-        """End a rush with at most `within` (us) to go. A longer one leaves the past, where a command would branch."""
-        if (goal := self.rushing_to) is not None and goal - self.now <= within:
+        """Complete a fast-forward in progress if it has at most `within` microseconds to go.
+
+        A longer one is only taken out of the past, where a command would start a new branch, and then continues.
+        """
+        goal = self.rushing_to
+        if goal is None:
+            return
+
+        if goal - self.now <= within:
             self.run_to(goal)
             self.rushing_to = None
             self.paused = True
-        elif goal is not None and self.is_past:
+        elif self.is_past:
             self.run_to(min(goal, self.end))
             self.rush_to(goal)
 
-    # ------------------------------------------------------------ what a person does
+    # ------------------------------------------------------------ the user's commands
 
     def do(self, command: str | Command, where: str = "console") -> Done:
-        """Carry out a command now. Raises BadInput if that is impossible. The result of a request comes through
-        `answers`.
+        """Execute a command now. In the past, this starts a new branch. Raises BadInput if the command is invalid.
+
+        `where` names the source of the command. If the command sends a request, `answers` returns its result later.
         """
         self.arrive()
         self.settle()
@@ -604,36 +705,43 @@ class LiveRun:
         if done.request_id is not None:
             self.awaited[done.request_id] = done.text
         self.settle()
+
         self._pacer.skip()
         if self.following is not None:
             self.following.show_all()
         self.rushing_to = None
+
         if self.is_past:
             self.branches.fork(self.session.interventions)
-            self.stops.instants.clear()  # They were in the other future.
+            self.stops.instants.clear()  # They belong to the branch that was left.
             self.branches.current.is_reported = bool(self.violation_count)
-        typed = command if isinstance(command, str) else write(command)
-        self.branches.current.typed[len(self.session.interventions) - 1] = typed
+        command_index = len(self.session.interventions) - 1
+        self.branches.current.typed[command_index] = command if isinstance(command, str) else write(command)
+
         if self.story:
             self.story = self.story.after_action()
-            self._due = None
+            self._story_due_at = None
         return done
 
     @contextmanager
     def one_action(self) -> Iterator[None]:
-        """Encloses the commands of one key or line. No time passes between them, even in a lesson."""
+        """Group the commands of one key press or console line. No time passes between them, even in a lesson."""
         self.arrive()
         yield
 
     def answers(self) -> list[tuple[int, str, Record]]:
-        """The requests that have ended since the last call, as numbers, commands and outcomes."""
-        found = [(number, self.session.outcome(number)) for number in self.awaited]
-        return [(number, self._told(number), outcome) for number, outcome in found if outcome is not None]
+        """Return the id, text and outcome of each user request that has completed since the last call."""
+        outcomes = {request_id: self.session.outcome(request_id) for request_id in self.awaited}
+        return [
+            (request_id, self._pop_request_text(request_id), outcome)
+            for request_id, outcome in outcomes.items()
+            if outcome is not None
+        ]
 
-    def _told(self, number: int) -> str:
-        """The command, or for a file that was read back, whether its content is the same."""
-        text = self.awaited.pop(number)
-        return self.session.remark(number) or text
+    def _pop_request_text(self, request_id: int) -> str:
+        """Remove a request from `awaited`, and return its command or, for a file read back, whether it matches."""
+        command = self.awaited.pop(request_id)
+        return self.session.remark(request_id) or command
 
     @property
     def closed(self) -> bool:
@@ -641,6 +749,6 @@ class LiveRun:
         return self._pump is not None and self._pump.outcome is not None
 
     def close(self) -> None:
-        """Stop the run and give the thread back. Closing twice is fine."""
-        self.session.world.remove_observer(self._count)
+        """Stop the run, and release the thread for another one. It is safe to call this twice."""
+        self.session.world.remove_observer(self._observe)
         self.pump.close()
