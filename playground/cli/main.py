@@ -1,7 +1,19 @@
-"""The command line. Bad input ends in one sentence and exit code 2. Modules are imported only when they are needed.
+"""The entry point of the `playground` command, its core subcommands, and its error handling.
 
-Exit codes: 0 success, 1 a check failed, 2 bad input, 3 undecided or not the saved run, 70 a bug in the playground,
-130 Ctrl-C. The screen also exits with 143 after SIGTERM and 129 after SIGHUP.
+The functions here declare options and delegate to `playground.cli.handlers`. Each imports its handler only when it is
+called, to keep startup fast. The docstrings of the commands are their `--help` text, and each `*_SECTIONS` table groups
+a command's options under headings in that text.
+
+`main` turns every exception into a short message and one of these exit codes:
+
+    0    success
+    1    a check failed
+    2    invalid input
+    3    the result is undecided, or a replay differs from the saved run
+    70   a bug in the playground
+    130  interrupted by Ctrl-C
+
+The terminal UI also exits with 143 after SIGTERM and with 129 after SIGHUP.
 """
 
 from __future__ import annotations
@@ -43,13 +55,18 @@ from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import outlets, say, say_json, tell
 
 STOPPED = 130
+"""The exit code after Ctrl-C."""
+
+_INVALID_INPUT = 2
+"""The exit code for invalid input and for operating system errors."""
 
 LONGEST = 500
-"""Characters of an error about the command line, which repeats what was typed."""
+"""The maximum length of a usage error, in characters. Such errors quote the user's input, which may be of any size."""
 
 OF_A_STREAM = (errno.ENOSPC, errno.EFBIG, errno.EDQUOT, errno.EIO, errno.EAGAIN, errno.EBADF)
-"""Errors of a stream that cannot be written."""
+"""The error numbers that are attributed to standard output when an OSError names no file."""
 
+# Options that several commands share.
 one_seed = click.option("--seed", type=a_seed, metavar="N", help="Random seed (default: the scenario's seed).")
 as_json = click.option("--json", is_flag=True, help="Print the output as JSON.")
 several_jobs = click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
@@ -78,22 +95,25 @@ EVENT_OPTIONS = (
 
 
 def event_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """The options that print, save and choose events."""
+    """Decorate a command with the options that print, save and filter the event log."""
     for option in reversed(EVENT_OPTIONS):
         command = option(command)
     return command
 
 
-def _version(context: click.Context, option: click.Parameter, wanted: bool) -> None:
-    if wanted and not context.resilient_parsing:
+def _print_version(context: click.Context, option: click.Parameter, is_requested: bool) -> None:
+    """Handle `--version`: print the release and the kind of build, and exit."""
+    if is_requested and not context.resilient_parsing:
         from playground.io.release import this_release
 
-        say(f"playground {this_release()} ({'compiled' if is_compiled() else 'pure Python'})")
+        build = "compiled" if is_compiled() else "pure Python"
+        say(f"playground {this_release()} ({build})")
         context.exit()
 
 
-def _help_all(context: click.Context, option: click.Parameter, wanted: bool) -> None:
-    if wanted and not context.resilient_parsing:
+def _print_all_commands(context: click.Context, option: click.Parameter, is_requested: bool) -> None:
+    """Handle `--help-all`: print the help with every command listed, and exit."""
+    if is_requested and not context.resilient_parsing:
         context.meta[SHOWS_ALL] = True
         say(context.get_help())
         context.exit()
@@ -106,14 +126,19 @@ def _help_all(context: click.Context, option: click.Parameter, wanted: bool) -> 
     "them.",
 )
 @click.option(
-    "--version", is_flag=True, expose_value=False, is_eager=True, callback=_version, help="Show the version and exit."
+    "--version",
+    is_flag=True,
+    expose_value=False,
+    is_eager=True,
+    callback=_print_version,
+    help="Show the version and exit.",
 )
 @click.option(
     "--help-all",
     is_flag=True,
     expose_value=False,
     is_eager=True,
-    callback=_help_all,
+    callback=_print_all_commands,
     help="Show all commands and exit.",
 )
 @click.pass_context
@@ -131,6 +156,8 @@ def app(context: click.Context) -> int:
         return 0
     if sys.stdout.isatty():
         return open_screen(coach=True)
+
+    # The terminal UI needs a terminal, so piped output gets the report of an example instead.
     from playground.cli.handlers.run import Options, run_all
 
     return run_all(["raft-leader-crash"], Options())
@@ -194,7 +221,7 @@ RUN_EXIT_CODES = (
 @plantable
 @unfair_option
 @node_options
-@without_collector()  # For a quick start. `run_all` turns it on again.
+@without_collector()  # Startup is faster without garbage collection. `run_all` enables it again.
 def run(
     scenarios: tuple[str, ...],
     profile: str | None,
@@ -241,7 +268,8 @@ def run(
     from playground.cli.handlers.run import Options, print_script, print_settings, run_all
 
     if show_script:
-        if settings or compare or profile or unfair or seed is not None:
+        modifies_scenario = settings or compare or profile or unfair or seed is not None
+        if modifies_scenario:
             raise BadInput(
                 "--show-script cannot be combined with options that modify the scenario; edit a copy instead"
             )
@@ -250,14 +278,18 @@ def run(
         return print_settings(scenarios, settings)
     if given == "":
         raise BadInput("--input requires a non-empty file path")
+
+    input_path = given or ""
     log = EventOptions.typed(events, events_to, only, around, routine, ids)
-    options = Options(seed, json, history, save, verify_determinism, given or "", force, verbose, log, junit, html)
-    comparing = None
-    if compare or each_fault or (seeds, jobs, dask) != (None, None, None):
+    options = Options(seed, json, history, save, verify_determinism, input_path, force, verbose, log, junit, html)
+
+    comparison = None
+    has_multi_run_option = any(value is not None for value in (seeds, jobs, dask))
+    if compare or each_fault or has_multi_run_option:
         from playground.cli.handlers.compare import Request
 
-        comparing = Request(compare, seeds, jobs, dask, each_fault)
-    return run_all(list(scenarios), options, profile_of(profile, unfair), settings, comparing)
+        comparison = Request(compare, seeds, jobs, dask, each_fault)
+    return run_all(list(scenarios), options, profile_of(profile, unfair), settings, comparison)
 
 
 @app.command("list")
@@ -336,9 +368,9 @@ def replay(
     from playground.cli.handlers.replay import Options, replay
 
     log = EventOptions.typed(events, events_to, only, around, routine, ids)
-    text, code = replay(recording, Options(until, log, history, as_typed, force))
-    say(text)
-    return code
+    report, exit_code = replay(recording, Options(until, log, history, as_typed, force))
+    say(report)
+    return exit_code
 
 
 @app.command(argument_help=RUN)
@@ -489,10 +521,12 @@ def play(
     """
     if profile is not None and (programs or not scenario):
         raise click.UsageError('--profile requires a script or scenario, as in "play outage.chaos --profile leaders"')
-    if scenario and programs:
+
+    if scenario and programs:  # With several arguments, the first is a server command too.
         from playground.cli.handlers.screen import show_programs
 
         return show_programs((scenario, *programs), writes, variables, seed, speed, glyphs, settings)
+
     if writes or variables:
         raise click.UsageError('--write and --variables require server commands, such as "raft.py 0" "raft.py 1"')
     return open_screen(scenario, seed, speed, glyphs, from_zero, settings=settings, profile=profile)
@@ -511,7 +545,7 @@ def docs(folder: str, write: bool) -> int:
     return update_pages(Path(folder), write)
 
 
-@without_collector()  # For a quick start. The app turns it on again.
+@without_collector()  # Startup is faster without garbage collection. The terminal UI enables it again.
 def open_screen(
     scenario: str | None = None,
     seed: int | None = None,
@@ -522,78 +556,100 @@ def open_screen(
     settings: tuple[str, ...] = (),
     profile: str | None = None,
 ) -> int:
-    """Show the screen until the person leaves it. Returns the exit code."""
+    """Run the terminal UI until the user quits, and return the exit code."""
     from playground.cli.handlers.screen import show_cluster
 
     return show_cluster(scenario, seed, speed, glyphs, from_zero, coach, settings, profile)
 
 
 def main() -> None:
-    """The entry point of the command `playground`."""
-    if os.environ.get(VARIABLE):
+    """Run the `playground` command with the arguments in `sys.argv`, and exit the process."""
+    if os.environ.get(VARIABLE):  # The shell is requesting tab completions. Click prints them and exits.
         offer_names(app)
         app.main(prog_name="playground", complete_var=VARIABLE)
+
     restart_with_fixed_hashes(sys.argv[1:])
-    atexit.register(gc.freeze)  # Python's last garbage collections would take a sixth of a short run.
+    atexit.register(gc.freeze)  # Garbage collection at exit would take a sixth of the time of a short run.
     sys.exit(_main(sys.argv[1:]))
 
 
 def _main(arguments: list[str]) -> int:
+    """Run a command line and return its exit code, even if reporting an error fails or is interrupted."""
     try:
         with outlets():
             return _run(arguments)
-    except KeyboardInterrupt:  # It can also come while an error is being worded.
+    except KeyboardInterrupt:  # Ctrl-C can also arrive while `_run` is formatting an error.
         return STOPPED
     except OSError as error:
-        return _complain(f"standard output: {error.strerror or error}")
+        return _report_errors(f"standard output: {error.strerror or error}")
 
 
 def _run(arguments: list[str]) -> int:
+    """Run a command line, and convert any exception to a message and an exit code."""
     try:
-        try:
-            return _dispatch(arguments)
-        except Recoverable as error:
-            with error.second_attempt():
-                return _dispatch(arguments)
+        return _dispatch_with_retry(arguments)
     except (BadInput, click.ClickException) as error:
-        return _complain(*_reasons(error, arguments))
+        return _report_errors(*_describe_bad_input(error, arguments))
     except (KeyboardInterrupt, click.Abort):
         return STOPPED
     except OSError as error:
-        usual = "standard output" if error.errno in OF_A_STREAM else "operating system error"
-        return _complain(f"{error.filename or usual}: {error.strerror or error}")
+        default_source = "standard output" if error.errno in OF_A_STREAM else "operating system error"
+        source = error.filename or default_source
+        return _report_errors(f"{source}: {error.strerror or error}")
     except Exception as error:
-        return _confess(error, arguments)
+        return _report_bug(error, arguments)
+
+
+def _dispatch_with_retry(arguments: list[str]) -> int:
+    """Run the command. If it finds that a default was the wrong choice, run it once more with another default."""
+    try:
+        return _dispatch(arguments)
+    except Recoverable as error:
+        with error.second_attempt():
+            return _dispatch(arguments)
 
 
 def _dispatch(arguments: list[str]) -> int:
-    return int(app.main(arguments, prog_name="playground", standalone_mode=False) or 0)
+    """Parse the arguments and run the command. A command that returns None has succeeded."""
+    exit_code = app.main(arguments, prog_name="playground", standalone_mode=False)
+    return int(exit_code or 0)
 
 
-def _reasons(error: BadInput | click.ClickException, arguments: list[str]) -> Sequence[str]:
+def _describe_bad_input(error: BadInput | click.ClickException, arguments: list[str]) -> Sequence[str]:
+    """Return the messages for invalid input. Advice on what the user probably meant replaces the error's own text."""
     from playground.cli.guesses import on_refusal
 
     if advice := on_refusal(app, arguments, error):
-        return [brief(" ".join(advice.split()), LONGEST)]
+        return [_shorten_to_one_line(advice)]
     if isinstance(error, BadInput):
         return mistakes_in(error)
-    return [brief(" ".join(error.format_message().split()), LONGEST)]
+    return [_shorten_to_one_line(error.format_message())]
 
 
-def _complain(*sentences: str) -> int:
-    for sentence in sentences:
-        tell(f"playground: {visible(sentence)}")
-    return 2
+def _shorten_to_one_line(message: str) -> str:
+    return brief(" ".join(message.split()), LONGEST)
 
 
-def _confess(error: Exception, arguments: list[str]) -> int:
-    """Report a bug: any exception other than BadInput is one."""
+def _report_errors(*messages: str) -> int:
+    """Print each message to standard error, and return the exit code for invalid input."""
+    for message in messages:
+        tell(f"playground: {visible(message)}")
+    return _INVALID_INPUT
+
+
+def _report_bug(error: Exception, arguments: list[str]) -> int:
+    """Report an unexpected exception as a bug, explain how to reproduce it, and return the exit code for bugs."""
     if os.environ.get(DEBUG):
         traceback.print_exception(error)
-    what = str(error) if isinstance(error, RunFailed) else f"{type(error).__name__}: {error}"
-    tell(f"playground: this is a bug in the playground. {what}")
+
+    description = str(error) if isinstance(error, RunFailed) else f"{type(error).__name__}: {error}"
+    tell(f"playground: this is a bug in the playground. {description}")
     if isinstance(error, RunFailed):
         tell(error.again)
-    before = f", set the environment variable {DEBUG} to 1:" if sys.platform == "win32" else f": {DEBUG}=1"
-    tell(f"to reproduce it with a traceback{before} playground {as_command(arguments)}")
+
+    command = f"playground {as_command(arguments)}"
+    if sys.platform == "win32":  # Windows shells have no `NAME=value command` syntax.
+        tell(f"to reproduce it with a traceback, set the environment variable {DEBUG} to 1: {command}")
+    else:
+        tell(f"to reproduce it with a traceback: {DEBUG}=1 {command}")
     return BUG

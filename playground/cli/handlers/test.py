@@ -1,4 +1,12 @@
-"""The work of `playground test`: it reads the options, walks the path in `own_code`, and prints the result."""
+"""Implement `playground test`: validate the options, test the user's code, and print and save the result.
+
+The testing itself is in `playground.extras.own_code`. `test_code` calls its stages in order:
+
+1. `prepare` runs the code once without faults (the dry run) and plans an `Experiment`.
+2. A `Retrial` replays an earlier failure, taken from a file on the command line or from the `Memory` of the last test.
+3. An `Examination` searches for new failures.
+4. Each failure is saved with its *recipe*, the data that a later test needs to replay it.
+"""
 
 from __future__ import annotations
 
@@ -43,74 +51,80 @@ from playground.search.sweeps.progress import SweepProgress, span
 from playground.session.own_code import NO_OPTIONS, node_options
 
 STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
+"""The Rich style for each value of `Row.style`."""
 
 Typed = dict[str, list[str]]
-"""The words of each option."""
+"""The command-line words of each option, by option name, such as `{"seeds": ["--seeds", "50"]}`."""
 
 OF_A_NODE = ("workload", "steps", "varied", "real_time")
+"""The options that apply only to a node, which is a Python class or a Maelstrom program."""
 FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", "allow", *OF_THE_REPORT)
-"""The options that are in none of these tuples are for plain programs."""
+"""The options that apply to every kind of code. Options in neither tuple apply only to plain programs."""
 
 
 @without_real_io()
 def test_code(
     options: Options,
     given: Typed,
-    as_typed: Callable[[dict[str, Any]], Typed] = lambda flags: {},  # noqa: PT028 - This is no test.
+    as_typed: Callable[[dict[str, Any]], Typed] = lambda flags: {},  # noqa: PT028 - This is not a pytest test.
 ) -> int:
-    """Returns the exit code. Raises BadInput.
+    """Test the user's code, print the report, and return the exit code.
 
-    `given` has the options that the user has typed, and `as_typed` gives the words for those of a saved failure.
+    `given` holds the options that the user typed. `as_typed` converts the options stored in a saved failure to the
+    same form. Raises BadInput if the options or the code cannot be used.
     """
-    options, file = _without_failure_file(_with_code_after_pdb(options), given)
-    retrial = Retrial(recipe_in(file), is_alone=True) if file else None
-    options = retrial.recipe.completing(options) if retrial else options
-    if not options.programs and not options.servers:
-        raise BadInput('specify the code to test, as in "playground test raft.py"')
-    kind = kind_of(options)
-    _refuse_useless_options(kind, options.programs, given)
-    refuse_empty(options.known)
+    options, failure_file = _split_off_failure_file(_reclaim_code_from_pdb(options), given)
+    retrial = None
+    if failure_file:
+        retrial = Retrial(recipe_in(failure_file), is_alone=True)
+        options = retrial.recipe.completing(options)
+
+    kind = _validate_options(options, given)
     prints_json = options.json == STANDARD_OUTPUT
-    files = _output_files(options, kind, file)
-    untimed = _command(options.programs, {name: words for name, words in given.items() if name != "time"})
-    limits = limits_of(options, kind == "programs", untimed)
-    began = monotonic()
-    if file:  # A regression test must not depend on the speed of the computer.
-        limits = limits._replace(total_time=math.inf)
+    files = _output_files(options, kind, failure_file)
+    limits = _choose_limits(options, kind, given, failure_file)
+    started_at = monotonic()
     console = Report(stderr=prints_json)
-    again = _command(options.programs, given)
+    command = _format_command(options.programs, given)
+
     LONG_COMPUTATIONS.forget()
     try:
-        with _preparing(limits):
+        with _preparation_deadline(limits):
             experiment = prepare(options, kind)
-    except TimeIsUp as late:
-        unprepared = _unprepared(late, options, limits)
-        _print(unprepared.rows, console)
-        _write(unprepared.facts, partial(unprepared.suite, again), files, prints_json)
+    except TimeIsUp as timeout:
+        unprepared = _report_unprepared(timeout, options, limits)
+        _print_rows(unprepared.rows, console)
+        _write_reports(unprepared.facts, partial(unprepared.suite, command), files, prints_json)
         return unprepared.decision.exit_code
-    _print(report.opening_rows(experiment.opening), console)
-    limits = limits.after(monotonic() - began - LONG_COMPUTATIONS.wasted)
+    _print_rows(report.opening_rows(experiment.opening), console)
+
+    limits = limits.after(monotonic() - started_at - LONG_COMPUTATIONS.wasted)
     memory = Memory(options)
-    retrial = retrial or (None if options.is_exact else memory.recall())
-    examination, rows = _examined(experiment, limits, retrial, console)
-    failures = [_of_this_test(failure, options, experiment, examination) for failure in examination.failures]
-    if file and not options.to:
-        saved_at = [file] * len(failures)
+    if retrial is None and not options.is_exact:
+        retrial = memory.recall()
+    examination, retrial_rows = _examine_with_restart(experiment, limits, retrial, console)
+
+    failures = [_complete_recipe(failure, options, experiment, examination) for failure in examination.failures]
+    if failure_file and not options.to:
+        saved_paths = [failure_file] * len(failures)
     else:
-        saved_at = list(_saved(failures, experiment.name, files.get("--to"), options.force))
-    if not file:
+        saved_paths = list(_save_failures(failures, experiment.name, files.get("--to"), options.force))
+
+    if failure_file:
+        # A command that names the file cannot search, so the suggested search spells out the file's options.
+        search_command = _format_command(options.programs, as_typed(flags_of(options)) | given)
+        retry_command = f"{command} {visible(as_argument(failure_file))}"
+    else:
         _remember(memory, failures, examination)
-    search = again
-    retry = ""
-    if file:  # A search is refused beside the file, and needs the flags that the file has brought.
-        search = _command(options.programs, as_typed(flags_of(options)) | given)
-        retry = f"{again} {visible(as_argument(file))}"
-    results = list(report.result_rows(examination, options, saved_at, search, retry))
-    _print(results, console)
-    rows += results
-    facts = partial(report.facts, examination, saved_at)
-    suite = partial(report.suite, examination, rows, again)
-    _write(facts, suite, files, prints_json)
+        search_command = command
+        retry_command = ""
+
+    result_rows = list(report.result_rows(examination, options, saved_paths, search_command, retry_command))
+    _print_rows(result_rows, console)
+    build_json = partial(report.facts, examination, saved_paths)
+    build_suite = partial(report.suite, examination, retrial_rows + result_rows, command)
+    _write_reports(build_json, build_suite, files, prints_json)
+
     if options.pdb is not None and not examination.is_interrupted:
         from playground.extras.own_code.debugger import debug
 
@@ -119,57 +133,69 @@ def test_code(
 
 
 def retried(path: str, node: str) -> int | None:
-    """For `playground run PATH --node NODE`: the exit code of a test of that saved failure, or None for a scenario.
+    """Retest the saved failure in `path` for `playground run PATH --node NODE`, and return the exit code.
 
-    A recording is no scenario, and nor are steps that name the messages of other code by their numbers.
+    Returns None if the caller should run the file as an ordinary scenario. A JSON recording cannot be run that way.
+    Neither can steps saved from another version of the code, because they refer to its messages by number.
     """
     try:
         recipe = recipe_in(path)
     except BadInput:
         return None
-    if not path.lower().endswith(".json") and recipe.version in ("", version_of(node)):
+
+    is_recording = path.lower().endswith(".json")
+    if not is_recording and recipe.version in ("", version_of(node)):
         return None
     with node_options(NO_OPTIONS):
         return test_code(Options(programs=(node, path)), {})
 
 
-def _examined(
+def _examine_with_restart(
     experiment: Experiment, limits: Limits, retrial: Retrial | None, console: Report
 ) -> tuple[Examination, list[Row]]:
-    """Endless loops are cut short unless the code is known to compute for long. If it turns out to, all begins anew."""
+    """Run an examination, and return it with the report rows about the earlier failure.
+
+    Suspected infinite loops are aborted early, unless the code is known to need long computations. If such a loop
+    turns out to be a long computation, the examination restarts with a higher CPU time limit.
+    """
     if not LONG_COMPUTATIONS.are_needed:
         examination = Examination(experiment, limits)
         with without_long_computations():
             rows = _examine(examination, retrial, console)
         if examination.is_interrupted:
             return examination, rows
-        if not (examination.sweep.has_ended_later or is_only_slow(examination.failures, examination.experiment)):
+
+        needs_restart = examination.sweep.has_ended_later or is_only_slow(examination.failures, examination.experiment)
+        if not needs_restart:
             return examination, rows
         tell(
             "The suspected infinite loop was only a long computation. Restarting "
             "the search with a higher CPU time limit."
         )
-        retrial = retrial and Retrial(retrial.recipe, retrial.is_alone, retrial.was_gone)
+        if retrial is not None:  # A retrial can run only once.
+            retrial = Retrial(retrial.recipe, retrial.is_alone, retrial.was_gone)
+
     examination = Examination(experiment, limits)
     return examination, _examine(examination, retrial, console)
 
 
 def _examine(examination: Examination, retrial: Retrial | None, console: Report) -> list[Row]:
-    """Run it, and print what has become of the earlier failure as soon as that is known. Returns those rows."""
+    """Run the retrial and the search. Print the retrial's outcome as soon as it is known, and return those rows."""
     if retrial is not None:
         examination.try_first(retrial)
-    is_known = retrial is not None and not retrial.awaits_search
-    if is_known:
-        _print(report.retrial_rows(retrial), console)
+
+    is_retrial_decided = retrial is not None and not retrial.awaits_search
+    if is_retrial_decided:
+        _print_rows(report.retrial_rows(retrial), console)
     examination.run()
-    if not is_known:
-        _print(report.retrial_rows(retrial), console)
+    if not is_retrial_decided:
+        _print_rows(report.retrial_rows(retrial), console)
     return report.retrial_rows(retrial)
 
 
 @contextmanager
-def _preparing(limits: Limits) -> Iterator[None]:
-    """Show progress in the block. Raises TimeIsUp when no time is left for any other run."""
+def _preparation_deadline(limits: Limits) -> Iterator[None]:
+    """Show a progress line during the dry run, and raise TimeIsUp if it leaves no time for any other run."""
     progress = SweepProgress(math.inf, math.inf)
     end = monotonic() + limits.sweep_time if limits.total_time < math.inf else math.inf
     try:
@@ -182,111 +208,165 @@ def _preparing(limits: Limits) -> Iterator[None]:
 # ---------------------------------------------------------------- options
 
 
-def _with_code_after_pdb(options: Options) -> Options:
-    """In `test --pdb raft.py`, the file is the code, and no value of the option."""
+def _reclaim_code_from_pdb(options: Options) -> Options:
+    """Treat the file in `test --pdb raft.py` as the code to test, although it was parsed as the value of `--pdb`."""
     if options.pdb and os.path.isfile(options.pdb.split()[0]):
         return replace(options, pdb="", programs=(options.pdb, *options.programs))
     return options
 
 
+def _validate_options(options: Options, given: Typed) -> Kind:
+    """Return the kind of code to test. Raises BadInput if there is no code, or if the options do not suit it."""
+    if not options.programs and not options.servers:
+        raise BadInput('specify the code to test, as in "playground test raft.py"')
+    kind = kind_of(options)
+    _reject_inapplicable_options(kind, options.programs, given)
+    refuse_empty(options.known)
+    return kind
+
+
+def _choose_limits(options: Options, kind: Kind, given: Typed, failure_file: str) -> Limits:
+    """Return the limits on the test's time and effort. Replaying a saved failure has no overall time limit."""
+    without_time = {name: words for name, words in given.items() if name != "time"}
+    limits = limits_of(options, kind == "programs", _format_command(options.programs, without_time))
+    if failure_file:  # A regression test must not depend on the speed of the computer.
+        return limits._replace(total_time=math.inf)
+    return limits
+
+
 def _output_files(options: Options, kind: Kind, failure_file: str) -> dict[str, Output]:
-    """The files that the test may write, by their options. Raises BadInput."""
+    """Return the files that the test may write, keyed by flag. Raises BadInput if a path cannot be used."""
     json_path = None if options.json == STANDARD_OUTPUT else options.json
     paths = {"--json": json_path, "--junit": options.junit, "--to": options.to}
-    if kind == "programs" and not failure_file:
-        paths["--to"] = options.to or f"{stem_of(setup_of(options).lines[0])}-failure.toml"
+    if kind == "programs" and not failure_file and not options.to:
+        first_program = setup_of(options).lines[0]
+        paths["--to"] = f"{stem_of(first_program)}-failure.toml"
     return outputs(paths, options.force, (*options.programs, options.scenario, failure_file))
 
 
-def _without_failure_file(options: Options, given: Typed) -> tuple[Options, str]:
-    """The options with only code as their programs, and the file among those; empty if there is none."""
-    files = [line for line in options.programs if is_a_failure_file(line)]
-    if files[1:]:
-        raise BadInput(f"only one saved failure can be replayed at a time; run a second test for {visible(files[1])}")
-    if files and (useless := [words[0] for name, words in given.items() if name in OF_THE_EFFORT and name != "jobs"]):
+def _split_off_failure_file(options: Options, given: Typed) -> tuple[Options, str]:
+    """Remove a saved failure from `options.programs`, and return the new options and its path ("" if there is none).
+
+    Raises BadInput if there are several saved failures, or if one is combined with an option for searching.
+    """
+    failure_files = [argument for argument in options.programs if is_a_failure_file(argument)]
+    if len(failure_files) > 1:
         raise BadInput(
-            f"{useless[0]} applies only to a search, but with {visible(files[0])} only the saved failure is replayed"
+            f"only one saved failure can be replayed at a time; run a second test for {visible(failure_files[1])}"
         )
-    return replace(options, programs=tuple(line for line in options.programs if line not in files)), "".join(files)
 
-
-def _refuse_useless_options(kind: Kind, programs: Sequence[str], given: Typed) -> None:
-    """An option that is dropped in silence would make a pass say more than it does."""
+    failure_file = failure_files[0] if failure_files else ""
     for name, words in given.items():
-        if name in FOR_ALL or (name in OF_A_NODE) == (kind != "programs"):
+        if failure_file and name in OF_THE_EFFORT and name != "jobs":
+            raise BadInput(
+                f"{words[0]} applies only to a search, but with {visible(failure_file)} only the saved failure is "
+                "replayed"
+            )
+
+    programs = tuple(argument for argument in options.programs if argument not in failure_files)
+    return replace(options, programs=programs), failure_file
+
+
+def _reject_inapplicable_options(kind: Kind, programs: Sequence[str], given: Typed) -> None:
+    """Raise BadInput if an option does not apply to this kind of code.
+
+    Ignoring such an option would make a passing test appear to cover more than it does.
+    """
+    for name, words in given.items():
+        if name in FOR_ALL:
             continue
-        if kind == "programs":
+        if kind == "programs" and name in OF_A_NODE:
             raise BadInput(f"{words[0]} applies only to a class or a Maelstrom program; if this is one, add --as node")
-        what = f"{visible(programs[0])} is {IN_WORDS[kind]}"
-        raise BadInput(
-            f"{words[0]} applies only to plain programs, but {what}; if it is a plain program, add --as programs"
-        )
+        if kind != "programs" and name not in OF_A_NODE:
+            raise BadInput(
+                f"{words[0]} applies only to plain programs, but {visible(programs[0])} is {IN_WORDS[kind]}; "
+                "if it is a plain program, add --as programs"
+            )
 
 
-def _command(programs: Sequence[str], given: Typed) -> str:
-    """The command that makes the same runs, for hints that add an option to it."""
-    words = (word for name, words in given.items() if name not in ("programs", *OF_THE_REPORT) for word in words)
-    return visible(f"playground test {as_command((*programs, *words))}")
+def _format_command(programs: Sequence[str], given: Typed) -> str:
+    """Return the command that repeats the same runs, without output options, for use in hints."""
+    arguments = list(programs)
+    for name, words in given.items():
+        if name != "programs" and name not in OF_THE_REPORT:
+            arguments += words
+    return visible(f"playground test {as_command(arguments)}")
 
 
 # ---------------------------------------------------------------- the result
 
 
-def _unprepared(late: TimeIsUp, options: Options, limits: Limits) -> report.Unprepared:
-    """The result for code whose dry run has taken all the time."""
-    remarks = where_the_time_goes(late.scenario, None, limits.sweep_time) if isinstance(late, SlowDryRun) else ()
-    return report.Unprepared(" ".join(options.programs) or "The code", limits, remarks)
+def _report_unprepared(timeout: TimeIsUp, options: Options, limits: Limits) -> report.Unprepared:
+    """Return the report for code whose dry run used up the time limit."""
+    remarks = where_the_time_goes(timeout.scenario, None, limits.sweep_time) if isinstance(timeout, SlowDryRun) else ()
+    name = " ".join(options.programs) or "The code"
+    return report.Unprepared(name, limits, remarks)
 
 
-def _of_this_test(failure: Failure, options: Options, first: Experiment, examination: Examination) -> Failure:
-    """The failure with all that a later test needs. `first` is the experiment before any run has widened it."""
+def _complete_recipe(failure: Failure, options: Options, original: Experiment, examination: Examination) -> Failure:
+    """Return the failure with the options, scope and code version that a later test needs to replay it.
+
+    `original` is the experiment as first planned. The examination may since have *widened* it, that is, replaced it
+    with one that covers behavior that the dry run did not show.
+    """
     retrial = examination.retrial
-    was_widened = examination.experiment is not first or bool(
-        retrial and retrial.failure and retrial.recipe.was_widened
-    )
+    was_widened = examination.experiment is not original
+    if retrial and retrial.failure and retrial.recipe.was_widened:
+        was_widened = True
+
     version = version_of(options.programs[0]) if failure.recipe.schedule else ""
-    known = {"flags": flags_of(options), "tested": first.scope, "was_widened": was_widened, "version": version}
-    return failure._replace(recipe=replace(failure.recipe, **known))
+    recipe = replace(
+        failure.recipe, flags=flags_of(options), tested=original.scope, was_widened=was_widened, version=version
+    )
+    return failure._replace(recipe=recipe)
 
 
 def _remember(memory: Memory, failures: Sequence[Failure], examination: Examination) -> None:
+    """Store the first failure for the next test to replay, or mark the earlier failure as fixed after a pass."""
     if failures and examination.decision.outcome == "fail":
         memory.keep(failures[0].recipe)
     elif examination.retrial is not None and examination.decision.outcome == "pass":
         memory.keep(examination.retrial.recipe, is_gone=True)
 
 
-def _saved(failures: Sequence[Failure], name: str, output: Output | None, force: bool) -> Iterator[str]:
-    """The path of each failure. That is empty if it could not be saved: the report still counts."""
-    for number, failure in enumerate(failures):
+def _save_failures(failures: Sequence[Failure], name: str, output: Output | None, force: bool) -> Iterator[str]:
+    """Save each failure and yield its path. If saving fails, print the error and yield "", so the report survives."""
+    for index, failure in enumerate(failures):
         try:
-            yield saved(failure, _numbered(output, number, force), name)
+            yield saved(failure, _numbered_output(output, index, force), name)
         except BadInput as error:
             tell(f"playground: {error}")
             yield ""
 
 
-def _numbered(first: Output | None, number: int, force: bool) -> Output | None:
-    """Further causes get files like `consumer-failure-2.toml`. Raises BadInput if such a file is in the way."""
-    if first is None or not number:
-        return first
-    stem, suffix = os.path.splitext(first.path)
-    return Output("--to", f"{stem}-{number + 1}{suffix}", force, ())
+def _numbered_output(first_output: Output | None, index: int, force: bool) -> Output | None:
+    """Return the file for the failure at `index`. Those after the first are numbered, as in `consumer-failure-2.toml`.
+
+    Raises BadInput if such a file exists and must not be overwritten.
+    """
+    if first_output is None or index == 0:
+        return first_output
+    stem, suffix = os.path.splitext(first_output.path)
+    return Output("--to", f"{stem}-{index + 1}{suffix}", force, ())
 
 
-def _write(
-    facts: Callable[[], dict[str, Any]], suite: Callable[[], Suite], files: dict[str, Output], prints_json: bool
+def _write_reports(
+    build_json: Callable[[], dict[str, Any]],
+    build_suite: Callable[[], Suite],
+    files: dict[str, Output],
+    prints_json: bool,
 ) -> None:
+    """Build and write the JSON and JUnit reports, each only if it was requested."""
     if prints_json or "--json" in files:
-        text = json.dumps(facts(), ensure_ascii=False)
+        text = json.dumps(build_json(), ensure_ascii=False)
         if prints_json:
             say_json(text)
         else:
             files["--json"].write(f"{text}\n".encode())
     if "--junit" in files:
-        files["--junit"].write(junit([suite()]))
+        files["--junit"].write(junit([build_suite()]))
 
 
-def _print(rows: Sequence[Row], console: Report) -> None:
+def _print_rows(rows: Sequence[Row], console: Report) -> None:
     for text, style in rows:
         console.print(Text(text, STYLES[style]), soft_wrap=True)

@@ -1,12 +1,16 @@
-"""The bugs that each release has corrected, as far as they change a run or its verdict.
+"""The table of bug fixes that changed a run or its verdict, by release.
 
-A file of an earlier release may replay otherwise if it has one of these systems. A replay that differs names them.
+A recording from an earlier release may replay differently if it uses a system that has been fixed since. When a replay
+diverges, `corrected_since` lists the fixes that could explain the difference.
 
-A stored recording must replay in the same way in every later release. The only exception is a bug fix, and only for
-runs that the bug touched. If a fix changes other runs too, it needs a setting or an edition: `System.settings_before`
-or `client_settings_before` gives older recordings the old value, and `test_released_chaos.py` holds this. Add a row to
-this table, and say in a comment which failure the new rule prevents. If the fix changes `tests/digests.json`, name the
-bug in the commit message.
+A stored recording must replay identically in every later release. The only exception is a bug fix, and only for the
+runs that the bug affected. When you fix such a bug:
+
+- Add a row to `CORRECTIONS`, with a comment that describes the failure that the fix prevents.
+- If the fix also changes other runs, put it behind a setting or an *edition* (a numbered version of the behavior).
+  `System.settings_before` or `client_settings_before` gives older recordings the old value, which
+  `test_released_chaos.py` verifies.
+- If the fix changes `tests/digests.json`, name the bug in the commit message.
 """
 
 from __future__ import annotations
@@ -19,15 +23,21 @@ from playground.session.spec import Spec
 
 
 class Correction(NamedTuple):
-    """`what` names the corrected behaviour in a few words, and is shown in a list."""
+    """A bug fix that can change how an older recording replays."""
 
     release: str
+    """The first release that has the fix."""
     systems: tuple[str, ...]
+    """The kinds of service that the fix affects."""
     what: str
+    """A short phrase for the corrected behavior, which users see in a list."""
     real_clients: bool = False
-    """Whether only a run with real clients can meet it."""
+    """Whether the fix affects only runs with real clients."""
     production_edition: int = editions.PRODUCTION_1
-    """The edition that brought it. Only a file that says `use production` can meet it, as a recording names its own."""
+    """The edition of the `production` preset that introduced the fix.
+
+    A recording stores its edition, so a new one affects only files that just say `use production`.
+    """
 
 
 CORRECTIONS = (
@@ -76,7 +86,7 @@ CORRECTIONS = (
     Correction("0.6.0", ("broker",), "the check of lost writes, for a record that its leader has not committed yet"),
     Correction("0.6.0", ("ring",), "the check of the settle phase's own read under a sloppy quorum"),
     Correction("0.6.0", ("maelstrom",), "servers that shared a package's globals, and rules that read old values"),
-    # Correct programs failed `no-crash` for each of these.
+    # Each of these made correct programs fail the `no-crash` check.
     Correction(
         "0.7.0", ("maelstrom", "program"), "long computations, and tasks that are asked late for their exception"
     ),
@@ -84,11 +94,11 @@ CORRECTIONS = (
     Correction("0.7.0", ("ring", "broker"), "the zone or rack of a node that is added, or is no first member"),
     Correction("0.7.0", ("broker",), "the order of reassignments of one partition that wait for new brokers"),
     Correction("0.7.0", ("program",), "gRPC's back-off of new channels, its dropped futures and its reuse of ports"),
-    # Wrong programs passed for each of these.
+    # Each of these let incorrect programs pass.
     Correction("0.7.0", ("program",), "the checks of Raft's leaders, votes and logs, and tasks that lack a file"),
     # PSETEX rounded down to a whole second, so a lease could end early.
     Correction("0.8.0", ("redis_server",), "PSETEX, RESTORE, COMMAND, errors of arity and other replies of fakeredis"),
-    # A checker or the screen changed a machine by looking at it, so a saved run did not repeat.
+    # A checker or the terminal UI modified a machine while inspecting it, so a saved run did not replay identically.
     Correction("0.9.0", ("ring",), "the order in which keys are handed over, which depended on who watched the run"),
     Correction("0.9.0", ("broker",), "a former follower's last stable offset, which depended on who watched the run"),
     # At 5% packet loss, requests failed that a real cluster only delays.
@@ -104,7 +114,7 @@ CORRECTIONS = (
         "production's random faults, full disks and head start; production_edition=2 gives the run of 0.9.0",
         production_edition=3,
     ),
-    # A paused leader cost 0.6 s, against 11 to 20 s in ZooKeeper.
+    # Pausing the leader caused an outage of 0.6 s, compared with 11 to 20 s in ZooKeeper.
     Correction(
         "1.1.0",
         ("keeper",),
@@ -127,7 +137,7 @@ CORRECTIONS = (
     ),
     # A correct script failed the check `lemmas`.
     Correction("1.2.0", ("ring",), "production's refusal of a join that the same node had already proposed"),
-    # A removed leader of etcd went on leading, and Cassandra's fullest node held 128% of the mean, against 102%.
+    # A removed etcd leader kept leading, and the fullest Cassandra node held 128% of the mean instead of 102%.
     Correction(
         "1.2.0",
         ("raft", "ring", "broker"),
@@ -138,10 +148,26 @@ CORRECTIONS = (
 
 
 def corrected_since(release: Release, spec: Spec) -> str:
-    """What later releases have corrected in this cluster's systems, as in `raft (leases)`; empty if nothing."""
-    later = [correction for correction in CORRECTIONS if release.is_before(correction.release)]
-    possible = [correction for correction in later if spec.gateways or not correction.real_clients]
-    possible = [correction for correction in possible if spec.production_edition >= correction.production_edition]
-    kinds = dict.fromkeys(service.kind for service in spec.services)
-    found = {kind: [correction.what for correction in possible if kind in correction.systems] for kind in kinds}
-    return " and ".join(f"{kind} ({'; '.join(fixes)})" for kind, fixes in found.items() if fixes)
+    """Describe the fixes made after `release` that could affect the cluster `spec`.
+
+    The fixes are grouped by system, as in `raft (leases) and ring (blocking read repair)`. The result is empty if
+    there are none.
+    """
+    corrections = [correction for correction in CORRECTIONS if _may_affect(correction, release, spec)]
+    systems = dict.fromkeys(service.kind for service in spec.services)
+
+    descriptions = []
+    for system in systems:
+        fixes = [correction.what for correction in corrections if system in correction.systems]
+        if fixes:
+            descriptions.append(f"{system} ({'; '.join(fixes)})")
+    return " and ".join(descriptions)
+
+
+def _may_affect(correction: Correction, release: Release, spec: Spec) -> bool:
+    """Return whether the fix is newer than `release` and applies to the cluster's clients and edition."""
+    if not release.is_before(correction.release):
+        return False
+    if correction.real_clients and not spec.gateways:  # Real clients connect through gateways.
+        return False
+    return spec.production_edition >= correction.production_edition

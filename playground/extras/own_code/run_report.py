@@ -1,11 +1,17 @@
-"""A full simulation that has failed, for people: what broke, the faults that it takes, and the output."""
+"""Format the report of a failed simulation for `playground test`: the violation, the faults it needs, and a timeline.
+
+`run_rows` describes one failure after *shrinking*, which removes the faults that the failure does not need.
+`cause_rows` summarizes a search that continued past its failures. Both yield `Row`s for the caller to print.
+
+The timeline merges the programs' output, the faults and the violation into `Moment`s. The output can be long, so only
+the lines near a fault or the violation are shown, along with a few others that help to explain the failure.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from functools import reduce
-from itertools import compress, groupby
+from itertools import chain, compress, groupby
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -35,14 +41,23 @@ BEFORE = 3
 AFTER = 2
 
 EXTENDED_RECOVERY_TIMEOUT = 300 * SECOND
-"""Twice the wait that confirms a failure. A run against Kafka takes several real seconds for each virtual minute."""
+"""The `--patience` that the report suggests, which is twice the wait that confirms a failure.
+
+It is no higher because a run against Kafka takes several real seconds for each virtual minute.
+"""
 MOST_MENTIONS = 6
+"""The maximum number of extra timeline lines that mention the violation's subject, and of leadership claims."""
 MOST_CRASHES = 3
+"""The maximum number of distinct crashes that are listed."""
 MOST_SWITCHES = 3
+"""The maximum number of thread switches in the timeline."""
+_MOST_LOST_WRITES = 3
 LONGEST_TRACEBACK = 40
+"""The maximum number of lines shown from the instant of the violation."""
 LONGEST_LINE = 200
+"""The number of characters at which a line of output is truncated."""
 ACCESS_LINE = re.compile(r'[A-Z]+ \S+ HTTP/1\.[01]\S*" [1-4][0-9][0-9]\b')
-"""What web servers log for each request. The trace shows the requests that matter."""
+"""Matches a web server's access log, except for server errors. The trace already shows the requests that matter."""
 
 
 class Row(NamedTuple):
@@ -53,7 +68,7 @@ class Row(NamedTuple):
 
 
 class Moment(NamedTuple):
-    """A line of the timeline, at an instant (us)."""
+    """A line of the timeline. `at` is its virtual time (us), `node` its label, and `style` is as in `Row`."""
 
     at: int
     node: str
@@ -62,56 +77,66 @@ class Moment(NamedTuple):
 
 
 def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = ()) -> Iterator[Row]:
-    """`questions` are about the choices of the plan that the failure may be due to."""
+    """Yield the report of a failure.
+
+    `first` is the run as the search found it, and `smallest` is the same failure after shrinking. `questions` are rows
+    about the assumptions of the test plan that may have caused the failure.
+    """
     check = smallest.check
-    faults = smallest.faults_before_it
-    finding = check.violations[0] if check.violations else None
     verb = "failed" if check.verdict == "fail" else "was inconclusive for"
-    yield Row(
-        f"✗ Seed {first.run.seed} {verb} the {check.name} check: {finding.sentence if finding else check.detail}",
-        "failure",
-    )
+    description = check.violations[0].sentence if check.violations else check.detail
+    yield Row(f"✗ Seed {first.run.seed} {verb} the {check.name} check: {description}", "failure")
     if smallest.lines or check.service == PROGRAM:
         yield from _proof_rows(smallest)
-    yield from (Row(f"  {visible(pitfall.sentence)}") for pitfall in smallest.background.pitfalls)
+    for pitfall in smallest.background.pitfalls:
+        yield Row(f"  {visible(pitfall.sentence)}")
+
     yield Row("")
-    if faults:
-        count = len(groups := _groups(faults))
-        at_first = len(_groups(first.faults))
-        shrunk = f" (reduced from {at_first})" if at_first > count else ""
-        yield Row(f"The failure reproduces with {counted(count, 'fault')}{shrunk}:", "heading")
-        for group in groups:
-            yield Row(f"  {_seconds(group[0].begin.at)}  {_fault_words(group, smallest)}", "fault")
-        if smallest.stopped_by:
-            yield Row(f"{smallest.stopped_by} stopped the shrinking early, so fewer faults may be sufficient.", "faint")
-        yield from _forgetting_rows(smallest)
+    if smallest.faults_before_it:
+        yield from _fault_rows(first, smallest)
+        yield from _lost_state_rows(smallest)
     else:
-        yield Row(
-            f"The failure occurs without any faults.{' Check these assumptions:' if questions else ''}", "heading"
-        )
+        heading = "The failure occurs without any faults."
+        if questions:
+            heading += " Check these assumptions:"
+        yield Row(heading, "heading")
     yield from questions
     if smallest.settings:
         yield Row(f"Settings varied by this seed: {' '.join(smallest.settings)}")
+
     yield from _loss_rows(smallest)
     yield from _crash_rows(smallest)
     if smallest.lines or smallest.events:
         yield Row("")
         yield Row("What happened:", "heading")
-        yield from _timeline(smallest)
+        yield from _timeline_rows(smallest)
+
+
+def _fault_rows(first: FailedRun, smallest: FailedRun) -> Iterator[Row]:
+    """Yield the faults that remain after shrinking."""
+    groups = _groups(smallest.faults_before_it)
+    original_count = len(_groups(first.faults))
+    reduction = f" (reduced from {original_count})" if original_count > len(groups) else ""
+    yield Row(f"The failure reproduces with {counted(len(groups), 'fault')}{reduction}:", "heading")
+    for group in groups:
+        yield Row(f"  {_format_time(group[0].begin.at)}  {_format_fault(group, smallest)}", "fault")
+    if smallest.stopped_by:
+        yield Row(f"{smallest.stopped_by} stopped the shrinking early, so fewer faults may be sufficient.", "faint")
 
 
 def _loss_rows(failure: FailedRun) -> Iterator[Row]:
-    """Whether the service has lost what it acknowledged, which decides whose failure this is."""
+    """Yield whether a service lost acknowledged writes, which shows whether the programs are to blame."""
+    if failure.check.service != PROGRAM:
+        return
     for check in failure.result.checks:
-        if check.name not in LOSSES or failure.check.service != PROGRAM or not failure.faults:
+        if check.name not in LOSSES or not failure.faults:
             continue
         service = check.service.replace("_", "-")
         yield Row("")
         if check.holds is False:
             yield Row(f"The {service} service lost acknowledged writes, which its settings allow:", "heading")
-            yield from (
-                Row(f"  {_seconds(finding.at or 0)}  {visible(finding.sentence)}") for finding in check.findings[:3]
-            )
+            for finding in check.findings[:_MOST_LOST_WRITES]:
+                yield Row(f"  {_format_time(finding.at or 0)}  {visible(finding.sentence)}")
             yield Row("  To report only bugs in the programs, omit --lossy.", "faint")
         else:
             yield Row(
@@ -120,161 +145,236 @@ def _loss_rows(failure: FailedRun) -> Iterator[Row]:
 
 
 def _proof_rows(failure: FailedRun) -> Iterator[Row]:
-    """The lines that have matched, the operations that contradict each other, and where a silent program waits."""
+    """Yield the evidence of the violation: matched output, conflicting operations, or where a stalled program waits."""
     check = failure.check
-    for finding in check.findings[:1]:
+    is_deadlock = False
+    if check.findings:
+        finding = check.findings[0]
+        is_deadlock = finding.is_deadlock
         for lead in sorted(finding.leads, key=lambda lead: lead.at):
             yield Row(f"  At {lead.at / SECOND:.3f} s, {lead.node} {visible(lead.text)}.")
         if finding.cause:
             yield Row(f"  {finding.cause}.")
-    if check.name == LINEARIZABLE and check.findings:
-        yield from (Row(f"  {line}") for line in check.printable.splitlines())
-    if has_deadline(check) and not any(finding.is_deadlock for finding in check.findings[:1]):
-        confirmed = (
-            f"The check still failed after {failure.waited // SECOND} s without faults. " if failure.waited else ""
-        )
-        patience = max(getattr(service.settings, "patience", 0) for service in failure.run.spec.services)
-        if patience < EXTENDED_RECOVERY_TIMEOUT:
-            flag = f"--patience {EXTENDED_RECOVERY_TIMEOUT // (60 * SECOND)}min"
-            yield Row(f"  {confirmed}If your programs need more time, add {flag}.", "faint")
+        if check.name == LINEARIZABLE:
+            for line in check.printable.splitlines():
+                yield Row(f"  {line}")
+
+    if has_deadline(check) and not is_deadlock:
+        yield from _timeout_advice_rows(failure)
 
 
-def _forgetting_rows(failure: FailedRun) -> Iterator[Row]:
-    if failure.check.name not in (LINEARIZABLE, "same-applied", *OF_CONSENSUS) or not failure.check.findings:
+def _timeout_advice_rows(failure: FailedRun) -> Iterator[Row]:
+    """Yield the advice to allow more time for recovery, unless the test already allows the suggested time."""
+    timeout = max(getattr(service.settings, "patience", 0) for service in failure.run.spec.services)
+    if timeout >= EXTENDED_RECOVERY_TIMEOUT:
         return
-    if forgetful := [node for node in failure.background.forgetful if node in failure.restarted]:
+    minutes = EXTENDED_RECOVERY_TIMEOUT // (60 * SECOND)
+    advice = f"If your programs need more time, add --patience {minutes}min."
+    if failure.waited:
+        advice = f"The check still failed after {failure.waited // SECOND} s without faults. {advice}"
+    yield Row(f"  {advice}", "faint")
+
+
+def _lost_state_rows(failure: FailedRun) -> Iterator[Row]:
+    """Yield a hint if a consistency check failed after the restart of a program that persists nothing."""
+    is_consistency_check = failure.check.name in (LINEARIZABLE, "same-applied", *OF_CONSENSUS)
+    if not is_consistency_check or not failure.check.findings:
+        return
+    stateless_nodes = [node for node in failure.background.forgetful if node in failure.restarted]
+    if stateless_nodes:
         options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)
-        yield Row(f"The program writes no files, so {join_with_and(forgetful)} lost all state on restart.")
+        yield Row(f"The program writes no files, so {join_with_and(stateless_nodes)} lost all state on restart.")
         yield Row(f"If it is not meant to survive a restart, add {options}.", "faint")
 
 
 def _crash_rows(failure: FailedRun) -> Iterator[Row]:
-    """The other crashes and tracebacks of the run. A restart hides them, and the timeline may leave them out."""
+    """Yield the run's other crashes and remarks. A restart hides a crash, and the timeline may omit it."""
     crashes = failure.background.crashes
-    is_crash = failure.check.name == "no-crash"
-    total = sum(times for _, _, times in crashes)
-    if total > (1 if is_crash else 0):  # The crash that fails the check has been told.
+    crash_count = sum(times for _, _, times in crashes)
+    failed_by_crash = failure.check.name == "no-crash"
+    already_reported = 1 if failed_by_crash else 0
+    if crash_count > already_reported:
         yield Row("")
-        yield Row(f"The programs crashed {counted(total, 'time')}:", "heading")
-        for node, text, times in crashes[:MOST_CRASHES]:
-            yield Row(f"  {node}, {counted(times, 'time')}: {visible(brief(text, LONGEST_LINE))}")
-    if not is_crash:
-        seen = reduce(Evidence.plus, (check.seen for check in failure.result.checks if check.seen), Evidence())
-        yield from (
-            Row(visible(remark.sentence)) for remark in seen.remarks if remark.kind not in ("crash", "stand-in")
-        )
+        yield Row(f"The programs crashed {counted(crash_count, 'time')}:", "heading")
+        for node, exception, times in crashes[:MOST_CRASHES]:
+            yield Row(f"  {node}, {counted(times, 'time')}: {visible(brief(exception, LONGEST_LINE))}")
+    if failed_by_crash:
+        return
+
+    evidence = Evidence()
+    for check in failure.result.checks:
+        if check.seen:
+            evidence = evidence.plus(check.seen)
+    for remark in evidence.remarks:
+        if remark.kind not in ("crash", "stand-in"):
+            yield Row(visible(remark.sentence))
 
 
 def cause_rows(search: SeedSweep) -> Iterator[Row]:
-    """The end of a search that has gone on past its failures."""
-    groups = search.outcomes.groups
-    failed = sum(group.runs for group in groups.values())
-    yield Row(
-        f"✗ {failed:,} of {counted(search.tried, 'seed')} failed, with {counted(len(groups), 'cause')}:", "failure"
-    )
-    for cause, group in groups.items():
+    """Yield the summary of a search that continued past its failures, with one row for each cause."""
+    outcomes = search.outcomes
+    failed_count = sum(group.runs for group in outcomes.groups.values())
+    seeds = counted(search.tried, "seed")
+    causes = counted(len(outcomes.groups), "cause")
+    yield Row(f"✗ {failed_count:,} of {seeds} failed, with {causes}:", "failure")
+    for cause, group in outcomes.groups.items():
         yield Row(f"  {visible(cause)}: {counted(group.runs, 'seed')} (first: seed {group.first.seed})")
-    yield from (Row(f"  {line}") for line in (*search.outcomes.known_lines(), *search.outcomes.evidence.lines()))
+    for line in (*outcomes.known_lines(), *outcomes.evidence.lines()):
+        yield Row(f"  {line}")
 
 
-def _seconds(at: int) -> str:
+# ---------------------------------------------------------------- faults
+
+
+def _format_time(at: int) -> str:
     return f"{at / SECOND:7.3f} s"
 
 
-def _short(command: Intervention, failure: FailedRun) -> str:
-    """The command as a person would type it. A recording spells out the list of all nodes, and the client."""
+def _format_command(command: Intervention, failure: FailedRun) -> str:
+    """Format a recorded command as a user would type it, without the list of all nodes or the client's name."""
     spec = failure.run.spec
-    text = command.text.replace(f" -- {' '.join((*spec.nodes, *spec.clients))}", " -- *")
+    all_nodes = " ".join((*spec.nodes, *spec.clients))
+    text = command.text.replace(f" -- {all_nodes}", " -- *")
     return re.sub(rf"^{PROGRAM}: (.*) on \w+$", r"\1", text)
 
 
 def _groups(faults: Sequence[Fault]) -> list[list[Fault]]:
-    """A fault of several nodes is recorded as a command for each. Those that begin and end together count as one."""
+    """Group the faults that differ only in their nodes, and that start and end together.
+
+    A fault on several nodes is recorded as one command for each node, but is reported as a single fault.
+    """
     groups: dict[object, list[Fault]] = {}
     for fault in faults:
         command = command_of(fault.begin.text)
-        what = replace(command, nodes=None) if isinstance(command, OnNodes) else command
-        groups.setdefault((what, fault.begin.at, fault.end and fault.end.at), []).append(fault)
-    return [*groups.values()]
+        action = replace(command, nodes=None) if isinstance(command, OnNodes) else command
+        ends_at = fault.end.at if fault.end else None
+        groups.setdefault((action, fault.begin.at, ends_at), []).append(fault)
+    return list(groups.values())
 
 
-def _fault_words(group: Sequence[Fault], failure: FailedRun) -> str:
-    first = group[0]
+def _format_fault(group: Sequence[Fault], failure: FailedRun) -> str:
+    """Format a group of faults as one command on all their nodes, followed by how and when it ended."""
+    begin, end = group[0]
     commands = [command_of(fault.begin.text) for fault in group]
-    whole = first.begin
-    if len(group) > 1 and isinstance(command := commands[0], OnNodes):
-        nodes = tuple(node for command in commands if isinstance(command, OnNodes) for node in command.nodes)
-        whole = replace(whole, text=write(replace(command, nodes=nodes)))
-    begin = visible(_short(whole, failure))
-    if first.end is None:
-        return begin
-    return f"{begin}, then {first.end.text.split()[0]} after {duration(first.end.at - first.begin.at)}"
+    first_command = commands[0]
+    if len(group) > 1 and isinstance(first_command, OnNodes):
+        node_lists = [command.nodes for command in commands if isinstance(command, OnNodes)]
+        merged_command = replace(first_command, nodes=tuple(chain.from_iterable(node_lists)))
+        begin = replace(begin, text=write(merged_command))
+
+    text = visible(_format_command(begin, failure))
+    if end is None:
+        return text
+    end_verb = end.text.split()[0]
+    return f"{text}, then {end_verb} after {duration(end.at - begin.at)}"
 
 
-def _timeline(failure: FailedRun) -> Iterator[Row]:
-    """The output around each fault and the violation, with tracebacks, first mentions and the last claims to lead."""
-    moments = _moments(failure)
-    shown = {place for place, moment in enumerate(moments) if moment.style}
-    shown |= {near for place in shown for near in range(place - BEFORE, place + AFTER + 1)}
-    shown |= _tracebacks(moments) | _mentions(moments) | _claims(moments, failure)
-    shown |= {place for place, moment in enumerate(moments) if moment.text in failure.background.switches}
-    shown |= {place + 1 for place in shown if place + 2 in shown}  # "1 line omitted" would save nothing.
-    rows = _inside(failure)
-    for is_shown, group in groupby(enumerate(moments), lambda placed: placed[0] in shown):
-        part = [moment for _, moment in group]
-        rows += part if is_shown else [Moment(part[0].at, "", f"({counted(len(part), 'line')} omitted)", "faint")]
-    width = max((len(moment.node) for moment in (*moments, *rows)), default=0)
-    for at, node, text, style in sorted(rows, key=lambda moment: moment.at):
-        start = f"{_seconds(at)}  {node:<{width}}" if node else " " * len(_seconds(0))
-        yield Row(f"  {start}  {visible(brief(text.expandtabs(4), LONGEST_LINE))}", style)
+# ---------------------------------------------------------------- the timeline
 
 
-def _inside(failure: FailedRun) -> list[Moment]:
-    """The messages and the changes of variables that are most likely to explain the violation."""
-    proofs = {(lead.at, lead.node) for finding in failure.check.findings[:1] for lead in finding.leads}
-    earlier = [event for event in failure.events if failure.has_led_to_it(event.at)]
-    return [Moment(event.at, event.node, event.text) for event in decisive(earlier, proofs)]
+def _timeline_rows(failure: FailedRun) -> Iterator[Row]:
+    """Yield the relevant moments in time order, replacing each stretch of other output with a count of its lines."""
+    moments = _collect_moments(failure)
+    shown_indexes = _relevant_indexes(moments, failure)
+
+    timeline = _trace_moments(failure)
+    for is_shown, indexes in groupby(range(len(moments)), key=lambda index: index in shown_indexes):
+        stretch = [moments[index] for index in indexes]
+        if is_shown:
+            timeline += stretch
+        else:
+            timeline.append(Moment(stretch[0].at, "", f"({counted(len(stretch), 'line')} omitted)", "faint"))
+    timeline.sort(key=lambda moment: moment.at)
+
+    node_width = max((len(moment.node) for moment in (*moments, *timeline)), default=0)
+    blank_prefix = " " * len(_format_time(0))
+    for at, node, text, style in timeline:
+        prefix = f"{_format_time(at)}  {node:<{node_width}}" if node else blank_prefix
+        line = visible(brief(text.expandtabs(4), LONGEST_LINE))
+        yield Row(f"  {prefix}  {line}", style)
 
 
-def _claims(moments: list[Moment], failure: FailedRun) -> set[int]:
-    """The places at which the programs first make each of their last claims to lead."""
-    first_places: dict[tuple[str, str], int] = {}
-    for place, moment in enumerate(moments):
-        first_places.setdefault((moment.node, moment.text), place)
-    places = sorted(first_places[claim] for claim in failure.background.claims if claim in first_places)
-    return set(places[-MOST_MENTIONS:])
+def _relevant_indexes(moments: list[Moment], failure: FailedRun) -> set[int]:
+    """Return the indexes of the moments to show. Some may be out of range."""
+    indexes: set[int] = set()
+    for index, moment in enumerate(moments):
+        if moment.style:  # Only faults and the violation have a style.
+            indexes.update(range(index - BEFORE, index + AFTER + 1))
+        elif moment.text in failure.background.switches:
+            indexes.add(index)
+    indexes |= _traceback_indexes(moments) | _mention_indexes(moments) | _claim_indexes(moments, failure)
+
+    # Fill gaps of a single line, because "1 line omitted" would save nothing.
+    return indexes | {index + 1 for index in indexes if index + 2 in indexes}
 
 
-def _moments(failure: FailedRun) -> list[Moment]:
-    """Output, faults and the violation by time. A fault or a violation comes after the output of its instant."""
-    printed = _with_few_switches(failure)
-    lines = compress(printed, outside_libraries(line.text for line in printed))
-    moments = [Moment(line.at, line.node, line.text) for line in lines if not ACCESS_LINE.search(line.text)]
-    commands = (command for fault in failure.faults for command in fault if command is not None)
-    moments += (Moment(command.at, "fault", _short(command, failure), "fault") for command in commands)
-    for finding in failure.check.violations[:1]:
-        times = [0, *(moment.at for moment in moments), *(last.at for last in failure.events[-1:])]
-        at = max(times) if finding.at is None else finding.at
-        moments.append(Moment(at, "✗", finding.sentence, "failure"))
-    return sorted((moment for moment in moments if failure.has_led_to_it(moment.at)), key=lambda moment: moment.at)
+def _trace_moments(failure: FailedRun) -> list[Moment]:
+    """Return the traced messages and variable changes that are most likely to explain the violation."""
+    leads = failure.check.findings[0].leads if failure.check.findings else ()
+    proofs = {(lead.at, lead.node) for lead in leads}
+    possible_causes = [event for event in failure.events if failure.has_led_to_it(event.at)]
+    return [Moment(event.at, event.node, event.text) for event in decisive(possible_causes, proofs)]
 
 
-def _with_few_switches(failure: FailedRun) -> list[Printed]:
-    """The lines with only the last thread switches before the violation. Most switches are harmless."""
-    switches = failure.background.switches
-    at = next((finding.at for finding in failure.check.violations), None)
-    last = [line for line in failure.lines if line.text in switches and (at is None or line.at <= at)][-MOST_SWITCHES:]
-    return [line for line in failure.lines if line.text not in switches or line in last]
+def _claim_indexes(moments: list[Moment], failure: FailedRun) -> set[int]:
+    """Return the indexes of the most recent leadership claims. A repeated claim counts at its first occurrence."""
+    first_indexes: dict[tuple[str, str], int] = {}
+    for index, moment in enumerate(moments):
+        first_indexes.setdefault((moment.node, moment.text), index)
+    indexes = sorted(first_indexes[claim] for claim in failure.background.claims if claim in first_indexes)
+    return set(indexes[-MOST_MENTIONS:])
 
 
-def _mentions(moments: list[Moment]) -> set[int]:
-    """The first lines that name the record, or whatever else the violation quotes first."""
-    quoted = next((re.match(r'"([^"]{3,})"', moment.text) for moment in moments if moment.style == "failure"), None)
-    name = re.compile(rf"(?<!\w){re.escape(quoted[1])}(?!\w)") if quoted else None
-    return set([place for place, moment in enumerate(moments) if name and name.search(moment.text)][:MOST_MENTIONS])
+def _collect_moments(failure: FailedRun) -> list[Moment]:
+    """Return the output, the faults and the violation in time order. At equal times, the output comes first."""
+    printed = _drop_harmless_switches(failure)
+    user_lines = compress(printed, outside_libraries(line.text for line in printed))
+    moments = [Moment(line.at, line.node, line.text) for line in user_lines if not ACCESS_LINE.search(line.text)]
+
+    for fault in failure.faults:
+        for command in (fault.begin, fault.end):
+            if command is not None:
+                moments.append(Moment(command.at, "fault", _format_command(command, failure), "fault"))
+
+    if failure.check.violations:
+        violation = failure.check.violations[0]
+        at = violation.at
+        if at is None:  # A violation without a time goes last.
+            last_event_at = failure.events[-1].at if failure.events else 0
+            at = max(0, last_event_at, *(moment.at for moment in moments))
+        moments.append(Moment(at, "✗", violation.sentence, "failure"))
+
+    relevant = [moment for moment in moments if failure.has_led_to_it(moment.at)]
+    return sorted(relevant, key=lambda moment: moment.at)
 
 
-def _tracebacks(moments: list[Moment]) -> set[int]:
-    """The end of what a program has printed at the instant of the violation, which for a crash is its traceback."""
-    instants = {moment.at for moment in moments if moment.style == "failure"}
-    return set([place for place, moment in enumerate(moments) if moment.at in instants][-LONGEST_TRACEBACK:])
+def _drop_harmless_switches(failure: FailedRun) -> list[Printed]:
+    """Return the output with only the last few thread switches before the violation. Most switches are harmless."""
+    switch_texts = failure.background.switches
+    switches = [line for line in failure.lines if line.text in switch_texts]
+    violation_at = next((finding.at for finding in failure.check.violations), None)
+    if violation_at is not None:
+        switches = [line for line in switches if line.at <= violation_at]
+    kept_switches = switches[-MOST_SWITCHES:]
+    return [line for line in failure.lines if line.text not in switch_texts or line in kept_switches]
+
+
+def _mention_indexes(moments: list[Moment]) -> set[int]:
+    """Return the indexes of the first lines that mention the violation's subject, such as a record.
+
+    The subject is the quoted text at the start of the violation's description, if there is any.
+    """
+    violation = next((moment.text for moment in moments if moment.style == "failure"), "")
+    subject = re.match(r'"([^"]{3,})"', violation)
+    if subject is None:
+        return set()
+    whole_word = re.compile(rf"(?<!\w){re.escape(subject[1])}(?!\w)")
+    indexes = [index for index, moment in enumerate(moments) if whole_word.search(moment.text)]
+    return set(indexes[:MOST_MENTIONS])
+
+
+def _traceback_indexes(moments: list[Moment]) -> set[int]:
+    """Return the indexes of the last lines at the instant of the violation. After a crash, they are its traceback."""
+    violation_times = {moment.at for moment in moments if moment.style == "failure"}
+    indexes = [index for index, moment in enumerate(moments) if moment.at in violation_times]
+    return set(indexes[-LONGEST_TRACEBACK:])

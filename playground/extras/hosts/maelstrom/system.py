@@ -1,4 +1,12 @@
-"""Servers that people write themselves, under the workloads of Maelstrom."""
+"""The `maelstrom` system, which runs servers that users write under the workloads of Jepsen's Maelstrom.
+
+`SYSTEM` is the plug-in that the playground loads. Each class here implements one part of the interface in
+`playground.session.plugin.system`, mostly by connecting it to other modules of this package.
+
+A *guest* is the user's code for one server. `Lives` and `ClientLives` are the factories that create a node's machine at
+each boot, and so hold the state that outlasts a restart. A *transcript* is the guests' recorded output, with which a
+run can be replayed without the user's code.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +27,7 @@ from playground.checks.histories.history import Compound, HistoryRecorder, Key
 from playground.extras.hosts.maelstrom.checks import GUARANTEES, Answers, Conduct
 from playground.extras.hosts.maelstrom.client import ENDED, Call, ClientLives, FinalRead, WindDown
 from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, INHERITED
-from playground.extras.hosts.maelstrom.guests.transcript import known, packed
+from playground.extras.hosts.maelstrom.guests.transcript import Transcript, known, packed
 from playground.extras.hosts.maelstrom.members import ADD, REMOVE, change, must_be_possible
 from playground.extras.hosts.maelstrom.report import Ledger, excuse, lives, section, servers
 from playground.extras.hosts.maelstrom.rules.declared import declared_in, requests_of
@@ -69,6 +77,8 @@ if TYPE_CHECKING:
 
 
 class MaelstromLog(ServiceNotes):
+    """How the event log classifies the notes of guests and their clients."""
+
     chapters = (
         Chapter(
             "maelstrom",
@@ -81,129 +91,206 @@ class MaelstromLog(ServiceNotes):
     notes: ClassVar = {DIES: Sort.DOWN, LEADS: Sort.LEADER, RESIGNS: Sort.ELECTION}
 
     def sort_of(self, turn: Turn) -> Sort:
-        return Sort.CLIENT if any(type(effect) is Answer for effect in turn.effects) else Sort.NOTE
+        """Classify a turn as client activity if it completes a request, and otherwise as a plain note."""
+        completes_request = any(type(effect) is Answer for effect in turn.effects)
+        return Sort.CLIENT if completes_request else Sort.NOTE
 
     def waits(self, turn: Turn, timer: SetTimer) -> None:
-        """The names of a guest's timers say nothing about its role."""
+        """Ignore the timer, because the names of a guest's timers do not indicate its role."""
 
 
 class MaelstromMachines(Machines):
+    """The settings of the system, and the factories of its servers and clients."""
+
     settings = MaelstromSettings
     ranges = RANGES
     client_settings = MaelstromClientSettings
     validate = staticmethod(check)
 
     def server(self, name: str, nodes: tuple[str, ...], settings: Record) -> Factory:
+        """Return a partial server factory, which `in_cluster` completes."""
         return cast(Factory, partial(Lives, name, nodes))
 
     def client(self, name: str, nodes: tuple[str, ...], settings: Record) -> Factory:
+        """Return a partial client factory, which `in_cluster` completes."""
         return cast(Factory, partial(ClientLives, name, nodes))
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-        """Give a machine its `Setup`. Raises BadInput if the service names code that was not asked for."""
-        assert isinstance(factory, partial), "It has the node's name and the servers."
+        """Complete a factory from `server` or `client` with the `Setup` of this run.
+
+        Raises BadInput if a node has a reserved name, the user has not approved the code, or the transcript is corrupt.
+        """
+        assert isinstance(factory, partial), "`server` and `client` return partials."
+        node_name = factory.args[0]
         settings = service.settings
-        client = service.client_settings(factory.args[0])
-        assert isinstance(settings, MaelstromSettings), "These are the system's."
-        assert isinstance(client, MaelstromClientSettings), "These are the system's."
-        if taken := next((name for name in (OPERATOR, *LOCAL_SERVICES) if name in (*spec.nodes, *spec.clients)), None):
-            raise BadInput(f'no node can be called "{taken}" here, because Maelstrom\'s protocol uses that name')
-        setup = Setup(settings, client, spec.clients, seed)
-        if settings.node and not settings.transcript and settings.node not in ADMITTED:
-            if settings.node not in (OPTIONS.get().node, *os.environ.get(INHERITED, "").split("\n")):
-                raise BadInput(
-                    f"this run needs code of your own; if you trust it, add --node {as_argument(settings.node)}"
-                )
-            with_node(spec, settings.node)
-        known(setup)  # A damaged transcript is refused now, and not in a turn.
+        client_settings = service.client_settings(node_name)
+        assert isinstance(settings, MaelstromSettings), "The service belongs to this system."
+        assert isinstance(client_settings, MaelstromClientSettings), "The service belongs to this system."
+
+        _reject_reserved_names(spec)
+        setup = Setup(settings, client_settings, spec.clients, seed)
+        if settings.node and not settings.transcript:
+            _admit_code(settings.node, spec)
+        known(setup)  # Load the transcript now, so that a corrupt one is rejected before the run starts.
         return cast(Factory, factory(setup))
 
 
+def _reject_reserved_names(spec: Spec) -> None:
+    """Raise BadInput if a node has a name that Maelstrom's protocol reserves."""
+    for name in (OPERATOR, *LOCAL_SERVICES):
+        if name in spec.nodes or name in spec.clients:
+            raise BadInput(f'no node can be called "{name}" here, because Maelstrom\'s protocol uses that name')
+
+
+def _admit_code(code: str, spec: Spec) -> None:
+    """Allow a command or file to run in this process. Raises BadInput unless the user has approved it.
+
+    Approval comes from `--node`, or in the workers of a sweep from an environment variable.
+    """
+    if code in ADMITTED:
+        return
+    inherited_approvals = os.environ.get(INHERITED, "").split("\n")
+    if code != OPTIONS.get().node and code not in inherited_approvals:
+        raise BadInput(f"this run needs code of your own; if you trust it, add --node {as_argument(code)}")
+    with_node(spec, code)
+
+
 class MaelstromCode(UserCode):
+    """How the playground finds, connects and records the user's code."""
+
     def files(self, service: ServiceSpec) -> list[Path]:
-        """The files among the words of the command, and what they import from their folders."""
-        node = getattr(service.settings, "node", "")
-        named = [Path(each) for each in dict.fromkeys((node, *node.split())) if os.path.isfile(each)]
-        return list(dict.fromkeys((*named, *(source.path for source in own_sources(named)))))
+        """Return the files named in the node's command, and the modules that they import from their directories."""
+        command = getattr(service.settings, "node", "")
+        candidates = dict.fromkeys((command, *command.split()))  # The whole command may be a path with spaces.
+        named_files = [Path(candidate) for candidate in candidates if os.path.isfile(candidate)]
+        imported_files = [source.path for source in own_sources(named_files)]
+        return list(dict.fromkeys(named_files + imported_files))
 
     def connect(self, world: World, service: ServiceSpec, spec: Spec) -> None:
-        """Let all share what they have in common. A workload's factory has its client's as its first argument."""
-        factories = (world.node(client).factories[service.name] for client in spec.clients)
-        inner = (factory.args[0] if isinstance(factory, partial) and factory.args else factory for factory in factories)
-        clients = [each for each in inner if isinstance(each, ClientLives)]
-        for each in clients:
-            each.keys = clients[0].keys
-        everyone: list[Lives | ClientLives] = [*lives(world, service.name), *clients]
-        for member in everyone:
-            member.shared = everyone[0].shared
-        if (setting_up := everyone[0].shared.setting_up).is_ordered:
-            setting_up.nodes = {name: world.node(name) for name in spec.members(service.name)}
+        """Make all clients share their keys, and all servers and clients share the cluster-wide state."""
+        clients = _client_factories(world, service.name, spec)
+        for client in clients:
+            client.keys = clients[0].keys
+
+        members: list[Lives | ClientLives] = [*lives(world, service.name), *clients]
+        shared = members[0].shared
+        for member in members:
+            member.shared = shared
+        if shared.setting_up.is_ordered:
+            shared.setting_up.nodes = {name: world.node(name) for name in spec.members(service.name)}
 
     def recorded(self, world: World, service: ServiceSpec) -> ServiceSpec:
-        """The service with everything that its guests have written, and its rules have found."""
-        whole = {key: output for each in lives(world, service.name) for key, output in each.transcript.items()}
-        if not whole:
+        """Return the service as a recording stores it: with the guests' output and the findings of the user's rules."""
+        server_factories = lives(world, service.name)
+        transcript: Transcript = {}
+        for factory in server_factories:
+            transcript.update(factory.transcript)
+        if not transcript:
             return service
-        declared = lives(world, service.name)[0].shared.referee.recorded().text
-        return replace(service, settings=replace(service.settings, transcript=packed(whole), declared=declared))
+
+        declared = server_factories[0].shared.referee.recorded().text
+        settings = replace(service.settings, transcript=packed(transcript), declared=declared)
+        return replace(service, settings=settings)
+
+
+def _client_factories(world: World, service: str, spec: Spec) -> list[ClientLives]:
+    """Return the factories of the service's clients."""
+    factories = []
+    for client in spec.clients:
+        factory = world.node(client).factories[service]
+        if isinstance(factory, partial) and factory.args:  # A workload's factory wraps that of its client.
+            factory = factory.args[0]
+        if isinstance(factory, ClientLives):
+            factories.append(factory)
+    return factories
 
 
 class MaelstromRequests(Requests):
+    """The requests that scripts can send: key-value operations, membership changes and the workload's own RPCs."""
+
     verbs = ("put", "get", "cas", ADD, REMOVE)
     commands = {"rpc": Call, "final-read": FinalRead, "wind-down": WindDown}
     reading = MaelstromTranslator()
 
     def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
-        """A request may go to `leader`. Raises BadInput if it does not fit the workload."""
-        (first, *_) = lives(world, service.name)
+        """Validate a request, and replace the target `leader` with the current leader's name.
+
+        Raises BadInput if the request does not fit the workload or the cluster.
+        """
+        first_server = lives(world, service.name)[0]
+        settings = first_server.setup.settings
+        workload = settings.workload
         request = ask.request
-        workload = first.setup.settings.workload
-        if (verb := verb_of(request)) in (ADD, REMOVE):
+
+        verb = verb_of(request)
+        if verb in (ADD, REMOVE):
             must_be_possible(world, service.name, verb, *names_in(nodes_of(request)))
             return ask
-        if not isinstance(request, PluginRequest):
+        if not isinstance(request, PluginRequest):  # It is a put, get or cas.
             if workload != "lin-kv":
                 raise BadInput(f'the workload {workload} has no keys; write "{service.name}: rpc NODE REQUEST VALUES"')
             return ask
         if not request.arguments:
             return ask
-        node, *rest = request.arguments
-        if node == "leader" and not (node := next(iter(SYSTEM.inspection.in_role(world, service.name, "leader")), "")):
-            raise BadInput("no server reports the role leader")
-        if not isinstance(node, str) or node not in first.nodes:
-            raise BadInput(no_such("server", str(node), first.nodes, first.nodes))
-        if rest:
-            Call(node, str(rest[0]), *rest[1:]).body(workload, requests_of(first.setup.settings))
+
+        node, *rpc = request.arguments
+        if node == "leader":
+            node = _current_leader(world, service.name)
+        if not isinstance(node, str) or node not in first_server.nodes:
+            raise BadInput(no_such("server", str(node), first_server.nodes, first_server.nodes))
+        if rpc:
+            name, *values = rpc
+            Call(node, str(name), *values).body(workload, requests_of(settings))  # Building the body validates it.
         elif workload not in CONVERGENT:
             raise BadInput(f"the workload {workload} has no final read")
-        return replace(ask, request=PluginRequest(request.verb, (node, *rest)))
+        return replace(ask, request=PluginRequest(request.verb, (node, *rpc)))
 
     def request(self, ask: Ask, session: Running) -> Record:
-        """A change of members needs no client, which only acknowledges it."""
+        """Return the command for the client. A membership change is applied here, and the client only confirms it."""
         if verb_of(ask.request) not in (ADD, REMOVE):
             return ask.request
         change(session.world, ask.service or NAME, *names_in(nodes_of(ask.request)))
         return MembersChanged()
 
     def has_no_result(self, request: Record) -> bool:
-        kind = request.arguments[1:2] if isinstance(request, PluginRequest) else ()
-        return any(name in kind and not rpc.result for known in WORKLOADS.values() for name, rpc in known.items())
+        """Return whether the request is an RPC whose response carries no value."""
+        if not isinstance(request, PluginRequest):
+            return False
+        match request.arguments:
+            case (_, str(name), *_):
+                return any(name in rpcs and not rpcs[name].result for rpcs in WORKLOADS.values())
+        return False
 
     def answer(self, outcome: Record) -> str:
-        """A list or an object, as JSON."""
+        """Format the outcome of a request. A list or an object is shown as JSON."""
         return outcome.text if isinstance(outcome, Compound) else str(outcome)
 
 
+def _current_leader(world: World, service: str) -> str:
+    """Return the first server that reports the role `leader`. Raises BadInput if there is none."""
+    leaders = SYSTEM.inspection.in_role(world, service, "leader")
+    leader = next(iter(leaders), "")
+    if not leader:
+        raise BadInput("no server reports the role leader")
+    return leader
+
+
 class MaelstromWorkloads(Workloads):
+    """The source of the random operations that clients send."""
+
     operations = staticmethod(Draws)
 
 
 class MaelstromMessaging(Messaging):
+    """How the system's messages and notes are displayed."""
+
     sayings = "playground.extras.hosts.maelstrom.speech"
     log = MaelstromLog
 
 
 class MaelstromInspection(Inspection):
+    """What conditions, reports and the terminal UI can read from the user's servers."""
+
     roles = ("leader", "follower", "candidate")
     ledger = staticmethod(Ledger)
     section = staticmethod(section)
@@ -211,29 +298,41 @@ class MaelstromInspection(Inspection):
     narrator = MaelstromNarrator
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
-        return tuple(
-            f"{name}: {', '.join(map(' '.join, each.view().facts.items()))}"
-            for name, each in servers(world, service).items()
-        )
+        """Return one line for each running server, with the facts in its view."""
+        lines = []
+        for name, server in servers(world, service).items():
+            facts = ", ".join(f"{label} {value}" for label, value in server.view().facts.items())
+            lines.append(f"{name}: {facts}")
+        return tuple(lines)
 
     def count_keys(self, world: World, service: str, node: str) -> int | None:
+        """Return the number of keys in a server's store, or None if the server is down or has no store."""
         server = servers(world, service).get(node)
         store = server.store() if server else None
         return None if store is None else len(store)
 
     def value(self, world: World, service: str, key: str, node: str | None) -> kv.Value:
-        """From the attribute `store`. Without a node, the first server that has the key answers."""
-        stores = (server.store() or {} for name, server in servers(world, service).items() if node in (None, name))
-        found = next((store[key] for store in stores if key in store), None)
-        return found if isinstance(found, str | int | float | None) else copy_of(found)
+        """Read a key from a guest's `store` attribute. If `node` is None, use the first server that has the key."""
+        for name, server in servers(world, service).items():
+            if node not in (None, name):
+                continue
+            store = server.store() or {}
+            if key in store:
+                value = store[key]
+                return value if isinstance(value, str | int | float | None) else copy_of(value)
+        return None
 
     def welcome(self, world: World, service: str, node: str) -> Welcome | None:
-        if not lives(world, service)[0].shared.referee.declared.handles_members:
+        """Return how a new node joins the service, or None if the user's code does not handle membership changes."""
+        declared = lives(world, service)[0].shared.referee.declared
+        if not declared.handles_members:
             return None
         return Welcome(f"Your servers hear that {node} has joined.", (f"{service}: {ADD} {node}",), creates_node=True)
 
 
 class MaelstromChecking(Checking):
+    """The checks of a run: `Conduct` checks the servers' behavior, and `Answers` checks the responses to clients."""
+
     names = tuple(GUARANTEES)
     watcher = staticmethod(Conduct)
     settling = staticmethod(Settling)
@@ -241,26 +340,38 @@ class MaelstromChecking(Checking):
     excuse = staticmethod(excuse)
 
     def names_in(self, service: ServiceSpec) -> tuple[str, ...]:
-        assert isinstance(service.settings, MaelstromSettings), "These are the system's."
+        """Return the names of the service's checks, including those that the user's code declares."""
+        assert isinstance(service.settings, MaelstromSettings), "The service belongs to this system."
         return (*Conduct.USUAL, *declared_in(service.settings).checks, *Answers.names)
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        """Create the checkers for one run."""
         return Conduct(world, service.name), Answers(Ledger(world, service.name, clients, history))
 
 
 class MaelstromFaultModel(FaultModel):
-    """A user's node says which faults it survives. Its timeouts may suit only the scenario's cluster and load."""
+    """The limits on random faults and variations.
+
+    The user's node declares which faults it survives. Its timeouts may suit only the scenario's cluster and load, so
+    those stay fixed.
+    """
 
     spared = (SERVICES_NODE,)
     fixed = ("nodes", "clients", "network", "disk", "workload", "duration")
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
-        """Only for `lin-kv`. The workloads that converge end with a read on every server."""
-        return (PluginRequest("rpc", (server, "read", key)),) if f in ("put", "cas") else ()
+        """Return the request that reads `key` through `server`, to see what the operation `f` wrote.
+
+        Only `lin-kv` needs one. The convergent workloads already end with a read on every server.
+        """
+        if f not in ("put", "cas"):
+            return ()
+        return (PluginRequest("rpc", (server, "read", key)),)
 
     def has_targets(self, settings: MaelstromSettings) -> bool:
+        """Return whether the settings include a target for availability, recovery time or cost."""
         costs = settings.messages_per_operation, settings.median_latency, settings.max_latency, settings.disk_bytes
         return any((settings.availability, settings.recovery, *costs))
 

@@ -1,4 +1,13 @@
-"""A node's kernel as a machine: packets, timers and requests in, effects out, and a program in between."""
+"""The simulated kernel of a node, which runs a user's program in a real process.
+
+`ProgramMachine` is a state machine like any other in the simulation: each *turn* handles one event (a packet, a timer,
+a request or the boot) and returns effects. Within a turn, the machine sends the process its *news*, such as received
+bytes. The process runs until all its threads block, and replies with its *calls*, the equivalent of system calls, which
+the machine executes against the simulated network and disk. `calls.py` defines both kinds of message.
+
+The machine also acts as the program's supervisor, which restarts it after a crash, and as the user at its terminal. A
+*writer* is a client program that is not under test, and is run repeatedly only to send writes to the servers.
+"""
 
 from __future__ import annotations
 
@@ -50,74 +59,95 @@ from playground.session.debugging import passed_over
 if TYPE_CHECKING:
     from playground.extras.hosts.program.trio_sockets import Interface
 
-# The timers. That of a request ends with its id.
+# The names of timers. A request's timer is named `REQUEST` followed by the request ID.
 SLEEP = "sleep"
 RETRANSMIT = "retransmit"
 START = "start"
 WRITEBACK = "writeback"
 REQUEST = "request "
 
-# The timers of the person at the terminal.
+# The timers of the simulated user, who types the next line or interrupts a writer that hangs.
 TYPE = "type"
 INTERRUPT = "interrupt"
 
 KEPT_LINES = 40
+"""How many lines of recent output are kept for display."""
 LONGEST_TURN = 5_000_000
-"""Microseconds. With `in_turn`, a program waits no longer for each one before it."""
+"""When programs start in sequence (`in_turn`), the longest that a program waits for each earlier one (us)."""
 
 
 class Durable(Record, frozen=True):
-    """A message of the machine to itself, which waits for the disk. It answers the `Sync` of this number in the run
-    `start` of the program; 0 stands for the boot."""
+    """A message from the machine to itself, which is delivered only once earlier writes have reached the disk.
+
+    It completes the `Sync` call `number` of the program's `start`-th start. A `start` of 0 stands for the boot.
+    """
 
     start: int
     number: int
 
 
 class ProgramMachine(WallClock):
-    """The machine of one life of a node. Its times are microseconds since the boot."""
+    """The kernel of one node from a boot until it goes down. Times are in microseconds since the boot.
+
+    `launch` describes the program to run. `leader` is the pattern of the lines in which it claims leadership.
+    """
 
     hands_over = True
+    """The machine accepts `Terminate`, the equivalent of SIGTERM."""
 
     def __init__(self, launch: Launch, leader: str = "", is_leader_guessed: bool = False) -> None:
         self.activity = Activity(leader, is_leader_guessed)
+        """What the program has done, for checkers and reports."""
         self.failure = ""
-        """What has ended the program, if that was an exception or an exit code other than 0."""
+        """The exception or nonzero exit code that ended the program, unless a restart makes up for it."""
         self.printed = deque[str](maxlen=KEPT_LINES)
-        """The program's last lines, for the screen."""
+        """The program's most recent output, for the terminal UI."""
         self.reading = VariableSnapshot()
         """The variables of the program, while it runs."""
         self._launch = launch
         self._role = "running" if launch.arguments else "idle"
+
         self._uptime = Uptime()
         self._now = 0
-        self._wall = EPOCH
+        self._wall_time = EPOCH
         self._news: list[News] = []
+        """What the process has not yet been sent. `Network` appends to this list too, so it is never replaced."""
         self._effects: list[Effect] = []
+        """The effects of the current turn, also shared with `Network`."""
         self._timers: dict[str, int] = {}
+        """The due time of each active timer."""
+
         self._process: Process | None = None
         self.starts = 0
+        """How often the program has been started since the boot."""
         self._keyboard = Keyboard(launch)
         self._crash_loop = CrashLoop()
         self._is_at_prompt = False
         self._arguments = launch.arguments
-        """The arguments of the current start, which for a writer have a new key and value."""
-        self._awaited = ""
-        """The node whose program has to listen before this one starts."""
-        self._due: int | None = None
-        """When the program's next timeout runs out."""
+        """The arguments of the current start. A writer gets a new key and value each time."""
+        self._predecessor = ""
+        """The node whose program must be listening before this one starts."""
+        self._wake_at: int | None = None
+        """When the program's next timeout expires."""
         self._neighbours: list[News] = []
-        """What each start of the program must know of the shared host."""
+        """The ports of other programs on a shared host, which each start of the program is sent."""
+
         self._functions: tuple[str, ...] = ()
-        self._asked: dict[int, Record] = {}
-        """By request that has no answer yet: its command."""
+        """The request handlers that the script defines, such as `get` and `put`."""
+        self._pending_requests: dict[int, Record] = {}
+        """The command of each request that has no response yet, by request ID."""
         self._outcomes: Counter[type] = Counter()
+        """How many requests have ended in `Ok`, `Failed` and `Unknown`."""
 
     def handle(self, event: Event, now: int) -> Sequence[Effect]:
-        """Take one turn. Raises Refused."""
-        self._wall = EPOCH + now + self.wall_offset
+        """Handle one event, run the program until it blocks, and return the effects.
+
+        Raises Refused if the program does something that cannot be simulated.
+        """
+        self._wall_time = EPOCH + now + self.wall_offset
         if (uptime := self._uptime.read(now)) > self._now:
             self._now = uptime
+
         if type(event) is Received:
             self._receive(event.source, event.message)
         elif type(event) is TimerFired:
@@ -126,7 +156,8 @@ class ProgramMachine(WallClock):
             self._on_request(event.request_id, event.command)
         else:
             self._boot(event.saved, now)
-        self._run()
+        self._run_until_idle()
+
         effects = self._effects.copy()
         self._effects.clear()
         return effects
@@ -134,94 +165,115 @@ class ProgramMachine(WallClock):
     # ------------------------------------------------------------ events
 
     def _boot(self, saved: Saved, now: int) -> None:
-        life = next_life(saved, now)
-        self._seed = f"{self._launch.seed} {self._launch.node} {life}"
+        """Set up the network, recover the disk, and start the program or schedule its start."""
+        launch = self._launch
+        incarnation = next_life(saved, now)
+        self._seed = f"{launch.seed} {launch.node} {incarnation}"
         rng = RandomStream(self._seed, "network")
-        self._network = Network(self._launch, rng, self._news, self._effects, self.activity, self._asked)
+        self._network = Network(launch, rng, self._news, self._effects, self.activity, self._pending_requests)
         self._journal = Journal(saved)
-        self._effects += [Save("life", Life(life)), *self._journal.recover()]
-        if not self._launch.arguments:
+        self._effects += [Save("life", Life(incarnation)), *self._journal.recover()]
+        if not launch.arguments:
             return
-        if self._launch.after and not now:
-            self._awaited = self._launch.after[-1]
-            self._set(START, self._launch.start + len(self._launch.after) * LONGEST_TURN)
-        elif now < self._launch.start:
-            self._set(START, self._launch.start - now)
-        elif self._launch.is_writer and now:  # Each value belongs to one gap, which its last life may have used.
-            self._set(START, self._launch.write_gap)
-        elif self._launch.is_for_trio:
-            self._start()
-        else:  # Checkers are appointed after the first boot, and must see all of its output.
-            self._effects.append(Send(self._launch.node, Durable(0, 0)))
 
-    def _start(self) -> None:
+        is_first_boot = now == 0
+        if launch.after and is_first_boot:
+            self._predecessor = launch.after[-1]
+            self._set_timer(START, launch.start + len(launch.after) * LONGEST_TURN)
+        elif now < launch.start:
+            self._set_timer(START, launch.start - now)
+        elif launch.is_writer and not is_first_boot:
+            # Each interval has its own value, and the previous incarnation may have written the current one.
+            self._set_timer(START, launch.write_gap)
+        elif launch.is_for_trio:
+            self._start_program()
+        else:
+            # Start in a later turn. Checkers are attached after the first boot, and must see all of the output.
+            self._effects.append(Send(launch.node, Durable(start=0, number=0)))
+
+    def _start_program(self) -> None:
+        """Start a new process for the program, and pass it the pending requests."""
         self.starts = self.starts + 1
-        self._awaited = ""
+        self._predecessor = ""
         self._keyboard.rewind()
         self._crash_loop.start()
         if self._launch.is_writer:
-            self._arguments = self._keyboard.filled(self._launch.arguments, self._wall - EPOCH)
-            self._enter(f"$ {shlex.join(self._arguments)}")
+            self._arguments = self._keyboard.filled(self._launch.arguments, self._wall_time - EPOCH)
+            self._note_input(f"$ {shlex.join(self._arguments)}")
         self._process = self._new_process(f"{self._seed} {self.starts}")
         self._role = "running"
-        self._due = self._now
+
+        self._wake_at = self._now
         self._news += [*self._neighbours, *self._network.busy_ports]
-        self._exchange(self._process)  # The script defines its functions before it is asked for any.
-        for request_id, command in self._asked.items():
-            self._pass_on(request_id, command)
+        self._exchange(self._process)  # The script must define its handlers before it receives a request.
+        for request_id, command in self._pending_requests.items():
+            self._forward_request(request_id, command)
 
     def _new_process(self, seed: str) -> Process:
+        """Create the program's process, with the files that are currently on the node's disk."""
         return Process(self._launch._replace(arguments=self._arguments), seed, self._journal.files())
 
     def _receive(self, source: str, message: Record) -> None:
+        """Handle a message from another node, or a `Durable` from this one."""
         if isinstance(message, Segment):
             self._network.receive(source, message, self._now)
         elif type(message) is Datagram:
             self._network.receive_datagram(source, message, self._now)
         elif type(message) is Directory:
-            self._neighbours = [calls.Neighbours(message.ports)]
-            self._news += self._neighbours
-            if any(node == self._awaited for *_, node in message.ports):
-                self._awaited = ""
-                self._set(START, max(self._launch.start, self._now + NEXT_TERMINAL))
+            self._on_directory(message)
         elif type(message) is not Durable:
             self._network.hear(message, self._now)
-        elif not message.start:
-            self._start()
-        elif message.start == self.starts:
+        elif message.start == 0:
+            self._start_program()
+        elif message.start == self.starts:  # A sync from an earlier process is ignored.
             self._news.append(calls.Sync(message.number))
 
+    def _on_directory(self, directory: Directory) -> None:
+        """Update the ports of the shared host, and schedule the program's start if its predecessor is listening."""
+        self._neighbours = [calls.Neighbours(directory.ports)]
+        self._news += self._neighbours
+        if any(node == self._predecessor for *_, node in directory.ports):
+            self._predecessor = ""
+            self._set_timer(START, max(self._launch.start, self._now + NEXT_TERMINAL))
+
     def _on_timer(self, name: str) -> None:
-        self._now = max(self._now, self._timers.pop(name))  # A clock that drifts may round down.
+        """Handle an expired timer. `SLEEP` needs no action, because every turn ends by running the program."""
+        self._now = max(self._now, self._timers.pop(name))  # A drifting clock may round to just before the due time.
         if name == RETRANSMIT:
             self._network.check_timeouts(self._now)
         elif name == START:
-            self._start()
+            self._start_program()
         elif name == TYPE:
-            self._type()
+            self._type_line()
         elif name == INTERRUPT:
-            self._end("no answer in time")
+            self._end_program("no answer in time")
         elif name == WRITEBACK:
             self._effects.append(self._journal.write_back())
         elif name != SLEEP:
-            self._answer(int(name.removeprefix(REQUEST)), Unknown("no answer in time"))
+            request_id = int(name.removeprefix(REQUEST))
+            self._respond(request_id, Unknown("no answer in time"))
 
     def _on_request(self, request_id: int, command: Record) -> None:
+        """Accept a request. If the program is about to start, the request waits for it."""
         if type(command) is Flush:
             self._network.touch_all()
             self._effects.append(Answer(request_id, command))
             return
-        self._asked[request_id] = command
-        if self._role != "running":
-            is_done = type(command) is Terminate
-            self._answer(request_id, Ok() if is_done else Failed(f"no program is running on {self._launch.node}"))
-            return
-        if type(command) is not Terminate:
-            self._set(f"{REQUEST}{request_id}", self._now + self._launch.timeout)
-        if self._process is not None:
-            self._pass_on(request_id, command)
 
-    def _pass_on(self, request_id: int, command: Record) -> None:
+        self._pending_requests[request_id] = command
+        is_terminate = type(command) is Terminate
+        if self._role != "running":
+            outcome = Ok() if is_terminate else Failed(f"no program is running on {self._launch.node}")
+            self._respond(request_id, outcome)
+            return
+
+        if not is_terminate:
+            self._set_timer(f"{REQUEST}{request_id}", self._now + self._launch.timeout)
+        if self._process is not None:
+            self._forward_request(request_id, command)
+
+    def _forward_request(self, request_id: int, command: Record) -> None:
+        """Queue a request for the process, as a termination signal or as a call of one of the script's handlers."""
         if type(command) is Terminate:
             self._news.append(calls.Terminated())
         else:
@@ -230,71 +282,92 @@ class ProgramMachine(WallClock):
     # ------------------------------------------------------------ the terminal
 
     def _on_prompt(self) -> None:
-        """A program that has not used the network yet is asking how to start, and gets its answer at once."""
+        """Type the next line, or schedule it, when the program reads from its terminal.
+
+        A program that has not used the network yet is prompting for its configuration, and gets the line immediately.
+        """
         self.activity.has_prompt = True
         if self._keyboard.is_in_file and not self.activity.addresses:
-            self._type()
+            self._type_line()
         elif self._keyboard.has_more:
-            self._set(INTERRUPT, None)
-            self._set(TYPE, self._now + self._keyboard.pause(self._wall - EPOCH))
+            self._set_timer(INTERRUPT, None)
+            self._set_timer(TYPE, self._now + self._keyboard.pause(self._wall_time - EPOCH))
 
-    def _type(self) -> None:
-        self.activity.writes += not self._keyboard.is_in_file
-        line = self._keyboard.next_line(self._wall - EPOCH)
+    def _type_line(self) -> None:
+        """Send the next line to the program's standard input. Lines after those of the input file are writes."""
+        if not self._keyboard.is_in_file:
+            self.activity.writes += 1
+        line = self._keyboard.next_line(self._wall_time - EPOCH)
         self._news.append(calls.Piped(line + b"\n"))
-        self._enter(f"typed: {'; '.join(line.decode(errors='replace').splitlines())}")
+        text = "; ".join(line.decode(errors="replace").splitlines())
+        self._note_input(f"typed: {text}")
 
-    def _enter(self, note: str) -> None:
+    def _note_input(self, note: str) -> None:
+        """Log a command or line that the user entered, and start the timeout if the program is a writer."""
         self._effects.append(Note(note))
         if self._launch.is_writer:
-            self._set(INTERRUPT, self._now + self._launch.timeout)
+            self._set_timer(INTERRUPT, self._now + self._launch.timeout)
 
     def _end_write(self, failure: str) -> None:
-        """A writer is not under test. A person whose client fails or hangs just runs it again."""
+        """Record a writer's outcome and schedule its next run.
+
+        A writer is not under test. If it fails or hangs, it is run again, as a user would do.
+        """
         if failure:
-            self.activity.write_failure = failure = failure.removeprefix("SystemExit: curl: ")
-            self._effects.append(Note(f"the write has failed: {failure}"))
+            reason = failure.removeprefix("SystemExit: curl: ")
+            self.activity.write_failure = reason
+            self._effects.append(Note(f"the write has failed: {reason}"))
         elif self.activity.has_tried:
             self.activity.writes += 1
-        self._set(INTERRUPT, None)
-        self._set(START, self._now + self._launch.write_gap)
+        self._set_timer(INTERRUPT, None)
+        self._set_timer(START, self._now + self._launch.write_gap)
 
     # ------------------------------------------------------------ the program
 
-    def _run(self) -> None:
-        """Let the program continue for as long as there is news, which sending its bytes may make."""
+    def _run_until_idle(self) -> None:
+        """Run the program and flush its sockets until it has no more news. Flushing can itself produce news."""
         while True:
-            if self._process is not None and (self._news or (self._due is not None and self._due <= self._now)):
+            is_timeout_due = self._wake_at is not None and self._wake_at <= self._now
+            if self._process is not None and (self._news or is_timeout_due):
                 self._exchange(self._process)
+
+            # The timer only ever moves earlier. Letting it fire too soon is cheaper than resetting it in every turn.
             retry_at = self._network.flush(self._now)
-            if retry_at is not None and retry_at < self._timers.get(RETRANSMIT, retry_at + 1):
-                self._set(RETRANSMIT, retry_at)  # A timer that comes too early costs less than moving it in each turn.
+            if retry_at is not None and (RETRANSMIT not in self._timers or retry_at < self._timers[RETRANSMIT]):
+                self._set_timer(RETRANSMIT, retry_at)
+
             if self._process is None or not self._news:
                 break
+
         self._news.clear()
-        if self._due != self._timers.get(SLEEP):
-            self._set(SLEEP, self._due)
+        if self._wake_at != self._timers.get(SLEEP):
+            self._set_timer(SLEEP, self._wake_at)
 
     def _exchange(self, process: Process) -> None:
-        self._due, made = process.ask((self._now, self._wall, self._news))
-        self._crash_loop.take(self._news, made)
+        """Send the process its news, wait until it blocks, and execute the calls that it made."""
+        self._wake_at, new_calls = process.ask((self._now, self._wall_time, self._news))
+        self._crash_loop.take(self._news, new_calls)
         self._news.clear()
+
         self._network.now = self._now
-        for call in made:
+        for call in new_calls:
             if (handler := NETWORK.get(type(call))) is not None:
                 handler(self._network, call)
             else:
-                self._carry_out(process, call)
-        if self._is_at_prompt and self._process is not None:  # Only now, since a later call may have opened a port.
+                self._execute(process, call)
+
+        # The prompt is handled after all calls, because a later call may have opened a port.
+        if self._is_at_prompt and self._process is not None:
             self._on_prompt()
         self._is_at_prompt = False
         if self._journal.has_news:
             self._effects.append(self._journal.write(sync=False))
 
-    def _carry_out(self, process: Process, call: calls.Call) -> None:
+    def _execute(self, process: Process, call: calls.Call) -> None:
+        """Execute a call that has no handler in `NETWORK`."""
         match call:
             case calls.Print(calls.STDERR) | calls.Raised() | calls.Timeout() if self._launch.is_writer:
-                pass  # `_end_write` reports its failure in one line.
+                pass  # `_end_write` reports a writer's failure in one line.
             case calls.Reading():
                 self._is_at_prompt = True
             case calls.Print(rule, line, level, task):
@@ -305,7 +378,7 @@ class ProgramMachine(WallClock):
                 self._journal.add(change)
                 self.activity.take_change(change)
                 if WRITEBACK not in self._timers and self._launch.edition > 1:
-                    self._set(WRITEBACK, self._now + WRITEBACK_DELAY)
+                    self._set_timer(WRITEBACK, self._now + WRITEBACK_DELAY)
             case calls.Sync(number):
                 self._effects += [
                     self._journal.write(sync=True),
@@ -315,17 +388,17 @@ class ProgramMachine(WallClock):
                 self._network.set_keep_alive(call, self._now)
             case calls.Offer(functions):
                 self._functions = functions
-            case calls.Reply(request_id, outcome, value):
-                kind = Failed if outcome == "Failed" else Unknown
-                self._answer(request_id, Ok(value) if outcome == "Ok" else kind(str(value)))
+            case calls.Reply():
+                self._respond(call.request_id, _outcome_of(call))
             case calls.Exit(failure):
-                self._end(failure)
+                self._end_program(failure)
             case calls.Refuse():
                 raise process.refusal(call)
             case _:
-                self._note(call)
+                self._record_activity(call)
 
-    def _note(self, call: calls.Call) -> None:
+    def _record_activity(self, call: calls.Call) -> None:
+        """Record a call that only reports what the program did, for use by checkers and reports."""
         match call:
             case calls.Variables() if self._process is not None:
                 self.reading = self.reading.after(*astuple(call))
@@ -336,7 +409,7 @@ class ProgramMachine(WallClock):
             case calls.StoodIn(library):
                 self.activity.stand_ins.append(library)
             case calls.Opened():
-                self._note_opening(call)
+                self._record_open(call)
             case calls.StillInUse(port):
                 self._network.note_pitfall(pitfalls.time_wait(self._launch.node, port))
             case calls.Timeout():
@@ -344,9 +417,10 @@ class ProgramMachine(WallClock):
             case calls.PassedOver(place):
                 self.activity.breakpoints.append(passed_over(place, shlex.join(self._launch.arguments)))
             case _:
-                self._tell(call)
+                self._log_call(call)
 
-    def _note_opening(self, call: calls.Opened) -> None:
+    def _record_open(self, call: calls.Opened) -> None:
+        """Record whether the program opened a file for reading, for writing or as a log."""
         if call.reads:
             self._journal.read_files.add(call.file)
         if call.writes:
@@ -354,8 +428,8 @@ class ProgramMachine(WallClock):
         if call.is_log:
             self.activity.log_files.add(call.file)
 
-    def _tell(self, call: calls.Call) -> None:
-        """Take a call that gets a note."""
+    def _log_call(self, call: calls.Call) -> None:
+        """Record a call that also appears in the event log."""
         match call:
             case calls.Switched():
                 self.activity.switches[call.sentence] = None
@@ -370,45 +444,60 @@ class ProgramMachine(WallClock):
                 self._network.note_exception()
                 self._effects.append(Note(f"a {what} has died: {failure}"))
 
-    def _end(self, failure: str) -> None:
-        """A supervisor makes up for a crash, but not for a `CrashLoop`, an exceeded limit or an `assert`.
-
-        Many programs answer SIGTERM with an exit code such as 143, which is no crash.
-        """
+    def _end_program(self, failure: str) -> None:
+        """Clean up after the process, and complete its pending requests. `failure` is "" after a normal exit."""
         self._process = None
-        self._due = None
+        self._wake_at = None
         self.reading = VariableSnapshot()
         if failure:
             self._network.note_exception()
         self._network.close_all()
-        self._set(TYPE, None)
+        self._set_timer(TYPE, None)
         if self._launch.is_writer:
             self._end_write(failure)
             return
-        is_stopped = any(type(command) is Terminate for command in self._asked.values())
+
+        self._supervise_exit(failure)
+        for request_id, command in list(self._pending_requests.items()):
+            outcome = Ok() if type(command) is Terminate else Unknown("the program has ended")
+            self._respond(request_id, outcome)
+
+    def _supervise_exit(self, failure: str) -> None:
+        """Record how the program ended, and either schedule a restart or set `self.failure`.
+
+        If restarts are enabled, they make up for a crash, but not for a crash loop, an exceeded limit or an `assert`.
+        """
+        was_terminated = any(type(command) is Terminate for command in self._pending_requests.values())
         exception = exception_of(failure)
-        failure = "" if is_stopped and exception == SystemExit.__name__ else failure
-        self.activity.has_finished = not (failure or is_stopped)
-        self.activity.crashes += filter(None, [failure])
+        if was_terminated and exception == SystemExit.__name__:
+            failure = ""  # Many programs respond to SIGTERM with an exit code such as 143, which is not a crash.
+
+        self.activity.has_finished = not failure and not was_terminated
         self.activity.fatal_file = self._crash_loop.end(failure if self._launch.edition > 1 else "")
-        self._role = "failed" if failure else "ended"
-        self._effects.append(Note(f"the program has failed: {failure}" if failure else "the program has ended"))
+        if failure:
+            self.activity.crashes.append(failure)
+            self._role = "failed"
+            self._effects.append(Note(f"the program has failed: {failure}"))
+        else:
+            self._role = "ended"
+            self._effects.append(Note("the program has ended"))
+
         if not self._launch.restart or exception in (AssertionError.__name__, *OVER_LIMIT):
             self.failure = failure
         elif self._crash_loop.is_certain:
             self.failure = f"{failure}, again after each restart"
-        elif failure and not is_stopped:
-            self._set(START, self._now + self._launch.restart)
-        for request_id, command in list(self._asked.items()):
-            self._answer(request_id, Ok() if type(command) is Terminate else Unknown("the program has ended"))
+        elif failure and not was_terminated:
+            self._set_timer(START, self._now + self._launch.restart)
 
-    def _answer(self, request_id: int, outcome: Record) -> None:
-        if self._asked.pop(request_id, None) is not None:
+    def _respond(self, request_id: int, outcome: Record) -> None:
+        """Complete a request with `outcome`, unless it has already been completed."""
+        if self._pending_requests.pop(request_id, None) is not None:
             self._outcomes[type(outcome)] += 1
-            self._set(f"{REQUEST}{request_id}", None)
+            self._set_timer(f"{REQUEST}{request_id}", None)
             self._effects.append(Answer(request_id, outcome))
 
-    def _set(self, timer: str, due: int | None) -> None:
+    def _set_timer(self, timer: str, due: int | None) -> None:
+        """Set a timer to expire at the time `due`, or cancel it if `due` is None."""
         if due is not None:
             self._timers[timer] = due
             wait = max(0, due - self._now)
@@ -416,26 +505,29 @@ class ProgramMachine(WallClock):
         elif self._timers.pop(timer, None) is not None:
             self._effects.append(CancelTimer(timer))
 
-    # ------------------------------------------------------------ looking
+    # ------------------------------------------------------------ inspection
 
     @property
     def is_starting(self) -> bool:
-        """Whether it has a program that has not run yet, or of which the next restart will show whether it can."""
-        is_due = self._role == "running" or (self._crash_loop.is_suspected and START in self._timers)
-        return is_due and self._process is None and not self._launch.is_writer
+        """Whether the program has not started yet, or awaits a restart that may confirm a crash loop."""
+        if self._process is not None or self._launch.is_writer:
+            return False
+        return self._role == "running" or (self._crash_loop.is_suspected and START in self._timers)
 
     @property
     def leads(self) -> str:
-        """As in its view, which takes far longer to make."""
-        claimed = self.activity.claims.own if self._role == "running" else ""
-        return claimed or (str(self.reading.term) if self.reading.leads else "")
+        """The term that the program leads according to its output or variables, or "". Cheaper than `view().leads`."""
+        if self._role == "running" and (claimed_term := self.activity.claims.own):
+            return claimed_term
+        return str(self.reading.term) if self.reading.leads else ""
 
     def waiting(self) -> calls.Waiting:
-        """Where its threads and tasks wait."""
+        """Return where the program's threads and tasks are blocked."""
         return calls.Waiting(()) if self._process is None else self._process.waiting()
 
     @property
     def journal(self) -> Journal:
+        """The log of the program's file changes, from which its files are restored."""
         return self._journal
 
     def drain_buffers(self) -> None:
@@ -446,33 +538,52 @@ class ProgramMachine(WallClock):
 
     @property
     def transport(self) -> Transport:
+        """The node's transport layer, which holds its connections and open ports."""
         return self._network.transport
 
     @property
     def interface(self) -> Interface:
-        """The node's network for the tasks of a test."""
-        from playground.extras.hosts.program.trio_sockets import Interface  # It loads Trio, which only tests need.
+        """The node's network interface, for the Trio tasks of a test."""
+        from playground.extras.hosts.program.trio_sockets import Interface  # Imports Trio, which only tests need.
 
         launch = self._launch
         return Interface(launch.node, launch.addresses, RandomStream(self._seed, "tasks"), self._network.transport)
 
     def view(self) -> ProgramView:
-        """The state of the program and its sockets."""
-        launch = self._launch
-        if not hasattr(self, "_network"):  # Another service of the node is booting first.
+        """Return a snapshot of the program and its sockets. For a client, it includes request counts."""
+        if not hasattr(self, "_network"):  # This machine has not booted, as another service of the node boots first.
             return ProgramView()
+
+        launch = self._launch
         transport = self._network.transport
-        ports = (*(f"tcp/{port}" for port in transport.backlogs), *(f"udp/{port}" for port in transport.mailboxes))
+        tcp_ports = [f"tcp/{port}" for port in transport.backlogs]
+        udp_ports = [f"udp/{port}" for port in transport.mailboxes]
+        ports = (*tcp_ports, *udp_ports)
         if not launch.arguments:
             return ProgramView(self._role, self._network.count, ports)
+
         crashes = self.activity.crashes
         script = script_of(launch.arguments)
-        crash = crashes[-1] if crashes else ""
-        facts = self._role, self._network.count, ports, script, self.failure, self.leads, crash
-        if not launch.timeout:
-            return ProgramView(*facts)
-        ended = self._outcomes
-        return ClientView(*facts, self._functions, ended[Ok], len(self._asked), ended[Failed], ended[Unknown])
+        last_crash = crashes[-1] if crashes else ""
+        common_fields = self._role, self._network.count, ports, script, self.failure, self.leads, last_crash
+        if not launch.timeout:  # Only clients have a request timeout.
+            return ProgramView(*common_fields)
+        return ClientView(
+            *common_fields,
+            commands=self._functions,
+            done=self._outcomes[Ok],
+            outstanding=len(self._pending_requests),
+            failed=self._outcomes[Failed],
+            unknown=self._outcomes[Unknown],
+        )
+
+
+def _outcome_of(reply: calls.Reply) -> Record:
+    """Convert the program's reply to the outcome of a request."""
+    if reply.outcome == "Ok":
+        return Ok(reply.value)
+    reason = str(reply.value)
+    return Failed(reason) if reply.outcome == "Failed" else Unknown(reason)
 
 
 NETWORK: dict[type, Callable[[Network, Any], None]] = {
@@ -486,3 +597,4 @@ NETWORK: dict[type, Callable[[Network, Any], None]] = {
     calls.Used: Network.note_address,
     calls.Packet: Network.post,
 }
+"""The `Network` method that executes each type of socket call."""

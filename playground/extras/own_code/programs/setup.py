@@ -1,11 +1,19 @@
-"""The simulation that runs plain programs, and the scenario that follows from it."""
+"""Describe a test of plain programs, and turn that description into a scenario.
+
+A *plain program* is an ordinary Python script, as opposed to a node class or a Maelstrom program. `Setup` holds the
+command lines to run, the services that they need and the properties to check. `setup_of` creates it from the user's
+options, and planning completes it with the results of the *dry run*, a first run without faults.
+
+`scenario_of` then builds the *tables* of a scenario file (its parsed TOML) and loads them with the ordinary scenario
+reader, which validates them. All times are in microseconds.
+"""
 
 from __future__ import annotations
 
 import os
 import re
 import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from itertools import count
 from pathlib import Path
 from typing import Any
@@ -39,44 +47,62 @@ from playground.session.language.names import IT
 from playground.session.language.quoting import write_value
 from playground.session.plugin.catalogue import PROGRAM, names
 from playground.session.plugin.registry import system_of
-from playground.session.recording import cluster_table
 from playground.session.spec_tables import LONGEST_NAME
+from playground.session.table_conversion import cluster_table
 from playground.session.timings import REAL_SETTLE, REAL_START
 
 OPERATOR = "admin"
 """The client that creates topics and produces the input."""
 READY = 1_500 * MS
-"""By then the servers have elected their leaders, and the programs start."""
+"""When the programs start. By then the simulated services have elected their leaders."""
 CREATING = 300 * MS
-"""This much earlier the topics are created."""
+"""How long before the programs start the topics are created."""
 JOINED = 2 * SECOND
-"""This much later a consumer has joined its group, and the input begins."""
+"""How long a consumer is given to join its group before the input starts."""
 REAL_JOINED = 5 * SECOND
-"""The same with real timings."""
+"""The value of `JOINED` under `real_timings`."""
 RECORD = '{"id": "{id}"}'
+"""The default template for the value of an input record."""
 RECORDS = 40
+"""The number of input records."""
 KEYS = 6
+"""The number of distinct keys among the input records."""
 BURSTS = (1, 3, 1, 5)
-"""Records arrive in bursts, because many bugs need a batch of several."""
+"""The repeating sizes of the bursts in which records arrive. Many bugs need a batch of several records."""
 LOSSES = ("lost-write",)
-"""The checks of a service that fail when it loses what `lossy` allows it to."""
+"""The checks of a service that may fail when `Setup.lossy` allows it to lose writes."""
 RESTART = 1 * SECOND
+"""The delay before a crashed program is restarted."""
 PROMISES = (
     "acknowledged", "processed", "exactly_once", "in_order", "acquired", "released", "never", "eventually", "sometimes",
     "progress", "patience", "leader", "variables", "rules", "applied", "output_files",
 )  # fmt: skip
-"""The settings of the programs' service that a user can state."""
+"""The options with which a user states what to check. Each is passed on as a setting of the programs' service."""
 TEST = "test"
-"""The node of a test that has the marker `simulated`."""
+"""The node that runs a pytest test with the `simulated` marker."""
 CLIENTS = ("c1", "c2", "c3")
-"""The nodes that run the `client`."""
+"""The nodes that run `Setup.client`."""
 SHARES = {"get": 4, "put": 3, "cas": 2, "append": 1}
+"""The relative frequency of each operation in the clients' workload."""
 KEYS_OF_CLIENTS = 2
+"""The number of keys in that workload. With few keys, a read is likely to see a write that a fault affected."""
 LEAST_WRITE_TIMEOUT = 3 * SECOND
+"""The minimum timeout of a writer, which leaves time for a client that sleeps and retries."""
+
+_COPIED_OPTIONS = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
+"""The fields that `Setup` takes unchanged from `Options`."""
+_MAX_QUOTED_TEMPLATE = 200
+_SUFFIX_LENGTH = 4
+"""The number of characters of a node's name that are reserved for a suffix."""
+
+_Table = dict[str, Any]
 
 
 class Setup(msgspec.Struct, frozen=True, kw_only=True):
-    """It begins as what the user has said, and the plan fills in the rest. Times are microseconds."""
+    """The programs to test, their environment and the properties to check. Times are in microseconds.
+
+    The first group of fields comes from the user's options. Planning fills in the rest from the dry run.
+    """
 
     programs: tuple[str, ...] = ()
     """Command lines, each for a client node of its own."""
@@ -85,57 +111,59 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     client: str = ""
     """The command line of a script that defines `get` and `put`, with which clients use the servers."""
     writes: tuple[str, ...] = ()
-    """The templates of `--write`."""
+    """The `--write` templates, each a command or a line for a prompt that sends one write to the servers."""
     scenario: str = ""
-    """A scenario whose cluster, steps and faults take the place of the usual ones."""
+    """The name or path of a scenario whose cluster, steps and faults replace the defaults."""
     services: tuple[str, ...] = ()
-    """Systems or their protocols. By default, those whose client libraries the programs import."""
+    """The systems to simulate, by name or protocol. By default, those whose client libraries the programs import."""
     nodes: int | None = None
+    """The number of server nodes, or None for the default."""
     topics: tuple[str, ...] = ()
-    """Created before the programs start."""
+    """Topics that are created before the programs start."""
     input: tuple[str, ...] = ()
     """Topics that are fed with records."""
     record: str = RECORD
-    """The value of such a record, in which `{id}` stands for its name."""
+    """The template for the value of an input record, in which `{id}` stands for the record's name."""
     is_record_given: bool = False
-    """Whether the user has given it, so that a crash on it is no fault of ours."""
+    """Whether the user chose `record`. If so, a crash on a record cannot be blamed on the default template."""
     duration: int | None = None
-    """For how long faults begin and input arrives."""
+    """The length of `window`, or None for the default."""
     env: tuple[str, ...] = ()
+    """The environment variables of the programs."""
     restart: bool | None = None
     """Whether a program that crashes is started again. Only a failed `assert` then fails the test."""
     lossy: bool = False
     """Whether Redis may lose acknowledged writes, as it usually can."""
     real_timings: bool = False
-    """Whether Kafka and ZooKeeper have their own timeouts."""
+    """Whether Kafka and ZooKeeper use the timeouts of the real systems."""
     allow: tuple[str, ...] = ()
     """Checks that may fail."""
     spare: tuple[str, ...] = ()
     """Nodes that are never killed."""
     promises: Mapping[str, Any] = {}
-    """Further settings of the programs' service, as a scenario has them."""
+    """The settings of the programs' service that state what to check, in the form of a scenario file."""
     names: tuple[str, ...] = ()
-    """The nodes of the first programs. The others are named after their scripts."""
+    """The node names of the first programs. The remaining nodes are named after their scripts."""
     imports_of: tuple[str, ...] = ()
-    """Further files whose imports choose the services."""
+    """Additional files whose imports determine the services."""
 
     # What the dry run concludes about programs that talk to each other.
     one_host: bool = False
-    """Whether they do so at `localhost`."""
+    """Whether the programs reach each other at `localhost`."""
     peers: tuple[str, ...] = ()
-    """The nodes of those `programs` that are the servers."""
+    """The nodes of the `programs` that act as servers."""
     in_turn: tuple[str, ...] = ()
-    """The nodes whose programs each start when the one before listens."""
+    """The nodes whose programs start in sequence, each once the previous one is listening."""
     commands: tuple[str, ...] = ()
     """The `writes` that are commands, each for a client node of its own."""
     typed: tuple[tuple[str, str], ...] = ()
-    """The other `writes`, each after the node at whose prompt it is typed."""
+    """The `writes` that are typed at a program's prompt, as pairs of node and template."""
     pace: int = 400 * MS
-    """About the election timeout of the servers."""
+    """The approximate election timeout of the servers, which sets the rate of faults and requests."""
     warm_up: int = 0
-    """By then they are ready, and the other programs start."""
+    """How long the servers take to become ready. The other programs start after this delay."""
     timeout: int = 30 * SECOND
-    """For a request of the `client`."""
+    """The timeout of each request of the `client`."""
     functions: tuple[str, ...] = ("get", "put")
     """The functions that the `client` defines."""
 
@@ -146,7 +174,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def client_profile(self) -> str:
-        """The profile of random faults, unless the programs are a cluster."""
+        """The name of the fault profile to use, unless `is_cluster` holds."""
         if self.has_leases:
             return LEASES
         if self.has_consumers:
@@ -155,41 +183,44 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def is_cluster(self) -> bool:
-        """Whether the faults aim at servers that are programs, and not at the clients of some servers."""
+        """Whether the programs are themselves the servers that faults target, rather than clients of a service."""
         has_peers = len(self.peers) > 1 or bool(self.peers and (self.client or self.writes))
         has_servers = has_peers or bool(self.servers and not self.programs)
         return has_servers and not self.scenario and not self.systems()
 
     @property
     def states_more(self) -> bool:
-        """Whether the user has stated a property."""
+        """Whether the user has stated a property to check."""
         return any(self.promises.get(key) for key in PROMISES if key not in ("patience", "variables"))
 
     def sources(self) -> list[bytes]:
-        """The content of the programs' own files."""
-        return [source.content for source in own_sources(Path(_script(line)) for line in self.lines)]
+        """Return the contents of the programs' scripts and of the user's modules that they import."""
+        scripts = (Path(_script_path(line)) for line in self.lines)
+        return [source.content for source in own_sources(scripts)]
 
     def folders(self) -> list[Path]:
-        """Where the programs find their own modules."""
-        return [Path() if words_of(line)[0] == "-m" else Path(_script(line)).parent for line in self.lines]
+        """Return the directory from which each program imports the user's modules."""
+        return [_import_root(line) for line in self.lines]
 
     @property
     def lines(self) -> tuple[str, ...]:
-        """All command lines."""
-        return *self.programs, *self.servers, *filter(None, [self.client])
+        """The command lines of the programs, the servers and the client."""
+        lines = (*self.programs, *self.servers)
+        return (*lines, self.client) if self.client else lines
 
     @property
     def has_input(self) -> bool:
-        """Whether a command line has `< FILE`."""
+        """Whether any command line redirects its standard input with `< FILE`."""
         return any(start_line(line).input for line in self.lines)
 
     def in_words(self) -> str:
-        """What is tested, for a heading."""
+        """Describe the programs under test, for a heading."""
         servers = [f"{self.servers[0]} on each server"] if len(self.servers) == 1 else self.servers
-        lines = self.programs
-        if len(self.lines) > 1:  # Quotes show where each command line ends. A single one also names files.
-            lines = tuple(f"'{line}'" if " " in line else line for line in lines)
-        return ", ".join((*lines, *servers))
+        programs = self.programs
+        # Quotes show where each command line ends. A single one stays bare, because it is also used to name files.
+        if len(self.lines) > 1:
+            programs = tuple(map(_quote_if_spaced, programs))
+        return ", ".join((*programs, *servers))
 
     @property
     def start(self) -> int:
@@ -200,7 +231,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def window(self) -> range:
-        """When faults begin and input arrives."""
+        """The period in which faults start and input arrives."""
         begin = self.start + self.warm_up
         if self.is_cluster:
             return range(begin, begin + (self.duration or self.pace))
@@ -210,55 +241,64 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def write_gap(self) -> int:
-        """A leader should get a few writes in an election timeout. Each command starts a process, which is costly."""
-        return self.pace // (2 if len(self.commands) > 1 else 3) // MS * MS
+        """The interval between writes, rounded down to milliseconds.
+
+        A leader should receive a few writes per election timeout. Several commands get a longer interval, because each
+        write starts a process, which is expensive.
+        """
+        writes_per_timeout = 2 if len(self.commands) > 1 else 3
+        return self.pace // writes_per_timeout // MS * MS
 
     def systems(self) -> tuple[str, ...]:
-        """The systems to run beside the programs. Raises BadInput."""
+        """Return the systems to simulate alongside the programs. Raises BadInput for an unknown service."""
         if self.services:
-            return tuple(dict.fromkeys(map(_system, self.services)))
-        scripts = map(_script, self.lines)
-        used = {name.partition(".")[0] for script in (*scripts, *self.imports_of) for name in libraries_of(script)}
-        return tuple(system for system in names() if used & {*system_of(system).client_libraries}) if used else ()
+            return tuple(dict.fromkeys(map(_resolve_system, self.services)))
+
+        packages: set[str] = set()
+        for script in (*map(_script_path, self.lines), *self.imports_of):
+            packages.update(module.partition(".")[0] for module in libraries_of(script))
+        if not packages:
+            return ()
+        return tuple(system for system in names() if not packages.isdisjoint(system_of(system).client_libraries))
 
     def hides_imports(self) -> bool:
-        """Whether only a run can tell which services the programs use, because their scripts do not."""
-        scripts = [*map(_script, self.lines), *self.imports_of]
+        """Return whether the scripts' imports do not reveal the services that they use, so that only a run can."""
+        scripts = [*map(_script_path, self.lines), *self.imports_of]
         if self.imports_of:  # The first program only calls the test in that file.
             del scripts[0]
         return any(map(has_unknown_imports, scripts)) or not (self.servers or self.systems())
 
     def program_nodes(self) -> dict[str, str]:
-        """The command line of each program, by the name of its node."""
-        # The steps of a scenario for real clients name its gateways, so the programs run there.
-        given = (load(self.scenario).spec.gateways if self.scenario else ()) or self.names
-        stems = [*given, *map(stem_of, self.programs[len(given) :])][: len(self.programs)]
-        stems = _told_apart(stems, self.programs) if self.one_host else stems
-        found: dict[str, str] = {}
+        """Assign each of the `programs` a unique node name, and return their command lines by node."""
+        # The steps of a scenario for real clients refer to its gateways, so the programs run on those nodes.
+        gateways = load(self.scenario).spec.gateways if self.scenario else ()
+        fixed_names = gateways or self.names
+        derived_names = map(stem_of, self.programs[len(fixed_names) :])
+        stems = [*fixed_names, *derived_names][: len(self.programs)]
+        if self.one_host:
+            stems = _distinguish_by_arguments(stems, self.programs)
+
+        lines_by_node: dict[str, str] = {}
         for stem, line in zip(stems, self.programs, strict=True):
-            is_free = stems.count(stem) == 1 and is_bare(stem) and stem not in (IT, OPERATOR, PROGRAM, *names())
-            separator = "_" if stem[-1].isdigit() else ""
-            numbered = (f"{stem}{separator}{number}" for number in range(1, 2 * len(stems) + 1))
-            node = stem if is_free else next(name for name in numbered if name not in (*found, *stems))
-            found[node] = line
-        return found
+            lines_by_node[_unique_node_name(stem, stems, lines_by_node)] = line
+        return lines_by_node
+
+
+# ---------------------------------------------------------------- from options to a setup
 
 
 def setup_of(options: Options) -> Setup:
-    """Raises BadInput."""
+    """Return the setup that the user's options describe. Raises BadInput if an option is invalid."""
     record = options.record or RECORD
     duration = read_duration(options.duration) if options.duration else None
-    if "{id}" not in record:
-        raise BadInput(f'invalid record "{brief(record)}": it must contain {{id}}, as in "order {{id}}"')
-    for template in options.writes:
-        if VALUE not in template:
-            raise BadInput(
-                f'invalid --write template "{brief(template, 200)}": it must contain {VALUE}, as in "set {KEY} {VALUE}"'
-            )
+    _validate_templates(record, options.writes)
     if duration is not None and duration < MS:
         raise BadInput(f"--duration takes a time such as 10s, not {brief(options.duration)}")
-    same = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
-    options = replace(options, rules=options.rules and shlex.quote(options.rules))
+
+    if options.rules:
+        options = replace(options, rules=shlex.quote(options.rules))
+    promises = {key: getattr(options, key) for key in PROMISES if getattr(options, key)}
+    copied_fields = {key: getattr(options, key) for key in _COPIED_OPTIONS}
     setup = Setup(
         programs=tuple(map(_command_line, options.programs)),
         servers=tuple(map(_command_line, options.servers)),
@@ -267,224 +307,334 @@ def setup_of(options: Options) -> Setup:
         record=record,
         is_record_given=bool(options.record),
         duration=duration,
-        promises={key: value for key in PROMISES if (value := getattr(options, key))},
+        promises=promises,
         real_timings=options.real_timings,
-        **{key: getattr(options, key) for key in same},
+        **copied_fields,
     )
     if not options.test_file:
         return setup
+
+    # The first program runs a pytest test, so it must finish and must never be killed.
     setup = replace(setup, names=(TEST,), imports_of=(options.test_file,))
-    node = next(iter(setup.program_nodes()))
-    return replace(setup, promises={**setup.promises, "ends": [node]}, spare=(node, *setup.spare))
+    test_node = next(iter(setup.program_nodes()))
+    return replace(setup, promises={**setup.promises, "ends": [test_node]}, spare=(test_node, *setup.spare))
+
+
+def _validate_templates(record: str, writes: tuple[str, ...]) -> None:
+    """Raise BadInput if the template of the input records or of a write is missing its placeholder."""
+    if "{id}" not in record:
+        raise BadInput(f'invalid record "{brief(record)}": it must contain {{id}}, as in "order {{id}}"')
+    for template in writes:
+        if VALUE not in template:
+            quoted = brief(template, _MAX_QUOTED_TEMPLATE)
+            raise BadInput(f'invalid --write template "{quoted}": it must contain {VALUE}, as in "set {KEY} {VALUE}"')
 
 
 def _command_line(argument: str) -> str:
-    """A path may have spaces or backslashes."""
+    """Convert an argument to a command line. The path of a file is quoted, as it may contain spaces or backslashes."""
     return shlex.quote(argument) if os.path.isfile(argument) else argument
 
 
+# ---------------------------------------------------------------- from a setup to a scenario
+
+
 def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
-    """The scenario that runs the programs, with random faults or without. Raises BadInput."""
-    tables = _given_tables(setup) if setup.scenario else _usual_tables(setup)
-    cluster = tables["cluster"]
-    nodes = setup.program_nodes()
-    on_servers = {node: nodes.pop(node) for node in setup.peers}
-    if len(setup.servers) > 1:
-        on_servers = dict(zip(_server_names(cluster, len(setup.servers)), setup.servers, strict=True))
-    late = write_duration(setup.warm_up)
-    on_clients = {node: {"program": line, "start": late} for node, line in nodes.items()}
-    writers = _writers(setup, nodes)
-    on_clients |= writers
-    if setup.client:
-        client = {"program": setup.client, "timeout": write_duration(setup.timeout)}
-        on_clients = dict.fromkeys(CLIENTS, client) | on_clients
-        tables["workload"] = _workload(setup)
-    cluster["clients"] = [*dict.fromkeys((*cluster["clients"], *on_clients))] or [OPERATOR]
-    cluster["services"] = [*cluster["services"], PROGRAM]
-    cluster[PROGRAM] = {
-        "program": setup.servers[0] if len(setup.servers) == 1 else "",
-        "on": [f"{node}: {line}" for node, line in on_servers.items()],
-        "client": on_clients,
-        "one_host": setup.one_host,
-        "in_turn": setup.in_turn,
-        "typed": [f"{node}: {line}" for node, line in setup.typed],
-        "writers": [*writers],
-        "typing_start": write_duration(setup.warm_up),
-        "write_gap": write_duration(setup.write_gap),
-        "env": setup.env,
-        "start": write_duration(setup.start),
-        "restart": write_duration(RESTART if setup.restart else 0),
-        "real_connections": True,
-        **setup.promises,
-    }
-    # Raft's checks exist only once the dry run has found its variables.
-    absent: list[str] = []
-    if not setup.promises.get("commit_index"):
-        absent += OF_LOGS
-        if not setup.promises.get("consensus"):
-            absent.append(ONE_VOTE)
-    if not setup.promises.get("output_files"):
-        absent.append(DURABLE_OUTPUT)
-    allowed = (
-        *(check for check in setup.allow if check not in absent),
-        *(LOSSES if setup.lossy else ()),
-        *(["steps"] if with_faults and bool(setup.input) else []),
-    )
-    expect = tables.get("expect", {})
-    settle = SETTLE
+    """Build the scenario that runs the programs, with or without random faults. Raises BadInput if it is invalid."""
+    tables = _tables_from_scenario(setup) if setup.scenario else _default_tables(setup)
+    _add_programs(tables, setup)
     if setup.real_timings:
-        cluster["real_timings"] = True
-        settle = REAL_SETTLE
+        tables["cluster"]["real_timings"] = True
+
+    allowed = _allowed_failures(setup, with_faults)
+    expect = tables.get("expect", {})
+    default_settle = REAL_SETTLE if setup.real_timings else SETTLE
     tables["expect"] = {
-        "settle": expect.get("settle", write_duration(settle)),
+        "settle": expect.get("settle", write_duration(default_settle)),
         "may_fail": [*expect.get("may_fail", ()), *allowed],
     }
     if not with_faults:
         tables.pop("chaos", None)
     elif "chaos" in tables and setup.spare:
         tables["chaos"] |= {"spare": setup.spare}
-    where = "the test"
-    try:
-        scenario = read_scenario(tomli_w.dumps(tables), PROGRAM, where)
-    except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
-        raise BadInput(re.sub(rf'^{where}(, line \d+(, column \d+)?)?: ("(program|on)": )?', "", str(error))) from None
-    scenario = allowing(scenario, [check for check in consequences_of(allowed) if check in check_names(scenario.spec)])
+
+    scenario = _load_tables(tables)
+    consequences = [check for check in consequences_of(allowed) if check in check_names(scenario.spec)]
+    scenario = allowing(scenario, consequences)
     if scenario.chaos is None or setup.scenario:
         return scenario
-    # The user has stated none of these tables. But the time in which a program must end was measured with them.
-    stated = ("network", "disk") if setup.promises.get("ends") else ()
-    return replace(scenario, chaos=replace(scenario.chaos, stated=stated))
+
+    # The user wrote none of these tables, so the fault profile may vary them. The exception is a program that must
+    # end, because its time limit was measured with this network and disk.
+    fixed_tables = ("network", "disk") if setup.promises.get("ends") else ()
+    return replace(scenario, chaos=replace(scenario.chaos, stated=fixed_tables))
 
 
-def _writers(setup: Setup, clients: dict[str, str]) -> dict[str, dict[str, str]]:
-    """The tables of the client nodes that write. They take turns, so that the writes are spread evenly."""
-    taken = setup.program_nodes()
-    free = (name for number in count(1) if (name := f"writer{number}") not in taken)
-    lines = {node: clients[node] for node, _ in setup.typed if node in clients}
-    lines |= {next(free): command for command in setup.commands}
-    starts = (write_duration(setup.warm_up * 2 // 3 + number * setup.write_gap // len(lines)) for number in count())
-    is_curl = all(start_line(line).words[0] == CURL for line in lines.values())  # It neither sleeps nor retries.
-    timeout = write_duration(max(SECOND if is_curl else LEAST_WRITE_TIMEOUT, 2 * setup.pace))
-    return {node: {"program": line, "start": next(starts), "timeout": timeout} for node, line in lines.items()}
+def _add_programs(tables: _Table, setup: Setup) -> None:
+    """Add the service that runs the programs to `tables`, with its client nodes and its workload."""
+    cluster = tables["cluster"]
+    client_lines = setup.program_nodes()
+    server_lines = {node: client_lines.pop(node) for node in setup.peers}
+    if len(setup.servers) > 1:
+        server_lines = dict(zip(_server_names(cluster, len(setup.servers)), setup.servers, strict=True))
+
+    warm_up = write_duration(setup.warm_up)
+    client_tables = {node: {"program": line, "start": warm_up} for node, line in client_lines.items()}
+    writer_tables = _writer_tables(setup, client_lines)
+    client_tables |= writer_tables
+    if setup.client:
+        workload_client = {"program": setup.client, "timeout": write_duration(setup.timeout)}
+        client_tables = dict.fromkeys(CLIENTS, workload_client) | client_tables
+        tables["workload"] = _workload_table(setup)
+
+    client_nodes = list(dict.fromkeys((*cluster["clients"], *client_tables)))
+    cluster["clients"] = client_nodes or [OPERATOR]
+    cluster["services"] = [*cluster["services"], PROGRAM]
+
+    shared_server_line = setup.servers[0] if len(setup.servers) == 1 else ""
+    restart_delay = RESTART if setup.restart else 0
+    cluster[PROGRAM] = {
+        "program": shared_server_line,
+        "on": _prefix_with_nodes(server_lines.items()),
+        "client": client_tables,
+        "one_host": setup.one_host,
+        "in_turn": setup.in_turn,
+        "typed": _prefix_with_nodes(setup.typed),
+        "writers": list(writer_tables),
+        "typing_start": warm_up,
+        "write_gap": write_duration(setup.write_gap),
+        "env": setup.env,
+        "start": write_duration(setup.start),
+        "restart": write_duration(restart_delay),
+        "real_connections": True,
+        **setup.promises,
+    }
+
+
+def _prefix_with_nodes(lines: Iterable[tuple[str, str]]) -> list[str]:
+    """Format pairs of node and line as `NODE: LINE`."""
+    return [f"{node}: {line}" for node, line in lines]
+
+
+def _allowed_failures(setup: Setup, with_faults: bool) -> tuple[str, ...]:
+    """Return the checks that may fail, omitting any in `setup.allow` that this setup does not enable."""
+    disabled: list[str] = []
+    if not setup.promises.get("commit_index"):  # Raft's checks exist only once the dry run has found its variables.
+        disabled += OF_LOGS
+        if not setup.promises.get("consensus"):
+            disabled.append(ONE_VOTE)
+    if not setup.promises.get("output_files"):
+        disabled.append(DURABLE_OUTPUT)
+
+    allowed = [check for check in setup.allow if check not in disabled]
+    if setup.lossy:
+        allowed += LOSSES
+    if with_faults and setup.input:  # A fault can make the step that produces a record fail.
+        allowed.append("steps")
+    return tuple(allowed)
+
+
+def _load_tables(tables: _Table) -> Scenario:
+    """Read the tables as a scenario file. Raises BadInput, without a position, since the user never sees that file."""
+    file_name = "the test"
+    try:
+        return read_scenario(tomli_w.dumps(tables), PROGRAM, file_name)
+    except (TypeError, BadInput) as error:
+        position = rf'^{file_name}(, line \d+(, column \d+)?)?: ("(program|on)": )?'
+        raise BadInput(re.sub(position, "", str(error))) from None
+
+
+def _writer_tables(setup: Setup, client_lines: dict[str, str]) -> dict[str, dict[str, str]]:
+    """Return the settings of each client node that sends writes. Their starts are staggered to spread the writes."""
+    program_nodes = setup.program_nodes()
+    numbered_names = (f"writer{number}" for number in count(1))
+    free_names = (name for name in numbered_names if name not in program_nodes)
+    lines = {node: client_lines[node] for node, _ in setup.typed if node in client_lines}
+    lines |= {next(free_names): command for command in setup.commands}
+
+    only_curl = all(start_line(line).words[0] == CURL for line in lines.values())
+    min_timeout = SECOND if only_curl else LEAST_WRITE_TIMEOUT  # curl neither sleeps nor retries.
+    timeout = write_duration(max(min_timeout, 2 * setup.pace))
+
+    first_start = setup.warm_up * 2 // 3
+    tables = {}
+    for index, (node, line) in enumerate(lines.items()):
+        start = first_start + index * setup.write_gap // len(lines)
+        tables[node] = {"program": line, "start": write_duration(start), "timeout": timeout}
+    return tables
 
 
 def is_command(template: str) -> bool:
-    """Whether a shell would run this template of a write. Otherwise it is a line for a prompt."""
+    """Return whether a `--write` template is a shell command, as opposed to a line to type at a prompt."""
     try:
         line = start_line(template)
     except ValueError:
         return template.startswith((f"{CURL} ", "python"))
-    return bool(line.interpreter) or line.words[0] in (CURL, "-m") or line.words[0].endswith(".py")
+    if line.interpreter:
+        return True
+    first_word = line.words[0]
+    return first_word in (CURL, "-m") or first_word.endswith(".py")
 
 
-def _server_names(cluster: dict[str, Any], wanted: int) -> list[str]:
-    """The names of the cluster's servers. Raises BadInput unless it has as many as `wanted`."""
-    given = cluster["nodes"]
-    found = [f"n{number}" for number in range(1, given + 1)] if isinstance(given, int) else list(given)
-    if len(found) != wanted:
-        raise BadInput(f"--server names {wanted} programs for {len(found)} servers; give one for each, or one for all")
-    return found
+def _server_names(cluster: _Table, program_count: int) -> list[str]:
+    """Return the names of the cluster's servers. Raises BadInput unless there is one for each server program."""
+    nodes = cluster["nodes"]  # Either a count or a list of names.
+    if isinstance(nodes, int):
+        nodes = [f"n{number}" for number in range(1, nodes + 1)]
+    if len(nodes) != program_count:
+        raise BadInput(
+            f"--server names {program_count} programs for {len(nodes)} servers; give one for each, or one for all"
+        )
+    return list(nodes)
 
 
-def _workload(setup: Setup) -> dict[str, Any]:
-    """The requests for the `client`. Few keys make it likely that a read meets a write that a fault has hit."""
-    times = {"think": write_duration(setup.pace // 2), "start": write_duration(setup.start + setup.warm_up // 2)}
-    shares = {function: share if function in setup.functions else 0 for function, share in SHARES.items()}
-    return {"service": PROGRAM, "clients": CLIENTS, "keys": KEYS_OF_CLIENTS, **times, **shares}
+def _workload_table(setup: Setup) -> _Table:
+    """Return the workload of random requests, limited to the functions that `setup.client` defines."""
+    workload: _Table = {
+        "service": PROGRAM,
+        "clients": CLIENTS,
+        "keys": KEYS_OF_CLIENTS,
+        "think": write_duration(setup.pace // 2),
+        "start": write_duration(setup.start + setup.warm_up // 2),
+    }
+    for function, share in SHARES.items():
+        workload[function] = share if function in setup.functions else 0
+    return workload
 
 
-def _usual_tables(setup: Setup) -> dict[str, Any]:
-    if len(setup.servers) > 1 and setup.nodes is None:
-        setup = replace(setup, nodes=len(setup.servers))
-    servers = setup.peers or setup.nodes or (NODES if setup.servers else 1)
-    cluster: dict[str, Any] = {"nodes": servers, "services": []}
+def _default_tables(setup: Setup) -> _Table:
+    """Return the cluster, steps and random faults for a test in which the user names no scenario."""
+    cluster = _default_cluster(setup)
+    window = setup.window
+
+    steps = list(_topic_steps(setup))
+    if setup.input:
+        last_step_at = window.start + _arrival_offsets(setup)[-1]
+    elif setup.topics:
+        last_step_at = setup.start - CREATING
+    else:
+        last_step_at = 0
+    steps.append(f"wait {write_duration(window.stop - last_step_at)}")
+
+    chaos = {
+        "profile": setup.client_profile,
+        "start": write_duration(window.start),
+        "duration": write_duration(len(window)),
+    }
+    if setup.is_cluster:
+        chaos |= {"profile": PEERS, "gap": write_duration(setup.pace)}
+    return {"title": "Random faults", "steps": "\n".join(steps), "cluster": cluster, "chaos": chaos}
+
+
+def _default_cluster(setup: Setup) -> _Table:
+    """Return the servers and the simulated services that the programs need. Raises BadInput for unusable options."""
+    node_count = setup.nodes
+    if len(setup.servers) > 1 and node_count is None:
+        node_count = len(setup.servers)
+
     adapters = {system: system_of(system).load_adapter() for system in setup.systems()}
     if setup.lossy and not any(adapter.lossy for adapter in adapters.values()):
         raise BadInput("--lossy applies only to redis-server, which this test does not use; add --service redis-server")
-    if systems := tuple(adapters):
-        usual = NODES if setup.servers or setup.lossy else max(adapter.servers for adapter in adapters.values())
-        spec = served_scenario(systems, setup.nodes or usual, (), warn).spec
-        cluster = {key: value for key, value in cluster_table(spec).items() if key != "gateways"}
-        for system, adapter in adapters.items():
-            if len(spec.nodes) >= NODES:
-                cluster[system] |= adapter.durable
-            if setup.lossy:
-                cluster[system] |= adapter.lossy
-    elif setup.topics or setup.input:
-        raise BadInput("no program imports a Kafka client, so there are no topics; add --service kafka")
-    window = setup.window
-    steps = list(_topic_steps(setup))
-    last_step = setup.start - CREATING if setup.topics else 0
-    if setup.input:
-        last_step = window.start + _arrivals(setup)[-1]
-    profile = setup.client_profile
-    chaos = {"profile": profile, "start": write_duration(window.start), "duration": write_duration(len(window))}
-    return {
-        "title": "Random faults",
-        "steps": "\n".join((*steps, f"wait {write_duration(window.stop - last_step)}")),
-        "cluster": cluster | {"clients": [OPERATOR] if systems else []},
-        "chaos": chaos | ({"profile": PEERS, "gap": write_duration(setup.pace)} if setup.is_cluster else {}),
-    }
+    if not adapters:
+        if setup.topics or setup.input:
+            raise BadInput("no program imports a Kafka client, so there are no topics; add --service kafka")
+        default_count = NODES if setup.servers else 1
+        return {"nodes": setup.peers or node_count or default_count, "services": [], "clients": []}
+
+    preferred_count = max(adapter.servers for adapter in adapters.values())
+    default_count = NODES if setup.servers or setup.lossy else preferred_count
+    spec = served_scenario(tuple(adapters), node_count or default_count, (), warn).spec
+    cluster = {key: value for key, value in cluster_table(spec).items() if key != "gateways"}
+    for system, adapter in adapters.items():
+        if len(spec.nodes) >= NODES:
+            cluster[system] |= adapter.durable
+        if setup.lossy:
+            cluster[system] |= adapter.lossy
+    return cluster | {"clients": [OPERATOR]}
 
 
-def _given_tables(setup: Setup) -> dict[str, Any]:
+def _tables_from_scenario(setup: Setup) -> _Table:
+    """Return the tables of the user's scenario. Raises BadInput if it conflicts with the options or has programs."""
     for option in ("services", "nodes", "topics", "input", "duration", "lossy", "client", "writes"):
         if getattr(setup, option):
             raise BadInput(f"a scenario defines its own cluster and steps, so it cannot be combined with {option}")
+
     path = setup.scenario
     scenario = load(path)
     spec = scenario.spec
     if any(PROGRAM in (service.name, service.kind) for service in spec.services):
         raise BadInput(f'{visible(path)} defines its own programs; test it with "playground sweep {visible(path)}"')
-    tables: dict[str, Any]
+
+    tables: _Table
     if scenario.is_script:
         steps = "\n".join(write_step(line.step) for line in scenario.lines)
         expect = {"settle": write_duration(scenario.expect.settle)}
         tables = {"title": scenario.title, "seed": scenario.seed, "steps": steps, "expect": expect}
     else:
-        tables = read_toml(source_of(path) if is_built_in(path) else read_text(path), path).values
+        text = source_of(path) if is_built_in(path) else read_text(path)
+        tables = read_toml(text, path).values
     return tables | {"cluster": cluster_table(for_real_clients(spec, only_limits=True))}
 
 
 def _topic_steps(setup: Setup) -> Iterator[str]:
+    """Yield the script steps that create the topics and produce the input records."""
     for topic in dict.fromkeys((*setup.topics, *setup.input)):
         yield f"at {write_duration(setup.start - CREATING)} topic create {write_value(topic)}"
-    for number, offset in enumerate(_arrivals(setup) if setup.input else (), 1):
+    if not setup.input:
+        return
+
+    for number, offset in enumerate(_arrival_offsets(setup), start=1):
         topic = topic_of_record(setup.input, number)
+        key_number = number // 2 % KEYS + 1
         value = setup.record.replace("{id}", f"record-{number}")
         at = write_duration(setup.window.start + offset)
-        yield f"at {at} produce {write_value(topic)} key-{number // 2 % KEYS + 1} {write_value(value)}"
+        yield f"at {at} produce {write_value(topic)} key-{key_number} {write_value(value)}"
 
 
 def topic_of_record(topics: tuple[str, ...], number: int) -> str:
-    """Where the record of this number goes."""
+    """Return the topic that receives the input record `number`. Records are distributed round-robin."""
     return topics[number % len(topics)]
 
 
-def _arrivals(setup: Setup) -> list[int]:
-    """When each record of the input arrives, from the start of the window."""
-    bursts = BURSTS * (RECORDS // sum(BURSTS))
-    gap = len(setup.window) // len(bursts) // MS * MS
-    return [place * gap for place, size in enumerate(bursts) for _ in range(size)]
+def _arrival_offsets(setup: Setup) -> list[int]:
+    """Return the arrival time of each input record, relative to the start of the window."""
+    burst_sizes = BURSTS * (RECORDS // sum(BURSTS))
+    gap = len(setup.window) // len(burst_sizes) // MS * MS
+    offsets = []
+    for index, size in enumerate(burst_sizes):
+        offsets += [index * gap] * size
+    return offsets
 
 
-def _system(word: str) -> str:
-    """A system that speaks to real clients, by its own name, its protocol's or a client library's."""
-    speaking = [system for system in names() if system_of(system).adapter]
-    if word.lower().replace("-", "_") in speaking or word in speaking:
-        return word if word in speaking else word.lower().replace("-", "_")
-    known = {library: system for system in speaking for library in system_of(system).client_libraries}
-    if word.lower() not in known:
-        for system in dict.fromkeys(known.values()):
-            known[system_of(system).load_adapter().protocol.lower()] = system
-    if word.lower() not in known:
-        hint = nearest(word, (*speaking, *known)) or f"; valid services: {', '.join(speaking)}"
-        raise BadInput(f'unknown service "{brief(word)}" for programs{hint}')
-    return known[word.lower()]
+def _resolve_system(service: str) -> str:
+    """Return the system that `service` refers to by its name, its protocol or one of its client libraries.
+
+    Only systems that serve real clients qualify. Raises BadInput if none matches.
+    """
+    systems = [system for system in names() if system_of(system).adapter]
+    alias = service.lower()
+    for spelling in (service, alias.replace("-", "_")):
+        if spelling in systems:
+            return spelling
+
+    systems_by_alias: dict[str, str] = {}
+    for system in systems:
+        systems_by_alias |= dict.fromkeys(system_of(system).client_libraries, system)
+    if alias not in systems_by_alias:  # Protocol names are tried last, because they require loading the adapters.
+        for system in dict.fromkeys(systems_by_alias.values()):
+            protocol = system_of(system).load_adapter().protocol
+            systems_by_alias[protocol.lower()] = system
+
+    if alias not in systems_by_alias:
+        hint = nearest(service, (*systems, *systems_by_alias)) or f"; valid services: {', '.join(systems)}"
+        raise BadInput(f'unknown service "{brief(service)}" for programs{hint}')
+    return systems_by_alias[alias]
+
+
+# ---------------------------------------------------------------- command lines and node names
 
 
 def words_of(line: str) -> list[str]:
-    """The script of a command line, and its arguments. Raises BadInput."""
+    """Split a command line into its script (or `-m` and a module) and arguments. Raises BadInput if it is invalid."""
     try:
         words = [*start_line(line).words]
     except ValueError as error:
@@ -494,28 +644,70 @@ def words_of(line: str) -> list[str]:
     return words
 
 
-def _script(line: str) -> str:
-    first, *rest = words_of(line)
-    if first != "-m":
-        return first.partition("::")[0]
-    path = rest[0].replace(".", os.sep)
-    return f"{path}.py" if os.path.isfile(f"{path}.py") else os.path.join(path, "__main__.py")
+def _script_path(line: str) -> str:
+    """Return the path of the file that a command line runs."""
+    first_word, *arguments = words_of(line)
+    if first_word != "-m":
+        return first_word.partition("::")[0]
+    module_path = arguments[0].replace(".", os.sep)
+    if os.path.isfile(f"{module_path}.py"):
+        return f"{module_path}.py"
+    return os.path.join(module_path, "__main__.py")
 
 
-def _told_apart(stems: list[str], lines: tuple[str, ...]) -> list[str]:
-    """`raft.py 0` and `raft.py 1` become `raft0` and `raft1`, since their output will speak of 0 and 1."""
-    alike = (start_line(line) for stem, line in zip(stems, lines, strict=True) if stems.count(stem) > 1)
-    arguments = ((*(text.partition("=")[2] for text in line.variables), *line.words[1:]) for line in alike)
-    for column in zip(*arguments, strict=False):  # The first argument that is short and differs in all of them.
-        if len({*column}) == len(column) and all(re.fullmatch(r"\w{1,6}", word, re.ASCII) for word in column):
-            words = iter(column)
-            named = [f"{stem}_{next(words)}" if stems.count(stem) > 1 else stem for stem in stems]
-            return [re.sub(r"(?<=[a-z]{2})_(?=\d+$)", "", name)[:LONGEST_NAME] for name in named]
+def _import_root(line: str) -> Path:
+    """Return the directory of a command line's script, or the working directory for `-m`."""
+    if words_of(line)[0] == "-m":
+        return Path()
+    return Path(_script_path(line)).parent
+
+
+def _quote_if_spaced(line: str) -> str:
+    return f"'{line}'" if " " in line else line
+
+
+def _unique_node_name(stem: str, all_stems: list[str], assigned: Container[str]) -> str:
+    """Return `stem` if it is a unique and valid node name, and otherwise `stem` with the first unused number."""
+    if all_stems.count(stem) == 1 and is_bare(stem) and stem not in (IT, OPERATOR, PROGRAM, *names()):
+        return stem
+    separator = "_" if stem[-1].isdigit() else ""
+    candidates = (f"{stem}{separator}{number}" for number in range(1, 2 * len(all_stems) + 1))
+    return next(name for name in candidates if name not in assigned and name not in all_stems)
+
+
+def _distinguish_by_arguments(stems: list[str], lines: tuple[str, ...]) -> list[str]:
+    """Extend duplicate stems with the first argument that is short and differs among their command lines.
+
+    `raft.py 0` and `raft.py 1` become `raft0` and `raft1`, which matches the IDs in the programs' own output.
+    """
+    duplicates = [index for index, stem in enumerate(stems) if stems.count(stem) > 1]
+    argument_lists = [_argument_values(lines[index]) for index in duplicates]
+
+    for column in zip(*argument_lists, strict=False):
+        are_distinct = len(set(column)) == len(column)
+        if are_distinct and all(re.fullmatch(r"\w{1,6}", argument, re.ASCII) for argument in column):
+            extended = list(stems)
+            for index, argument in zip(duplicates, column, strict=True):
+                extended[index] += f"_{argument}"
+            # Drop the underscore between a word and a number.
+            return [re.sub(r"(?<=[a-z]{2})_(?=\d+$)", "", name)[:LONGEST_NAME] for name in extended]
     return stems
 
 
+def _argument_values(line: str) -> list[str]:
+    """Return the values of a command line's environment variables, followed by its arguments."""
+    parsed = start_line(line)
+    variable_values = [assignment.partition("=")[2] for assignment in parsed.variables]
+    return [*variable_values, *parsed.words[1:]]
+
+
 def stem_of(line: str) -> str:
-    """A name for the program with this command line that a node can have. Raises BadInput."""
-    path = Path(_script(line))
-    stem = re.sub(r"\W+", "_", path.parent.name if path.stem == "__main__" else path.stem, flags=re.ASCII).strip("_")
-    return (stem if stem[:1].isalpha() and not re.fullmatch(r"[nc]\d+", stem) else f"app_{stem}")[: LONGEST_NAME - 4]
+    """Derive a node name from the script of a command line. Raises BadInput if the command line is invalid."""
+    path = Path(_script_path(line))
+    script_name = path.parent.name if path.stem == "__main__" else path.stem
+    stem = re.sub(r"\W+", "_", script_name, flags=re.ASCII).strip("_")
+
+    resembles_default_node = re.fullmatch(r"[nc]\d+", stem)  # Such as the server n1 or the client c1.
+    if not stem[:1].isalpha() or resembles_default_node:
+        stem = f"app_{stem}"
+    return stem[: LONGEST_NAME - _SUFFIX_LENGTH]

@@ -1,7 +1,12 @@
-"""Hands out the batches of a search, takes their results in order, and lets the simulator confirm a failure.
+"""Coordinate the schedule search, a fast random search for bugs in a user's Python class or Maelstrom program.
 
-A node's search adds up the time of all `--jobs`, and compares it with `--time` only every few thousand steps, so it can
-overrun.
+The search runs in *batches*, each a fixed number of steps from one seed. A *step* is one scheduling choice, such as
+delivering a message or firing a timer, and a *turn* is one server handling one event. `search`, which
+`playground.search.own_nodes` calls, hands the batches to worker processes or to a sandbox. `Findings` collects their
+results in order. A failure that a batch reports is only a *lead* until the full simulator has reproduced it. Anything
+that makes a pass unreliable, such as a lead that does not reproduce, is recorded as a *doubt*.
+
+The time of all `--jobs` is added up and compared with `--time` only every few thousand steps, so a search can overrun.
 """
 
 from __future__ import annotations
@@ -10,7 +15,7 @@ import re
 from collections import deque
 from collections.abc import Generator, Iterable, Iterator, Sequence
 from contextlib import closing, suppress
-from itertools import islice, takewhile
+from itertools import islice
 from math import inf
 from time import monotonic
 
@@ -20,6 +25,7 @@ from msgspec.structs import replace
 from algorithms.maelstrom.protocol import MALFORMED, encode
 from algorithms.units import SECOND
 from playground.checks.evidence import Evidence, Remark
+from playground.checks.verdict import CheckResult
 from playground.extras.hosts.maelstrom.guests.guest import Input
 from playground.extras.hosts.maelstrom.guests.python_class import Code
 from playground.extras.hosts.maelstrom.hosting import CODE, CONFINED, PROGRAMS, class_file, forget, simulated_node
@@ -46,33 +52,41 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import Counterexample, Searched
 from playground.session.spec import Spec
 
-# The steps of a batch, and the turns that it may spend on shrinking. A sandbox would end a much longer one.
+# The budget of one batch: its steps, and the turns that it may spend on shrinking a failure.
+# A sandbox would terminate a much longer batch.
 OF_A_CLASS = (5_000, 60_000)
 IN_A_SANDBOX = (5_000, 30_000)
 OF_A_PROGRAM = (2_000, 12_000)
 
 AFTER_AN_EDIT = 2_000
-"""The turns for shrinking an earlier failure that has needed further steps."""
+"""The turns that `follow` may spend on shrinking, if the earlier failure now needs additional steps."""
 SLACK = 6
-"""A batch in a sandbox gets so many times the time of one server, which is far more than it needs."""
+"""The time limit of a sandboxed batch, as a multiple of the limit of one server. It is far more than a batch needs."""
 LONG_RUNS = (0, 8, 32, 128)
-"""The batches that have a long run. Such runs are costly, and differ little from each other."""
+"""The indexes of the batches that include one long fault-free run. Such runs are expensive and vary little."""
 READABLE = 30
-"""The steps of a story that is short enough."""
+"""A counterexample with at most this many steps is short enough to end the search."""
 MOST_EXCESS = 1
-"""The search for a shorter story takes at most so many times the turns of one shrinking."""
+"""The maximum number of turns spent looking for a shorter counterexample, as a multiple of the shrinking budget."""
 CHANCES = 3
-"""That search is made only if its turns are enough to find the failure so many times over."""
+"""A shorter counterexample is sought only if the budget is enough to find the failure this many more times."""
 SMALL_LOGS = (1, 2, 3)
-"""Values of `max_log`. A run is over long before a log reaches the usual ones."""
+"""Small values of `max_log` to try. A run ends long before a log reaches a typical limit."""
 MOST_DOUBTS = 3
+"""A search that has found no failure stops after this many doubts."""
 
-# Shares of the time between the end of the runs and the caller's deadline. The simulator gets the rest.
+# When shrinking and describing a failure must end, as fractions of the time between the end of the runs and the
+# caller's deadline. The remaining time is for reproducing the failure in the simulator.
 SHRINKING_ENDS = 0.35
 TELLING_ENDS = 0.7
 
 LASTING = 2 * SECOND
+"""The value of the `lasting` setting while the simulator confirms a liveness failure (us)."""
 TARGETS = ("availability", "messages_per_operation", "median_latency", "max_latency", "disk_bytes")
+"""The settings that are performance targets. The search resets them to their defaults."""
+
+_Deadlines = tuple[float, float, float]
+"""The `time.monotonic` deadlines of a batch: for its runs, for shrinking, and for describing a failure."""
 
 
 def search(
@@ -86,72 +100,101 @@ def search(
     end: float,
     ignores_crashes: bool = False,
 ) -> Generator[Searched]:
-    """Search the scenario's node for a failure, and yield the result so far after each batch.
+    """Search the scenario's node for a failure, and yield the cumulative result after each batch.
 
-    `search_node` explains the arguments.
+    See `playground.search.own_nodes.search_node` for the arguments. Raises BadInput unless the node is Python code
+    that runs in virtual time.
     """
     node = simulated_node(scenario.spec)
     if not node:
         raise BadInput("only Python code in virtual time can be searched; for other programs, use playground sweep")
-    code = CODE[node] if class_file(scenario.spec) else None
+    code = _class_code(scenario.spec, node)
     sources = code.sources if code else PROGRAMS[node].sources
-    plan = replace(
-        plan_for(scenario, sources, faults, sizes), checks_progress=checks_progress, ignores_crashes=ignores_crashes
-    )
+    plan = plan_for(scenario, sources, faults, sizes)
+    plan = replace(plan, checks_progress=checks_progress, ignores_crashes=ignores_crashes)
+
+    batch_steps, shrinking_turns = _batch_budget(node, code)
+    deadlines = _batch_deadlines(end)
+
+    def generate_tasks() -> Iterator[Task]:
+        for index, first_step in enumerate(range(0, max(1, steps), batch_steps)):
+            if monotonic() >= end:
+                return
+            task_steps = min(batch_steps, steps - first_step)
+            yield Task(plan, f"{seed}/{first_step}", task_steps, shrinking_turns, index in LONG_RUNS, deadlines)
+
+    findings = Findings(scenario.spec, plan, sources if code else (), _fault_kinds(scenario, faults))
     if code is None:
-        size, shrinking = OF_A_PROGRAM
+        batches = _run_in_workers(node, None, generate_tasks(), jobs)
+    elif node in CONFINED:
+        batches = _run_in_sandbox(code, generate_tasks())
     else:
-        size, shrinking = IN_A_SANDBOX if node in CONFINED else OF_A_CLASS
-    ends = _ends_of_batches(end)
-    tasks = (
-        Task(plan, f"{seed}/{done}", min(size, steps - done), shrinking, number in LONG_RUNS, ends)
-        for number, done in takewhile(lambda _: monotonic() < end, enumerate(range(0, max(1, steps), size)))
-    )
-    findings = Findings(scenario.spec, plan, sources if code else (), _kinds(scenario, faults))
-    path, source = (code.path, code.source) if code else (node, None)
-    batches = _confined(code, tasks) if code and node in CONFINED else _spread(path, source, tasks, jobs)
+        batches = _run_in_workers(code.path, code.source, generate_tasks(), jobs)
+
     with suppress(TimeIsUp), closing(batches) as results:
         for result in results:
             findings.take(result)
             yield findings.so_far()
-            if findings.are_final(shrinking):
+            if findings.are_final(shrinking_turns):
                 return
-    if ends is not None:
-        yield findings.so_far()  # It may be the first result.
+    if deadlines is not None:
+        yield findings.so_far()  # The caller needs a result even if the deadline passed before any batch finished.
 
 
 def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[Searched, str]:
-    """Take the steps of an earlier failure. The text says why a lack of failure proves nothing; it may be empty."""
+    """Replay the steps of an earlier failure against the current code.
+
+    Returns the result, and the reason why a pass would be inconclusive ("" if there is none).
+    """
     node = simulated_node(scenario.spec)
-    code = CODE[node] if class_file(scenario.spec) else None
+    code = _class_code(scenario.spec, node)
     plan = replace(plan_for(scenario, (), faults, ()), ignores_crashes=earlier.ignores_crashes)
-    if not earlier.follows_setup:  # Its steps have none for these messages.
+    if not earlier.follows_setup:  # Such a schedule has no steps that deliver a node's messages to itself.
         plan = replace(plan, settings=replace(plan.settings, latency_to_itself=0))
+
     task = Task(plan, seed="", steps=0, shrinking=AFTER_AN_EDIT, has_long_run=False, earlier=earlier)
     result = run_batch(code.path, code.source, task) if code else run_batch(node, None, task)
-    findings = Findings(scenario.spec, plan, code.sources if code else (), _kinds(scenario, faults))
+    findings = Findings(scenario.spec, plan, code.sources if code else (), _fault_kinds(scenario, faults))
     findings.take(result)
     searched = findings.so_far()
-    doubts = [doubt.fact for doubt in searched.evidence.doubts]
-    if result.is_cut_short:
-        doubts.append("the time limit expired")
-    if result.lead:
-        doubts.append("the cluster is slow to recover")
-    return searched, visible(next(iter(doubts), result.obstacle))
+
+    if searched.evidence.doubts:
+        obstacle = searched.evidence.doubts[0].fact
+    elif result.is_cut_short:
+        obstacle = "the time limit expired"
+    elif result.lead:
+        obstacle = "the cluster is slow to recover"
+    else:
+        obstacle = result.obstacle
+    return searched, visible(obstacle)
 
 
-def _ends_of_batches(end: float) -> tuple[float, float, float] | None:
+def _class_code(spec: Spec, node: str) -> Code | None:
+    """Return the code of the node's Python class, or None if the node is a Maelstrom program."""
+    return CODE[node] if class_file(spec) else None
+
+
+def _batch_budget(node: str, code: Code | None) -> tuple[int, int]:
+    """Return the number of steps in a batch, and the number of turns that it may spend on shrinking."""
+    if code is None:
+        return OF_A_PROGRAM
+    return IN_A_SANDBOX if node in CONFINED else OF_A_CLASS
+
+
+def _batch_deadlines(end: float) -> _Deadlines | None:
+    """Return the deadlines for batches whose runs must stop at `end`, or None if there is no time limit."""
     if end == inf:
         return None
-    spare = part_way(1) - end
-    return end, end + SHRINKING_ENDS * spare, end + TELLING_ENDS * spare
+    spare_time = part_way(1) - end
+    return end, end + SHRINKING_ENDS * spare_time, end + TELLING_ENDS * spare_time
 
 
 class Findings:
-    """What the batches of a search have come to.
+    """The accumulated results of a search: its statistics, its doubts, and the shortest confirmed failure.
 
-    `sources` are searched for what does not repeat. For a program, the runtime stands in for all of that. `kinds`
-    are those of the random faults that the plan stands for.
+    `sources` is the user's source code, which is scanned for nondeterminism when a failure does not reproduce. It is
+    empty for a program, whose runtime replaces every source of nondeterminism. `kinds` are the kinds of random fault
+    that the plan covers.
     """
 
     def __init__(self, spec: Spec, plan: Plan, sources: tuple[str, ...], kinds: Sequence[str] = ()) -> None:
@@ -161,43 +204,53 @@ class Findings:
         self._kinds = kinds
         self._tally = Tally()
         self._failure: Counterexample | None = None
-        self._found_at = self._cost = 0
-        """The turns that had been taken when the first failure was confirmed, with and without shrinking."""
+        self._turns_at_first_failure = 0
+        """The total number of turns when the first failure was confirmed."""
+        self._turns_to_find = 0
+        """The same count without the turns spent on shrinking."""
         self._doubts: list[Remark] = []
         self._has_gap = False
-        """Whether a batch was cut short. From there on only failures count, since it may have had the long run."""
+        """Whether a deadline cut a batch short. That batch may have held the long run, so only failures count now."""
 
     def take(self, result: Result | str) -> None:
-        """Add the result of a batch, or the text that says why it has none."""
+        """Add the result of a batch. A string is the reason why the batch produced no result."""
         if isinstance(result, str):
             self._doubts.append(Remark("search-ended", result, "check why your code uses so much memory or time"))
             return
+
         self._has_gap |= result.is_cut_short
         if not self._has_gap:
             self._tally.add(result.tally)
+
         if result.untold:
-            self._doubt_for_lack_of_time(result.untold)
+            self._record_out_of_time(result.untold)
         if result.refusal:
             self._doubts.append(Remark("refused", visible(result.refusal), "add --real-time to sweep it in real time"))
         if result.unrepeated:
             fact = f"{visible(result.unrepeated)} failed, but passed when the same steps were replayed"
             self._doubts.append(unrepeated(fact, self._sources))
-        if result.lead and (self._failure is None or len(result.lead.told.steps) < self._failure.steps):
+
+        if result.lead and self._is_shortest(result.lead):
             try:
                 self._confirm(result.lead)
             except TimeIsUp:
-                self._doubt_for_lack_of_time(result.lead.sentence)
+                self._record_out_of_time(result.lead.sentence)
 
-    def _doubt_for_lack_of_time(self, sentence: str) -> None:
+    def _is_shortest(self, lead: Lead) -> bool:
+        return self._failure is None or len(lead.told.steps) < self._failure.steps
+
+    def _record_out_of_time(self, sentence: str) -> None:
+        """Record a doubt about the failure that `sentence` describes, which there was no time to reproduce."""
         fact = f"a run failed, but there was no time to reproduce the failure ({visible_sentence(sentence)})"
         self._doubts.append(Remark(OUT_OF_TIME, fact))
 
     def _confirm(self, lead: Lead) -> None:
-        """The simulator must repeat the moves, and the same check must fail there."""
+        """Replay a lead in the simulator, and keep it as the search's failure if the same check fails there."""
         check = lead.told.check
-        # Further requests could hide any other failure.
+        # Only a liveness failure gets further requests, because they could hide any other failure.
         lasting = LASTING if check == LIVENESS else 0
         plan = replace(self._plan, settings=replace(self._plan.settings, lasting=lasting))
+
         forget()
         try:
             run = realized(self._spec, plan, lead.setting, lead.moves)
@@ -208,75 +261,96 @@ class Findings:
             fact = f"the simulator did not reproduce a failure of {visible(check)} ({error})"
             self._doubts.append(unrepeated(fact, self._sources))
             return
-        if has_failed:
-            self._found_at = self._found_at or self._turns
-            self._cost = self._cost or self._tally.effort
-            self._failure = self._failure_of(lead, run)
-        else:  # The simulator has other timers and clients after the faults, and may be more patient.
-            fact = f"in one run, {visible_sentence(lead.sentence)}; in the simulator the cluster then recovered"
-            self._tally.add(Tally(evidence=Evidence(remarks=(Remark("slow-recovery", fact),))))
 
-    def _failure_of(self, lead: Lead, run: Run) -> Counterexample:
-        story, unfolded = (tuple(map(visible, lines)) for lines in (lead.story, lead.unfolded))
+        if has_failed:
+            self._turns_at_first_failure = self._turns_at_first_failure or self._turns
+            self._turns_to_find = self._turns_to_find or self._tally.effort
+            self._failure = self._build_counterexample(lead, run)
+        else:  # After the faults, the simulator uses different timers and clients, and may wait longer for recovery.
+            fact = f"in one run, {visible_sentence(lead.sentence)}; in the simulator the cluster then recovered"
+            remark = Remark("slow-recovery", fact)
+            self._tally.add(Tally(evidence=Evidence(remarks=(remark,))))
+
+    def _build_counterexample(self, lead: Lead, run: Run) -> Counterexample:
+        """Combine a lead with the simulator's run that reproduced it."""
+        has_calm_phase = any(move.kind == CALM for move in lead.moves)
+        other_faults = ""
+        if lead.needs and lead.needs.faults:
+            other_faults = _faults_without(self._kinds, lead.needs.faults)
+
         return Counterexample(
             check=lead.told.check,
             sentence=visible_sentence(lead.sentence),
             servers=len(lead.setting.nodes),
             steps=len(lead.told.steps),
-            story=story,
-            unfolded=unfolded,
+            story=tuple(map(visible, lead.story)),
+            unfolded=tuple(map(visible, lead.unfolded)),
             recording=run.recording,
-            before_settling=(
-                run.recording_before_settling if any(move.kind == CALM for move in lead.moves) else run.recording
-            ),
+            before_settling=run.recording_before_settling if has_calm_phase else run.recording,
             settle=self._plan.settle,
             told=lead.told,
             schedule=msgspec.json.encode(lead.schedule),
             is_hurried=lead.is_hurried,
-            other_faults=_faults_without(self._kinds, lead.needs.faults) if lead.needs and lead.needs.faults else "",
+            other_faults=other_faults,
             needs_no_fault=lead.needs is not None and not lead.needs.faults,
-            result=next((check for check in run.result().checks if check.name == lead.told.check), None),
+            result=_find_check(run, lead.told.check),
         )
 
     @property
     def _turns(self) -> int:
+        """The total number of turns so far, including those spent on shrinking."""
         return self._tally.effort + self._tally.shrinking
 
     def are_final(self, shrinking: int) -> bool:
-        """Whether the search can stop. The longer the story of a failure, the longer it looks for a shorter one."""
+        """Return whether the search can stop. `shrinking` is the number of turns that a batch may spend on shrinking.
+
+        After a failure, the search continues in order to find a shorter counterexample. The longer the known one is,
+        the more turns that gets.
+        """
         if self._failure is None:
             return len(self._doubts) >= MOST_DOUBTS
-        excess = min(self._failure.steps / READABLE - 1, MOST_EXCESS)
-        more = excess * shrinking
-        return more < CHANCES * self._cost or self._turns >= self._found_at + more
+
+        excess_length = min(self._failure.steps / READABLE - 1, MOST_EXCESS)
+        extra_turns = excess_length * shrinking
+        if extra_turns < CHANCES * self._turns_to_find:
+            return True
+        return self._turns >= self._turns_at_first_failure + extra_turns
 
     def so_far(self) -> Searched:
+        """Return the result of the search up to now. It includes only the first doubt."""
         tally = self._tally
-        evidence = evidence_of(self._plan, self._tally, self._doubts[:1])
+        evidence = evidence_of(self._plan, tally, self._doubts[:1])
         return Searched(tally.effort, self._failure, tally.counts, tally.cpu_seconds, evidence)
 
 
+def _find_check(run: Run, name: str) -> CheckResult | None:
+    return next((check for check in run.result().checks if check.name == name), None)
+
+
 def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, sizes: tuple[int, ...]) -> Plan:
-    """What a search of this scenario may do. Raises BadInput if `faults` names an unknown one."""
+    """Return the settings, faults and clusters that a search of this scenario may use.
+
+    `faults` is written as in `partition+crash`, and None selects the scenario's random faults. `sizes` are cluster
+    sizes, and an empty tuple selects the scenario's servers. Raises BadInput if `faults` names an unknown fault.
+    """
     spec = scenario.spec
-    service = hosted(scenario.spec).name
-    unset = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
-    settings = replace(settings_of(spec), **unset, duplicates="never")
-    tolerance = Tolerance.of(_kinds(scenario, faults))
-    # Maelstrom's network also carries what a program sends to itself. A class gets that at once.
-    is_late_to_itself = tolerance.reorders and settings.mode != "class"
-    settings = replace(settings, latency_to_itself=SHORTEST_TO_ITSELF if is_late_to_itself else 0)
-    init = msgspec.json.decode(settings.init)
-    reads_it = scenario.name.lower().endswith(".py") and any(
-        re.search("[\"']max_log[\"']", source) for source in sources
-    )
-    small = [encode(init | {"max_log": length}) for length in SMALL_LOGS if reads_it or "max_log" in init]
+    service = hosted(spec).name
+    default_targets = {name: getattr(MaelstromSettings(), name) for name in TARGETS}
+    settings = replace(settings_of(spec), **default_targets, duplicates="never")
+    tolerance = Tolerance.of(_fault_kinds(scenario, faults))
+
+    # A program's messages to itself cross Maelstrom's network too, whereas a class receives them immediately.
+    delays_own_messages = tolerance.reorders and settings.mode != "class"
+    settings = replace(settings, latency_to_itself=SHORTEST_TO_ITSELF if delays_own_messages else 0)
+
+    inits = _init_variants(settings.init, scenario, sources)
+    clusters = tuple(map(_node_names, sizes)) or (spec.members(service),)
     return Plan(
         service=service,
         settings=settings,
         tolerance=tolerance,
-        clusters=tuple(tuple(f"n{number}" for number in range(size)) for size in sizes) or (spec.members(service),),
-        inits=(*[settings.init] * max(1, len(small)), *small),
+        clusters=clusters,
+        inits=inits,
         has_cas=bool(getattr(spec.work(service), "cas", 1)),
         settle=scenario.expect.settle + settings.recovery,
         rules=Sources.of(settings),
@@ -284,47 +358,75 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
     )
 
 
-def _kinds(scenario: Scenario, faults: str | None) -> Sequence[str]:
+def _node_names(size: int) -> tuple[str, ...]:
+    return tuple(f"n{number}" for number in range(size))
+
+
+def _init_variants(init: str, scenario: Scenario, sources: Iterable[str]) -> tuple[str, ...]:
+    """Return the values of the `init` setting (JSON) to try. If `max_log` is in use, half of them make it small."""
+    fields = msgspec.json.decode(init)
+    is_python_file = scenario.name.lower().endswith(".py")
+    reads_max_log = is_python_file and any(re.search("[\"']max_log[\"']", source) for source in sources)
+    if not reads_max_log and "max_log" not in fields:
+        return (init,)
+
+    with_small_logs = tuple(encode(fields | {"max_log": length}) for length in SMALL_LOGS)
+    return (init,) * len(with_small_logs) + with_small_logs
+
+
+def _fault_kinds(scenario: Scenario, faults: str | None) -> Sequence[str]:
+    """Return the kinds of fault that `faults` names, or the scenario's random faults if it is None."""
     if faults is not None:
         return kinds_named(scenario.spec, faults.split("+"))
     return scenario.chaos.kinds if scenario.chaos else ()
 
 
 def _faults_without(kinds: Sequence[str], needed: Sequence[str]) -> str:
-    """The kinds that cause none of the needed faults, as `--with faults=` takes them."""
-    left = [kind for kind in kinds if Tolerance.of([kind]).faults.isdisjoint(needed)]
-    words = {kind: word for word, group in GROUPS.items() if {*group} <= {*left} for kind in group}
-    return "+".join(dict.fromkeys(words.get(kind, kind) for kind in left)) or "none"
+    """Format the `kinds` that cause none of the `needed` faults as a value for `--with faults=`."""
+    remaining = [kind for kind in kinds if Tolerance.of([kind]).faults.isdisjoint(needed)]
+
+    group_names: dict[str, str] = {}  # A complete group is abbreviated to its name.
+    for name, group in GROUPS.items():
+        if set(group) <= set(remaining):
+            group_names |= dict.fromkeys(group, name)
+
+    names = dict.fromkeys(group_names.get(kind, kind) for kind in remaining)
+    return "+".join(names) or "none"
 
 
-def _spread(node: str, source: str | None, tasks: Iterator[Task], jobs: int) -> Generator[Result | str]:
+def _run_in_workers(node: str, source: str | None, tasks: Iterator[Task], jobs: int) -> Generator[Result | str]:
+    """Run batches in `jobs` processes, and yield the results in task order. A dead worker yields an error message."""
     with processes(jobs) as workers:
-        waiting = deque(workers.submit(run_batch, node, source, task) for task in islice(tasks, workers.capacity))
-        while waiting:
+        pending = deque(workers.submit(run_batch, node, source, task) for task in islice(tasks, workers.capacity))
+        while pending:
             try:
-                yield result_of(waiting.popleft())
+                yield result_of(pending.popleft())
             except workers.deaths:
                 yield "a search worker process died, possibly because it ran out of memory"
-            waiting.extend(workers.submit(run_batch, node, source, task) for task in islice(tasks, 1))
+            if (task := next(tasks, None)) is not None:
+                pending.append(workers.submit(run_batch, node, source, task))
 
 
-def _confined(code: Code, tasks: Iterable[Task]) -> Generator[Result | str]:
-    """Run each batch in a sandbox of its own, and once more if it ends without a result.
+def _run_in_sandbox(code: Code, tasks: Iterable[Task]) -> Generator[Result | str]:
+    """Run each batch of untrusted code in its own sandbox, and yield its result or an error message.
 
-    The stranger's code can make a batch say anything, so its failures are confirmed like all others, by servers that
-    are confined too.
+    Untrusted code can forge a batch's result. Its failures are therefore confirmed like all others, by servers that
+    are also sandboxed.
     """
     from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox
 
-    def result_in(sandbox: Sandbox, task: Task) -> Result | str:
+    def run_task(sandbox: Sandbox, task: Task) -> Result | str:
         output = sandbox.guest().react(Input(encode(task), 0, 0))
         try:
             return msgspec.json.decode("".join(output.lines), type=Result)
         except MALFORMED as error:
-            return f"the search {visible(output.end or f'gave a result that cannot be read ({error})')}"
+            problem = output.end or f"gave a result that cannot be read ({error})"
+            return f"the search {visible(problem)}"
 
     with closing(Sandbox(code, kind=Searcher, slack=SLACK)) as sandbox:
         for task in tasks:
-            result = result_in(sandbox, task)
-            # Shrinking takes most of a batch's time. Without it, the same runs come to the same first failure.
-            yield result_in(sandbox, replace(task, shrinking=0)) if isinstance(result, str) else result
+            result = run_task(sandbox, task)
+            if isinstance(result, str):
+                # Retry without shrinking, which takes most of a batch's time. The runs reach the same first failure.
+                result = run_task(sandbox, replace(task, shrinking=0))
+            yield result

@@ -1,7 +1,14 @@
-"""Checks what the programs of one service promise.
+"""Check the promises of users' programs, such as "each record is processed" or "only one program holds the lock".
 
-Whether something is lost or only late cannot be seen. So a promise about the future counts as broken only when the
-programs have had a world without faults for longer than their `recovery_timeout`.
+`PromiseChecker` observes a run, turns the programs' output into `Statement`s, and passes them to the specialized
+checkers of this package. `ProgramWatcher` wraps it for the terminal UI.
+
+Safety violations are reported as they occur. Liveness is harder, because lost work looks the same as late work. The
+checker therefore tracks *debts*, which are things that a program has yet to do, and *signs*, which are events that must
+keep recurring. A debt is a violation only once the programs have run without faults for longer than
+`recovery_timeout`. The *settle phase* at the end of a run, when all faults have ended, gives them that time.
+
+All times are in microseconds of virtual time.
 """
 
 from __future__ import annotations
@@ -63,26 +70,38 @@ from playground.runs.chaos.timeouts import ClientTimeouts
 from playground.session.language import write_duration
 
 INPUT_NAME = re.compile(r"record-[0-9]+")
-"""A record of the `input` goes by this part of its value, or else by its whole value."""
+"""Matches the name within the value of an input record. A record without a match is named by its whole value."""
 MAX_RECOVERY_TIMEOUTS = 4
-"""The settle phase lasts so many times the patience at most, and once more for each record left of the `input`."""
+"""The maximum length of the settle phase, in recovery timeouts. Each outstanding input record adds one more."""
 MOST_PLACES = 3
+"""The maximum number of waiting programs that a finding lists, and of source locations for each."""
 OF_LOST_RECORDS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
+"""The checks that fail when a record is lost."""
 USUAL_DELAY = 2_000_000
-"""Work that has been outstanding for less than this is no backlog (us)."""
+"""Work that has been outstanding for less than this does not count as a backlog."""
+LOOK = 100_000
+"""The interval between polls for a lack of progress."""
+_MAX_QUOTED_LINE = 200
+
+# Advice that is added to findings.
 SYNC_FIRST = "Append to the output file, and call flush() and os.fsync() before committing or acknowledging"
 NO_PROOF = "but an error or a warning counts as work only if you match it with --processed PATTERN"
 
 
 class Debt(NamedTuple):
-    """Something that a program has yet to do, since an instant (us). `sentence` says that it has not happened."""
+    """Something that a program has yet to do."""
 
     check: str
+    """The check that fails if the debt becomes overdue."""
     sentence: str
+    """A description of what has not happened."""
     nodes: tuple[str, ...]
     since: int
+    """When the debt arose."""
     which: str = ""
+    """Distinguishes findings of the same check, as in `Finding.which`."""
     leads: tuple[Lead, ...] = ()
+    """The moments of the run that a report should point to."""
 
 
 class Backlog(Enum):
@@ -96,23 +115,27 @@ class Backlog(Enum):
 
 
 class InputRequest(NamedTuple):
-    """A request that produces a record of the `input`, and when it was made (us)."""
+    """A client's request that produces a record to one of the `input` topics."""
 
     record: str
     at: int
+    """When the request was made."""
     is_step: bool
-    """Whether a step has made it. A workload, unlike the steps, may go on for ever."""
+    """Whether a step of the scenario made the request. Steps are finite, whereas a workload may continue forever."""
 
 
 class PromiseChecker:
-    """The `Checker` of the promises. `clients` are the client nodes."""
+    """The `Checker` for the promises of the programs in one service. `clients` are the names of the client nodes."""
 
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
         self._world = world
         self._service = service
         self._settings = settings
+        self._clients = clients
         self._reader = LineReader(settings)
         self._findings = Findings(world)
+
+        # The specialized checkers and trackers.
         self.records = Records(self._findings, settings.exactly_once, settings.in_order)
         self._locks = Locks(self._findings, lines_repeat=bool(settings.acquired))
         self._rivals = Rivals(self._findings, settings.released)
@@ -121,123 +144,159 @@ class PromiseChecker:
         self._calls = Requests()
         self._faults = Disturbances()
         self._elections = Elections()
-        self._steps = Steps(world, self._take_step)
+        self._steps = Steps(world, self._observe_step)
         self._raft = RaftChecks(self._findings, settings)
         self._applied = Applied(self._findings)
         self._output = DurableOutput(settings)
+        self._timeouts = ClientTimeouts()
         self.names = (*NAMES, *settings.requested_checks)
-        programs = [node for node in world.names if self._view(node, "program")]
+        """The names of the checks."""
+
+        # The roles of the nodes.
+        programs = [node for node in world.names if self._view_field(node, "program")]
         servers = [node for node in world.names if node not in clients]
         self._peers = tuple(node for node in servers if node in programs)
         """The servers that run a program."""
         subjects = self._peers or tuple(programs)
         self._rules = Rules(self._findings, settings.rules_path, subjects) if settings.rules else None
-        spare = () if getattr(world.wiring, "needs_every_server", False) else servers
-        self._spare = tuple(node for node in spare if node not in programs)
-        """The servers of which the programs can do without a minority."""
-        self._endless = [node for node in self._peers or programs if node not in settings.ends]
-        self._timeouts = ClientTimeouts()
-        self.sometimes = {_hope(pattern): False for pattern in settings.sometimes}
-        """For the report of the run: whether each has been true."""
-        self._open = {("", each): 0 for each in settings.eventually}
-        """By node and name: since when an `eventually` has been false. Patterns have no node."""
-        talkers = {"": [], "some": [""], "all": self._endless}[settings.talking]
-        lines = (Sign(LINE, pattern) for pattern in settings.progress)
-        self._signs = Signs([*lines, *(Sign(MESSAGE, node) for node in talkers)])
-        self._looked_at = 0
-        self._heard = Counter[str]()
+        redundant = () if getattr(world.wiring, "needs_every_server", False) else servers
+        self._redundant_servers = tuple(node for node in redundant if node not in programs)
+        """The servers without a program, of which a minority may fail without stalling the programs."""
+        self._long_running = [node for node in subjects if node not in settings.ends]
+        """The nodes whose programs are not expected to exit."""
+
+        # Liveness.
+        self.sometimes = {_sometimes_label(pattern): False for pattern in settings.sometimes}
+        """Whether each `sometimes` condition has been true, by its label in the report."""
+        self._unmet_eventually = {("", pattern): 0 for pattern in settings.eventually}
+        """Since when each `eventually` condition has been false, by node and name. The node of a pattern is ""."""
+        talkers = {"": [], "some": [""], "all": self._long_running}[settings.talking]  # The node "" is any node.
+        line_signs = [Sign(LINE, pattern) for pattern in settings.progress]
+        message_signs = [Sign(MESSAGE, node) for node in talkers]
+        self._signs = Signs(line_signs + message_signs)
+        self._polled_at = 0
+        self._message_counts = Counter[str]()
+        """For each node, how often another program or a service had received its messages, as of the last poll."""
+
+        # The programs' output.
         self._tracebacks: dict[str, Tracebacks] = {}
-        self._claims_taken: dict[Activity, int] = {}
+        self._claims_counted: dict[Activity, int] = {}
+        """How many leadership claims of each program incarnation have been checked."""
+
+        # Records.
         self._caught_up_at = 0
         """When a record of the backlog was last processed."""
         self._processed_at: dict[str, int] = {}
-        """By record: when it was last processed."""
-        self._senders: dict[str, int] = {}
-        """By node: when its program has last acknowledged a record."""
-        self._requests: dict[tuple[str, str, int], InputRequest] = {}
-        """The input that is under way, by node, service and number of the request."""
-        self._names: dict[str, str] = {}
-        """The name of each record of the input, by the ways in which a program may print its whole value."""
+        """When each record was last processed."""
+        self._last_acknowledged_at: dict[str, int] = {}
+        """When the program on each node last acknowledged a record."""
+        self._pending_input: dict[tuple[str, str, int], InputRequest] = {}
+        """The input requests in flight, by node, service and request ID."""
+        self._input_names: dict[str, str] = {}
+        """The name of each input record, by each form in which a program may print its value."""
         self._complaints: dict[str, Report] = {}
-        """By record: the last line that would have shown its work, if it were no error or warning."""
-        self._clients = clients
+        """For each record, the last error or warning that would otherwise have counted as processing it."""
 
     def attach(self) -> PromiseChecker:
-        """Observe the clients of the other services too, and be the one that `checker_of` finds. Returns itself."""
-        services = (service for client in self._clients for service in self._world.node(client).factories)
+        """Start observing the clients of other services, register for `checker_of`, and return self."""
+        services: list[str] = []
+        for client in self._clients:
+            services += self._world.node(client).factories
         for service in dict.fromkeys(services):
             if service != self._service:
                 self._world.add_observer(Watch(self.observe_client, service, self._clients))
+
         _CHECKERS[id(self._world), self._service] = self
         return self
 
     @property
     def recovery_timeout(self) -> int:
-        """Microseconds."""
+        """How long the programs may take to recover after the last fault (us)."""
         return self._settings.patience or max(self._timeouts.recovery_timeout, self._settings.lasting)
 
     @property
     def lasting(self) -> int:
-        """For how long progress has to go on (us); 0 if none is expected, or a check has already failed."""
-        is_expected = not self._findings.sentences() and any(self._signs_owed(self._world.now + 1))
-        return self._settings.lasting if is_expected and self._settings.is_long(self._world.seed) else 0
+        """How long progress must continue (us). It is 0 if no progress is expected, or a check has already failed."""
+        if self._findings.sentences():
+            return 0
+        expects_progress = any(self._signs_owed(self._world.now + 1))
+        if expects_progress and self._settings.is_long(self._world.seed):
+            return self._settings.lasting
+        return 0
 
     @property
     def longest_wait(self) -> int:
-        """For the whole settle phase (us). Clients may announce their timeouts only during it."""
+        """An upper bound on the length of the settle phase (us). It is 0 if there is nothing to wait for."""
         settings = self._settings
         now = self._world.now
-        debts = (*self.unfinished(), *self.debts(now), *self.late_records(now))
-        if not self._signs.latest and not debts and self._leaders.lost is None:
+        outstanding = (*self.unfinished(), *self.debts(now), *self.late_records(now))
+        if not self._signs.latest and not outstanding and self._leaders.lost is None:
             return 0
-        recovery_timeout = settings.patience or max(ClientTimeouts.MAX_RECOVERY_TIMEOUT, settings.lasting)
-        timeouts = MAX_RECOVERY_TIMEOUTS
-        if settings.input and settings.awaits_late_records:
-            timeouts += len(self._requests) + len(self.records.waiting)
-        return timeouts * recovery_timeout + settings.run_time + settings.lasting
 
-    def _view(self, node: str, field: str) -> str:
+        # Assume the maximum timeout, because clients may reveal theirs only during the settle phase.
+        recovery_timeout = settings.patience or max(ClientTimeouts.MAX_RECOVERY_TIMEOUT, settings.lasting)
+        timeout_count = MAX_RECOVERY_TIMEOUTS
+        if settings.input and settings.awaits_late_records:
+            timeout_count += len(self._pending_input) + len(self.records.waiting)
+        return timeout_count * recovery_timeout + settings.run_time + settings.lasting
+
+    def _view_field(self, node: str, field: str) -> str:
+        """Return a field of the view of a node's machine, or "" if the node or the field does not exist."""
         return getattr(self._world.view(node, self._service), field, "") if node in self._world.nodes else ""
 
     def _has_ended(self, node: str) -> bool:
-        return self._view(node, "role") in ("ended", "failed", "idle")
+        return self._view_field(node, "role") in ("ended", "failed", "idle")
 
     # ------------------------------------------------------------ observing
 
     def observe(self, seen: Observation) -> None:
+        """Process a turn of this service (one machine handling one event), a fault, a crash or a boot."""
         if type(seen) is Turn:
             self._steps.observe(seen)
-            self._take_turn(seen)
+            self._observe_turn(seen)
             return
         self._faults.observe(seen)
         match seen:
             case Injected(_, Kill(node) | PowerLoss(node)) | Crashed(_, node) | Booted(_, node):
-                self._end(node)
+                self._on_program_end(node)
                 self._forget_requests(node)
             case Injected(_, StopService(node, self._service)):
-                self._end(node)
+                self._on_program_end(node)
 
-    def _take_turn(self, turn: Turn) -> None:
+    def _observe_turn(self, turn: Turn) -> None:
+        """Check the file writes, leadership claims, printed lines and completed requests of a turn."""
         node = turn.node
-        activity = self.lives.follow(turn.node)
+        activity = self.lives.follow(node)
         if self._output.covers(node):
             self._follow_output(turn)
-        if activity is not None and len(activity.claims.made) > (taken := self._claims_taken.get(activity, 0)):
-            self._claims_taken[activity] = len(activity.claims.made)
-            for (term, leader), line in list(activity.claims.made.items())[taken:]:
-                self._leaders.claim(Claim(term, leader or node, Report(node, turn.at, line)))
+        if activity is not None and len(activity.claims.made) > self._claims_counted.get(activity, 0):
+            self._check_new_claims(activity, turn)
+
         for effect in turn.effects:
-            if type(effect) is Note and effect.rule:
+            if type(effect) is not Note:
+                continue
+            if effect.rule:  # The program printed this line. Other notes come from its machine.
                 is_traceback = self._tracebacks.setdefault(node, Tracebacks()).take(effect.text)
                 for statement in self._reader.read(effect.text, is_traceback, effect.level):
-                    self._take(statement, Report(node, turn.at, effect.text, effect.task))
-            elif type(effect) is Note and self._view(node, "role") != "running":
-                self._end(node)
-        for function in self._calls.succeeded_in(turn) if node in self._clients else ():
-            if self._settings.lasting:
-                self._signs.give(Sign(ANSWER, function), Report(node, turn.at))
+                    self._apply_statement(statement, Report(node, turn.at, effect.text, effect.task))
+            elif self._view_field(node, "role") != "running":
+                self._on_program_end(node)
+
+        if node in self._clients:
+            for function in self._calls.succeeded_in(turn):
+                if self._settings.lasting:
+                    self._signs.give(Sign(ANSWER, function), Report(node, turn.at))
+
+    def _check_new_claims(self, activity: Activity, turn: Turn) -> None:
+        """Check the leadership claims that a program has printed since the last call."""
+        claims = list(activity.claims.made.items())
+        new_claims = claims[self._claims_counted.get(activity, 0) :]
+        self._claims_counted[activity] = len(claims)
+        for (term, leader), line in new_claims:
+            self._leaders.claim(Claim(term, leader or turn.node, Report(turn.node, turn.at, line)))
 
     def _follow_output(self, turn: Turn) -> None:
+        """Track the program's output files. With `silent_output`, count the input records it receives as handled."""
         machine = machine_on(self._world, turn.node, self._service)
         if isinstance(machine, ProgramMachine):
             self._output.follow(turn.node, machine.journal)
@@ -245,21 +304,28 @@ class PromiseChecker:
             for record in input_records_in(getattr(turn.event.message, "data", b"")):
                 self._output.handle(record, Report(turn.node, turn.at))
 
-    def _take_step(self, step: Step) -> None:
+    def _observe_step(self, step: Step) -> None:
+        """Check a change in a program's variables against the user's rules and the consensus checks."""
         if self._rules is not None:
             self._rules.take(step)
-        if self._settings.consensus and step.node in self._peers:
-            self._raft.take(step)
-            if sentence := self._elections.take(step, self._faults.are_over):
-                cause = "None of those terms elected a leader. Check that a candidate resets its election timer"
-                self._findings.add(PROGRESS, sentence, (step.node,), cause, which=RUNAWAY)
-            has_stepped_down = step.before.leads and not step.reading.leads and not step.reading.is_midway
-            if has_stepped_down and not self._settings.leader:
-                self._leaders.end(step.node, step.at)
-            if step.is_elected and not self._settings.leader:
-                self._leaders.claim(Claim(str(step.reading.term), step.node, Report(step.node, step.at)))
+        if not self._settings.consensus or step.node not in self._peers:
+            return
 
-    def _end(self, node: str) -> None:
+        self._raft.take(step)
+        if sentence := self._elections.take(step, self._faults.are_over):
+            cause = "None of those terms elected a leader. Check that a candidate resets its election timer"
+            self._findings.add(PROGRESS, sentence, (step.node,), cause, which=RUNAWAY)
+
+        if self._settings.leader:  # Leaders are detected from printed lines instead of variables.
+            return
+        has_stepped_down = step.before.leads and not step.reading.leads and not step.reading.is_midway
+        if has_stepped_down:
+            self._leaders.end(step.node, step.at)
+        if step.is_elected:
+            self._leaders.claim(Claim(str(step.reading.term), step.node, Report(step.node, step.at)))
+
+    def _on_program_end(self, node: str) -> None:
+        """Record that the program on `node` has stopped, and so holds no locks and is no longer a leader."""
         self._output.end(node)
         self._locks.end(node)
         self._rivals.end(node)
@@ -267,56 +333,51 @@ class PromiseChecker:
         self._tracebacks.pop(node, None)
 
     def _forget_requests(self, node: str) -> None:
-        """A client that has gone down will never hear their answers."""
-        self._requests = {key: request for key, request in self._requests.items() if key[0] != node}
+        """Drop the pending input of a client that went down, because it will never receive the responses."""
+        self._pending_input = {key: request for key, request in self._pending_input.items() if key[0] != node}
 
-    def _take(self, statement: Statement, report: Report) -> None:
+    def _apply_statement(self, statement: Statement, report: Report) -> None:
+        """Apply what a printed line states. `report` identifies the line."""
         kind, subject, holds, detail = statement
         node = report.node
-        at = report.at
         match kind:
             case "always" if not holds:
-                explained = f": {detail}" if detail else ""
-                self._findings.add(ALWAYS, f'"{subject}" does not hold{explained}', (node,), which=f'"{subject}"')
-            case "never":
-                sentence = f'it printed the forbidden line "{brief(detail or "", 200)}"'
+                sentence = f'"{subject}" does not hold'
+                if detail:
+                    sentence += f": {detail}"
                 self._findings.add(ALWAYS, sentence, (node,), which=f'"{subject}"')
+            case "never":
+                line = brief(detail or "", _MAX_QUOTED_LINE)
+                self._findings.add(ALWAYS, f'it printed the forbidden line "{line}"', (node,), which=f'"{subject}"')
             case "eventually" if not holds:
-                self._open.setdefault((node, subject), at)
-            case "eventually" | "printed":
-                self._open.pop((node if kind == "eventually" else "", subject), None)
+                self._unmet_eventually.setdefault((node, subject), report.at)
+            case "eventually":
+                self._unmet_eventually.pop((node, subject), None)
+            case "printed":
+                self._unmet_eventually.pop(("", subject), None)
             case "sometimes":
-                self.sometimes[_hope(subject)] = holds or self.sometimes.get(_hope(subject), False)
+                label = _sometimes_label(subject)
+                self.sometimes[label] = holds or self.sometimes.get(label, False)
             case "progress":
                 self._signs.give(Sign(LINE, subject), report)
             case "processed" if not holds:
-                self._complaints[self._names.get(subject, subject)] = report
+                self._complaints[self._input_names.get(subject, subject)] = report
             case "acknowledged" if not holds:
-                pass
+                pass  # An error or a warning does not acknowledge a record.
             case _:
-                self._enter(statement, report)
+                self._track_statement(statement, report)
 
-    def _enter(self, statement: Statement, report: Report) -> None:
-        """Take a statement about a record, an index or a lock."""
+    def _track_statement(self, statement: Statement, report: Report) -> None:
+        """Pass a statement about a record, a log index or a lock to the checker that tracks it."""
         kind, subject, _, detail = statement
         node = report.node
-        at = report.at
         match kind:
             case "acknowledged":
                 self.records.send(subject, detail, (node, self._world.node(node).life))
                 self.records.acknowledge(subject, report)
-                self._senders[node] = at
+                self._last_acknowledged_at[node] = report.at
             case "processed":
-                subject = self._names.get(subject, subject)
-                is_oldest = next(iter(self.records.waiting), None) == subject
-                is_backlog = self._is_backlog(subject, at)
-                if is_backlog:  # A record that is delivered again may be queued behind this one.
-                    self._output.recovered_at = at
-                if is_oldest or is_backlog or self._is_redone(subject):
-                    self._caught_up_at = at
-                self._processed_at[subject] = at
-                self.records.process(subject, report)
-                self._output.handle(subject, report)
+                self._on_processed(self._input_names.get(subject, subject), report)
             case "applied":
                 self._applied.take(subject, detail or "", report)
             case "acquired":
@@ -326,132 +387,196 @@ class PromiseChecker:
                 self._locks.release(subject, node, detail)
                 self._rivals.release(subject, report)
 
+    def _on_processed(self, record: str, report: Report) -> None:
+        """Mark a record as processed. Progress on the backlog gives the remaining records more time."""
+        is_oldest = next(iter(self.records.waiting), None) == record
+        is_backlog = self._is_backlog(record, report.at)
+        if is_backlog:  # A redelivered record may be queued behind this one.
+            self._output.recovered_at = report.at
+        if is_oldest or is_backlog or self._is_redone(record):
+            self._caught_up_at = report.at
+
+        self._processed_at[record] = report.at
+        self.records.process(record, report)
+        self._output.handle(record, report)
+
     def _is_backlog(self, record: str, now: int) -> bool:
-        """Work on new records must not excuse for ever that an old one is missing."""
-        report = self.records.waiting.get(record)
-        return report is not None and (
-            report.at <= self._faults.changed_at or now - report.at > self.recovery_timeout // 2
-        )
+        """Return whether the record has been waiting since the last fault, or for over half the recovery timeout.
+
+        Newer records do not count, or steady work on them would excuse a missing old record forever.
+        """
+        acknowledgement = self.records.waiting.get(record)
+        if acknowledgement is None:
+            return False
+        return acknowledgement.at <= self._faults.changed_at or now - acknowledgement.at > self.recovery_timeout // 2
 
     def _is_redone(self, record: str) -> bool:
-        """Whether this is the first repeat of the record since the last fault.
+        """Return whether the record is being reprocessed for the first time since the last fault.
 
-        A slow consumer that has lost its uncommitted work must repeat all of it before it gets to a new record. Further
-        repeats are no progress, or a consumer that goes round in circles would be excused for ever.
+        A slow consumer that lost its uncommitted work must repeat all of it before it reaches a new record. Further
+        repeats do not count as progress, or a consumer stuck in a loop would be excused forever.
         """
-        before = self._processed_at.get(record)
-        return self._settings.awaits_late_records and before is not None and before <= self._faults.changed_at
+        processed_at = self._processed_at.get(record)
+        if not self._settings.awaits_late_records or processed_at is None:
+            return False
+        return processed_at <= self._faults.changed_at
 
     def observe_client(self, seen: Observation) -> None:
-        """The requests of clients tell their timeouts, and which records of the input were accepted."""
+        """Learn the timeouts of another service's client, and which input records that service acknowledged."""
         if type(seen) is not Turn or seen.service == self._service or seen.node not in self._clients:
             return
         self._timeouts.observe(seen)
-        for each in (seen.event, *seen.effects) if self._settings.input else ():
-            if isinstance(each, Asked | Invoke) and getattr(each.command, "topic", None) in self._settings.input:
-                if isinstance(value := getattr(each.command, "value", None), str):
-                    name = found[0] if (found := INPUT_NAME.search(value)) else value
-                    self._names |= dict.fromkeys((value, str(value.encode()), shortened(value)), name)
-                    self._requests[seen.node, seen.service, each.request_id] = InputRequest(
-                        name, seen.at, type(each) is Asked
-                    )
-                    self.records.send(name, getattr(each.command, "key", None), seen.node)
-            elif type(each) is Answer:
-                request = self._requests.pop((seen.node, seen.service, each.request_id), None)
-                if request is not None and not isinstance(each.result, Failed | Unknown):
+        if not self._settings.input:
+            return
+
+        for action in (seen.event, *seen.effects):
+            if isinstance(action, Asked | Invoke) and getattr(action.command, "topic", None) in self._settings.input:
+                self._on_input_sent(action, seen)
+            elif type(action) is Answer:
+                request = self._pending_input.pop((seen.node, seen.service, action.request_id), None)
+                if request is not None and not isinstance(action.result, Failed | Unknown):
                     self.records.acknowledge(request.record, Report(seen.node, seen.at))
 
-    def look(self, world: World) -> None:
-        """A lack of progress counts at once, because the program may recover when a dead server returns."""
-        if self._settings.lasting and self._looked_at < world.now < self._looked_at + LOOK:
-            return  # The settle phase asks far more often, and may last minutes.
-        self._looked_at = world.now
-        if self._settings.lasting:
-            self._timeouts.add_own(life for _, life in self.lives.all)
-        if self._settings.talking:
-            self._listen(world.now)
-        since = world.now - self.recovery_timeout
-        if self._faults.changed_at >= since:
+    def _on_input_sent(self, request: Asked | Invoke, turn: Turn) -> None:
+        """Start tracking the record that a request produces to an input topic, if its value is a string."""
+        value = getattr(request.command, "value", None)
+        if not isinstance(value, str):
             return
-        for sign, debt in self._signs_owed(since):
-            if self._faults.are_bearable(self._spare if sign.kind == LINE else ()):
+        name_match = INPUT_NAME.search(value)
+        name = name_match[0] if name_match else value
+        printed_forms = (value, str(value.encode()), shortened(value))
+        self._input_names |= dict.fromkeys(printed_forms, name)
+
+        is_step = type(request) is Asked
+        self._pending_input[turn.node, turn.service, request.request_id] = InputRequest(name, turn.at, is_step)
+        self.records.send(name, getattr(request.command, "key", None), turn.node)
+
+    def look(self, world: World) -> None:
+        """Poll for stalls, and report them immediately.
+
+        Waiting for the end of the run would miss a program that recovers only when a dead server returns.
+        """
+        if self._settings.lasting and self._polled_at < world.now < self._polled_at + LOOK:
+            return  # The settle phase polls far more often than necessary, and may last minutes.
+        self._polled_at = world.now
+        if self._settings.lasting:
+            self._timeouts.add_own(activity for _, activity in self.lives.all)
+        if self._settings.talking:
+            self._record_received_messages(world.now)
+
+        cutoff = world.now - self.recovery_timeout
+        if self._faults.changed_at >= cutoff:
+            return
+        for sign, debt in self._signs_owed(cutoff):
+            may_be_down = self._redundant_servers if sign.kind == LINE else ()
+            if self._faults.are_bearable(may_be_down):
                 self._signs.stalled.add(sign)
                 self._report_stall(debt)
-        if (lost := self._leader_owed()) and lost.since < since and self._faults.are_bearable(self._peers):
-            self._leaders.lost = None
-            self._report_stall(lost)
 
-    def _listen(self, now: int) -> None:
-        before = self._heard
-        self._heard = self.lives.heard()
-        for node in self._endless:
-            if self._heard[node] > before[node]:
-                self._signs.give(Sign(MESSAGE, node if self._settings.talking == "all" else ""), Report(node, now))
+        leader_debt = self._leader_owed()
+        if leader_debt and leader_debt.since < cutoff and self._faults.are_bearable(self._peers):
+            self._leaders.lost = None
+            self._report_stall(leader_debt)
+
+    def _record_received_messages(self, now: int) -> None:
+        """Record a sign of progress for each program from which a message was received since the last poll."""
+        previous_counts = self._message_counts
+        self._message_counts = self.lives.heard()
+        for node in self._long_running:
+            if self._message_counts[node] > previous_counts[node]:
+                sender = node if self._settings.talking == "all" else ""
+                self._signs.give(Sign(MESSAGE, sender), Report(node, now))
 
     def _report_stall(self, debt: Debt) -> None:
+        """Add a violation of the progress check for a debt that has outlasted the recovery timeout."""
         dead = " and ".join(self._faults.dead)
         excuse = f"only {dead} was down" if dead else "no faults were active"
         sentence = f"{debt.sentence}, although {excuse} for the last {write_duration(self.recovery_timeout)}"
-        cause, is_deadlock = self._whereabouts(debt)
+        cause, is_deadlock = self._locate_waiting_programs(debt)
         self._findings.add(
             PROGRESS, sentence, debt.nodes, cause, leads=debt.leads, which=debt.which, is_deadlock=is_deadlock
         )
 
-    def _whereabouts(self, debt: Debt) -> tuple[str, bool]:
-        """Where the programs wait that should have acted, and whether one of them waits for itself."""
-        is_personal = debt.check not in OF_LOST_RECORDS and {*debt.nodes} <= {*self._endless, *self._settings.ends}
-        found = []
-        for node in (debt.nodes if is_personal else ()) or self._endless:
+    def _locate_waiting_programs(self, debt: Debt) -> tuple[str, bool]:
+        """Describe where the programs that should have acted are waiting, and return whether one is deadlocked."""
+        program_nodes = {*self._long_running, *self._settings.ends}
+        # The nodes of a lost record are not necessarily those that should process it.
+        names_debtors = debt.nodes and debt.check not in OF_LOST_RECORDS and program_nodes.issuperset(debt.nodes)
+        debtors = debt.nodes if names_debtors else self._long_running
+
+        descriptions = []
+        for node in debtors:
             machine = machine_on(self._world, node, self._service)
             waiting = machine.waiting() if isinstance(machine, ProgramMachine) else Waiting(())
             if waiting.deadlocks:
                 return f"{node} is blocked at {waiting.deadlocks[0]} on a lock that the same thread holds", True
             if waiting.places:
-                found.append(f"{node} is waiting at {' and at '.join(waiting.places[:MOST_PLACES])}")
-        return "; ".join(found[:MOST_PLACES]), False
+                places = " and at ".join(waiting.places[:MOST_PLACES])
+                descriptions.append(f"{node} is waiting at {places}")
+        return "; ".join(descriptions[:MOST_PLACES]), False
 
-    # ------------------------------------------------------------ what is owed
+    # ------------------------------------------------------------ debts
 
     @property
-    def _has_broken_up(self) -> bool:
-        """Whether a program has ended on which the others may depend, to be heard or to be elected."""
-        return any(map(self._has_ended, self._peers or self._endless))
+    def _has_lost_peer(self) -> bool:
+        """Whether a program has ended that the others may need in order to communicate or to elect a leader."""
+        return any(map(self._has_ended, self._peers or self._long_running))
 
     def _signs_owed(self, since: int) -> Iterator[tuple[Sign, Debt]]:
+        """Yield each sign that has not occurred since `since`, with its debt, unless its programs have ended."""
         for sign in self._signs.missing_since(since):
-            last = self._signs.last(sign)
-            givers = tuple(self._signs.latest[sign]) or ((sign.name,) if sign.kind == MESSAGE and sign.name else ())
-            if (givers and all(map(self._has_ended, givers))) or (sign.kind == MESSAGE and self._has_broken_up):
+            nodes = tuple(self._signs.latest[sign])
+            if not nodes and sign.kind == MESSAGE and sign.name:
+                nodes = (sign.name,)
+            if nodes and all(map(self._has_ended, nodes)):
                 continue
+            if sign.kind == MESSAGE and self._has_lost_peer:
+                continue
+
+            last = self._signs.last(sign)
             if last is None:
-                yield sign, Debt(PROGRESS, f"{sign.missing} at all", givers, 0, f"{sign.which} never")
+                yield sign, Debt(PROGRESS, f"{sign.missing} at all", nodes, 0, f"{sign.which} never")
             else:
                 sentence = f"{sign.missing} since {last.at / 1e6:.3f} s"
                 leads = (last.lead,) if last.line else ()
-                yield sign, Debt(PROGRESS, sentence, givers, last.at, sign.which, leads)
+                yield sign, Debt(PROGRESS, sentence, nodes, last.at, sign.which, leads)
 
     def _leader_owed(self) -> Debt | None:
-        if self._leaders.lost is None or self._has_broken_up or self._elections.has_run_away:
+        """Return the debt of electing a new leader, or None if no election is expected."""
+        if self._leaders.lost is None or self._has_lost_peer or self._elections.has_run_away:
             return None
-        if not self._settings.leader and any(self._view(node, "leads") for node in self._peers):
-            return None  # Its variables may be in the middle of an update whenever they are read.
+        if not self._settings.leader and any(self._view_field(node, "leads") for node in self._peers):
+            return None  # A leader exists, but its variables may have been mid-update each time they were read.
         claim, at = self._leaders.lost
         sentence = f"no program has become leader since {claim.leader}, which led term {claim.term}, stopped leading"
         return Debt(PROGRESS, f"{sentence} at {at / 1e6:.3f} s", (), at, "no leader", (claim.lead,))
 
     def unfinished(self) -> Iterator[Debt]:
-        """The programs that must end, and have not."""
+        """Yield a debt for each program that is expected to exit and has not yet done so."""
         for node in self._settings.ends:
             if node in self._world.nodes and not self._has_ended(node):
                 since = self._faults.changed_at + self._settings.run_time
                 yield Debt(EVENTUALLY, f"the program on {node} did not exit", (node,), since)
 
     def debts(self, until: int) -> Iterator[Debt]:
-        """What has been owed since `until` or earlier, except for progress and the ends of programs."""
-        for (node, name), since in self._open.items():
-            if since <= until:
-                sentence = f'"{name}" did not become true' if node else f'no program printed "{brief(name)}"'
-                yield Debt(EVENTUALLY, sentence, (node,) if node else (), since, f'"{brief(name)}"')
+        """Yield the debts that arose at or before `until` (us), except those for progress and for exiting."""
+        yield from self._eventually_debts(until)
+        yield from self._processing_debts(until)
+        yield from self._output_debts(until)
+
+    def _eventually_debts(self, until: int) -> Iterator[Debt]:
+        """Yield a debt for each `eventually` condition that is still false."""
+        for (node, name), since in self._unmet_eventually.items():
+            if since > until:
+                continue
+            quoted_name = f'"{brief(name)}"'
+            if node:
+                yield Debt(EVENTUALLY, f'"{name}" did not become true', (node,), since, quoted_name)
+            else:
+                yield Debt(EVENTUALLY, f"no program printed {quoted_name}", (), since, quoted_name)
+
+    def _processing_debts(self, until: int) -> Iterator[Debt]:
+        """Yield a debt for each record that was acknowledged but not processed."""
         for record, report in self.records.waiting.items():
             if report.at > until:
                 break
@@ -460,6 +585,9 @@ class PromiseChecker:
             if complaint := self._complaints.get(record):
                 leads.append(replace(complaint.lead, text=f"{complaint.lead.text}, {NO_PROOF}"))
             yield Debt(AT_LEAST_ONCE, sentence, (report.node,), report.at, leads=tuple(leads))
+
+    def _output_debts(self, until: int) -> Iterator[Debt]:
+        """Yield a debt for each handled record that is missing from the output files."""
         for record, report in self._output.missing().items():
             if report.at <= until:
                 sentence = f'"{brief(record)}" is missing from the output files, and was not processed again'
@@ -467,33 +595,40 @@ class PromiseChecker:
                 yield Debt(DURABLE_OUTPUT, sentence, (report.node,), report.at, leads=(lead,))
 
     def late_records(self, healed_at: int) -> Iterator[str]:
-        """Says which records may yet be acknowledged after the faults, which have ended at `healed_at` (us).
+        """Describe the records that may still be acknowledged after the faults, which ended at `healed_at` (us).
 
-        Only such records show that a consumer has stopped for good while the servers were down. The input is finite, so
-        all of it counts. A program may send for ever, so only its first record does.
+        Only such records can show that a consumer stopped permanently while the servers were down. The input is finite,
+        so all of it counts. A program may send forever, so only its first record after the faults counts.
         """
         if not self._settings.awaits_late_records:
             return
         now = self._world.now
         if now - healed_at <= self.recovery_timeout:
-            for request in self._requests.values():
+            for request in self._pending_input.values():
                 if request.is_step or request.at <= healed_at:
                     yield f'"{brief(request.record)}" had not yet been acknowledged'
+
         last_fault = self._faults.changed_at
         if self._output.has_orphans and now - last_fault < USUAL_DELAY:
             yield "a restarted program could still have truncated its output files"
         if now - last_fault < self._settings.lasting:
-            for node, acknowledged_at in self._senders.items():
+            for node, acknowledged_at in self._last_acknowledged_at.items():
                 if acknowledged_at <= last_fault and not self._has_ended(node):
                     yield f"{node} had acknowledged no records since the last fault"
 
     def awaited(self, owed_at: int, signs_since: int) -> Iterator[Debt]:
-        """What the settle phase waits for: what was owed at the first instant, and signs from the second on."""
+        """Yield the debts that the settle phase should wait for.
+
+        These are the debts that arose by `owed_at` and are not yet overdue, the signs that have not occurred since
+        `signs_since`, and the election of a new leader.
+        """
         yield from (debt for debt in self.debts(owed_at) if not self.is_overdue(debt))
         yield from (debt for _, debt in self._signs_owed(signs_since))
-        yield from filter(None, [self._leader_owed()])
+        if leader_debt := self._leader_owed():
+            yield leader_debt
 
     def is_overdue(self, debt: Debt) -> bool:
+        """Return whether the debt has been open without faults or progress for longer than the recovery timeout."""
         return self._time_waited(debt) > self.recovery_timeout
 
     def _time_waited(self, debt: Debt) -> int:
@@ -511,62 +646,87 @@ class PromiseChecker:
         """Estimate whether the run is heading for a failure of a check that is not `allowed` to fail."""
         now = self._world.now
         stalls = (debt for _, debt in self._signs_owed(now))
-        debts = [debt for debt in (*self.unfinished(), *self.debts(now), *stalls) if debt.check not in allowed]
+        all_debts = (*self.unfinished(), *self.debts(now), *stalls)
+        debts = [debt for debt in all_debts if debt.check not in allowed]
+
         has_failed = any(self._findings.count(check) for check in self.names if check not in allowed)
-        waited = max(map(self._time_waited, debts), default=0)
-        if has_failed or waited > self.recovery_timeout * 2 // 3:
+        longest_wait = max(map(self._time_waited, debts), default=0)
+        if has_failed or longest_wait > self.recovery_timeout * 2 // 3:
             return Backlog.OVERDUE
+
         # A consumer that is killed after an early commit looks like any other until it has rejoined its group.
         has_lost_consumer = bool(self._faults.changed_at) and any(debt.check in OF_LOST_RECORDS for debt in debts)
-        return Backlog.PENDING if waited > USUAL_DELAY or has_lost_consumer else Backlog.NONE
+        return Backlog.PENDING if longest_wait > USUAL_DELAY or has_lost_consumer else Backlog.NONE
+
+    # ------------------------------------------------------------ results
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
-        late = Findings(world)
+        """Return the current result of each check. The first result carries the evidence for all of them."""
+        overdue = self._overdue_findings(world)
+        results = []
+        for name in self.names:
+            if name in self._raft.names:
+                continue
+            findings = overdue if name in (EVENTUALLY, *OF_LOST_RECORDS) else self._findings
+            results.append(findings.result(name, GUARANTEES[name]))
+
+        results[0] = replace(results[0], seen=self._evidence())
+        return (*results, *self._raft.results())
+
+    def _overdue_findings(self, world: World) -> Findings:
+        """Return a new collection with a finding for each overdue debt."""
+        findings = Findings(world)
         for debt in filter(self.is_overdue, (*self.unfinished(), *self.debts(world.now))):
             sentence = f"{debt.sentence} within {write_duration(self.recovery_timeout)} of fault-free operation"
-            cause, is_deadlock = ("", False) if late.count(debt.check) else self._whereabouts(debt)
+            cause = ""
+            is_deadlock = False
+            if not findings.count(debt.check):  # Only the first finding of a check lists where the programs wait.
+                cause, is_deadlock = self._locate_waiting_programs(debt)
             if debt.check == DURABLE_OUTPUT and not is_deadlock:
                 cause = SYNC_FIRST
-            at, lasting = (debt.since, True) if debt.check in OF_LOST_RECORDS else (None, False)
-            late.add(
-                debt.check, sentence, debt.nodes, cause, at, lasting, debt.leads, debt.which, is_deadlock=is_deadlock
+
+            is_lasting = debt.check in OF_LOST_RECORDS
+            at = debt.since if is_lasting else None
+            findings.add(
+                debt.check, sentence, debt.nodes, cause, at, is_lasting, debt.leads, debt.which, is_deadlock=is_deadlock
             )
-        own = (name for name in self.names if name not in self._raft.names)
-        books = {name: late if name in (EVENTUALLY, *OF_LOST_RECORDS) else self._findings for name in own}
-        first, *others = (book.result(name, GUARANTEES[name]) for name, book in books.items())
-        return replace(first, seen=self._evidence()), *others, *self._raft.results()
+        return findings
 
     def _evidence(self) -> Evidence:
-        """A pattern that never matches has checked nothing."""
-        settings = self._settings
-
-        def counted_by(key: str, name: str, times: int, kind: str = PROMISE) -> Seen:
-            fact = f'no output ever matched the {key} pattern "{brief(getattr(settings, key))}"'
-            unmatched = Remark("unmatched", fact, "compare the pattern with the programs' output")
-            return Seen(kind, name, times, if_never=unmatched if getattr(settings, key) else None)
-
-        comparisons = self._applied.seen() if settings.applied else ()
-        seen: tuple[Seen, ...] = (
+        """Return counts of what the run exercised, so that a check with nothing to check is not taken for a pass."""
+        counts = [
             *self._calls.seen(),
-            counted_by("leader", "terms with a leader", len(self._leaders.terms), LEADER),
-            counted_by("acknowledged", "records acknowledged", len(self.records.acknowledged)),
-            counted_by("processed", RECORDS_PROCESSED, len(self.records.processed)),
-            counted_by("acquired", "locks taken", self._locks.acquisitions),
+            self._pattern_count("leader", "terms with a leader", len(self._leaders.terms), LEADER),
+            self._pattern_count("acknowledged", "records acknowledged", len(self.records.acknowledged)),
+            self._pattern_count("processed", RECORDS_PROCESSED, len(self.records.processed)),
+            self._pattern_count("acquired", "locks taken", self._locks.acquisitions),
             Seen(PROMISE, "signs of progress", self._signs.lines),
-            *comparisons,
-            *(self._rules.seen() if self._rules else ()),
-        )
-        if settings.in_order:
-            seen += (Seen(IN_ORDER, "pairs of records compared", self.records.comparisons),)
+        ]
+        if self._settings.applied:
+            counts += self._applied.seen()
+        if self._rules:
+            counts += self._rules.seen()
+        if self._settings.in_order:
+            counts.append(Seen(IN_ORDER, "pairs of records compared", self.records.comparisons))
         if self._locks.heartbeats:
-            seen += (Seen(HEARTBEAT, "lines taken for a holder's heartbeat", self._locks.heartbeats),)
-        has_work = any(part.times for part in seen)
-        are_alone = all(len(node.factories) == 1 for node in self._world.nodes.values())
-        traces = evidence_in(self.lives.all, len(self._peers) > 1, are_alone, has_work)
-        return Evidence(seen=seen).plus(self._raft.evidence()).plus(traces)
+            counts.append(Seen(HEARTBEAT, "lines taken for a holder's heartbeat", self._locks.heartbeats))
+
+        has_work = any(count.times for count in counts)
+        is_only_service = all(len(node.factories) == 1 for node in self._world.nodes.values())
+        traces = evidence_in(self.lives.all, len(self._peers) > 1, is_only_service, has_work)
+        return Evidence(seen=tuple(counts)).plus(self._raft.evidence()).plus(traces)
+
+    def _pattern_count(self, setting: str, label: str, times: int, kind: str = PROMISE) -> Seen:
+        """Return a count for the pattern in `setting`, with a remark for the case that it never matches."""
+        pattern = getattr(self._settings, setting)
+        unmatched = None
+        if pattern:
+            fact = f'no output ever matched the {setting} pattern "{brief(pattern)}"'
+            unmatched = Remark("unmatched", fact, "compare the pattern with the programs' output")
+        return Seen(kind, label, times, if_never=unmatched)
 
     def summary(self) -> str:
-        """What the programs have stated, so that a reader sees whether the checks had anything to check."""
+        """Summarize the programs' records and locks in one line, to show whether the checks had anything to check."""
         records = self.records
         parts = []
         if records.acknowledged or records.processed:
@@ -581,27 +741,24 @@ class PromiseChecker:
         return ", ".join(parts)
 
 
-def _hope(name: str) -> str:
+def _sometimes_label(name: str) -> str:
     return f'sometimes "{name}"'
 
 
 _CHECKERS = WeakValueDictionary[tuple[int, str], PromiseChecker]()
-"""By the identity of a world, which its checker keeps alive, and by service."""
+"""The attached checkers, by `id(world)` and service. A checker keeps its world alive, so the ID cannot be reused."""
 
 
 def checker_of(world: World, service: str) -> PromiseChecker | None:
-    """None if nobody checks this world."""
+    """Return the checker that is attached to this service of the world, or None if there is none."""
     return _CHECKERS.get((id(world), service))
 
 
-LOOK = 100_000
-"""Virtual time between two looks for a lack of progress (us)."""
-
-
 class ProgramWatcher:
-    """Shows a violation on the screen at once. The input and the clients' timeouts pass through other services."""
+    """The `Watcher` that reports crashes and broken promises to the terminal UI as they occur."""
 
     sees_all = True
+    """Receive the turns of other services too, because they carry the input and reveal the clients' timeouts."""
 
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
         self._world = world
@@ -609,19 +766,22 @@ class ProgramWatcher:
         self._crashes = NoCrash(world, service, bool(getattr(settings, "restart", 0)))
         self._promises = PromiseChecker(world, service, settings, clients)
         self.rules = NoCrash.rules + len(self._promises.names)
-        self._looked_at = 0
+        self._polled_at = 0
 
     @property
     def violations(self) -> tuple[str, ...]:
-        broken = (each for each in self._promises.results(self._world, never) if each.findings)
-        return (*self._crashes.violations, *(f"{each.name}: {each.findings[0]}" for each in broken))
+        """The crashes so far, followed by the first finding of each failed check."""
+        results = self._promises.results(self._world, never)
+        broken_promises = [f"{result.name}: {result.findings[0]}" for result in results if result.findings]
+        return (*self._crashes.violations, *broken_promises)
 
     def observe(self, observation: Observation) -> None:
+        """Pass an observation to the checkers, and poll for stalls at intervals of `LOOK`."""
         if type(observation) is Turn and observation.service != self._service:
             self._promises.observe_client(observation)
         elif type(observation) is not Lost:
             self._crashes.observe(observation)
             self._promises.observe(observation)
-        if observation.at >= self._looked_at + LOOK:
-            self._looked_at = observation.at
+        if observation.at >= self._polled_at + LOOK:
+            self._polled_at = observation.at
             self._promises.look(self._world)
