@@ -1,14 +1,22 @@
-"""Replaces selectors by names, using the state of the world when the command is carried out.
+"""Resolves a parsed command: replaces its selectors with node names, and fills in the service and client it omits.
 
-A resolved command contains only names, so it means the same whenever it is carried out. The caller supplies the random
-generator, of which only `random()` is used. A selector that matches no node raises BadInput; the caller decides whether
-that ends a run.
+A *selector*, such as `leader(raft)` or `majority`, stands for nodes that depend on the current state of the *world*
+(the simulator). A `Who` is one selector or node name, and a `Group` is a tuple of them. A resolved command contains
+only names, so it means the same whenever it runs, and the session can record it.
+
+- `bind` runs first. It substitutes the names that a scenario defines: those from `let`, and `it` for the nodes of the
+  previous command, which `concerned` returns.
+- `resolve` then evaluates the selectors, using one `Resolution` per command. It draws from the caller's random stream,
+  and uses only its `random()` method.
+
+A selector that matches no node raises BadInput. The caller decides whether that ends the run.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from functools import reduce
+from itertools import chain, product
 from typing import TYPE_CHECKING, assert_never
 
 from msgspec.structs import replace
@@ -69,10 +77,11 @@ from playground.session.zones import nodes_in, zone_names
 
 if TYPE_CHECKING:
     from playground.session.language.names import Saying
+    from playground.session.plugin.system import System
     from playground.session.spec import ServiceSpec, Spec
 
 LISTED = 8
-"""How many messages under way, or names on a disk, are listed when a wrong one is named."""
+"""The maximum number of in-flight messages, or of names on a disk, that an error message lists as alternatives."""
 
 
 class NoLeader(BadInput):
@@ -80,30 +89,35 @@ class NoLeader(BadInput):
 
 
 def resolve(command: Command, world: World, spec: Spec, rng: RandomStream) -> Command:
-    """Resolve selectors and fill in what was omitted. Raises BadInput."""
+    """Return the command with its selectors replaced by names, and its omitted parts filled in. Raises BadInput."""
     return Resolution(world, spec, rng).command(command)
 
 
 def resolve_node(who: Who, world: World, spec: Spec, rng: RandomStream) -> str:
-    """The single node that `who` denotes now. Raises BadInput."""
+    """Return the name of the single node that `who` currently selects. Raises BadInput."""
     return Resolution(world, spec, rng).one(who)
 
 
 def bind(command: Command, names: Mapping[str, Group]) -> Command:
-    """Replace each name given by a scenario by the nodes that it denotes."""
+    """Return the command with each of the scenario's `names` replaced by the nodes that the name stands for."""
     match command:
         case OnNodes():
-            return replace(command, nodes=_bound(command.nodes, names))
+            return replace(command, nodes=_bind_group(command.nodes, names))
         case OnLinks():
-            return replace(command, sources=_bound(command.sources, names), targets=_bound(command.targets, names))
+            return replace(
+                command, sources=_bind_group(command.sources, names), targets=_bind_group(command.targets, names)
+            )
         case Partition(groups):
-            return Partition(tuple(_bound(group, names) for group in groups))
+            return Partition(tuple(_bind_group(group, names) for group in groups))
         case Ask(request):
             nodes = nodes_of(request)
-            return replace(command, request=with_nodes(request, _bound(nodes, names))) if nodes else command
+            if not nodes:
+                return command
+            return replace(command, request=with_nodes(request, _bind_group(nodes, names)))
         case OnPoint(who, _, _, fault):
-            inner = {name: group for name, group in names.items() if name != IT}
-            return replace(command, who=bind_node(who, names), fault=bind(fault, inner))
+            # Within the triggered fault, `it` is the triggering node. `Resolution.on_point` binds that later.
+            fault_names = {name: group for name, group in names.items() if name != IT}
+            return replace(command, who=bind_node(who, names), fault=bind(fault, fault_names))
         case HealAll() | Calm() | OnMessage() | SetLoad():
             return command
         case _:
@@ -111,29 +125,35 @@ def bind(command: Command, names: Mapping[str, Group]) -> Command:
 
 
 def bind_node(who: Who, names: Mapping[str, Group]) -> Who:
-    """Like `bind`, where one node is wanted. A name for several denotes the first."""
-    return _replaced(who, names)[0]
+    """Substitute the scenario's `names` where one node is required. A name for several nodes yields the first."""
+    return _substitute(who, names)[0]
 
 
-def _bound(group: Group, names: Mapping[str, Group]) -> Group:
-    return tuple(selector for who in group for selector in _replaced(who, names))
+def _bind_group(group: Group, names: Mapping[str, Group]) -> Group:
+    """Substitute the scenario's names in every member of a group."""
+    bound: list[Who] = []
+    for who in group:
+        bound += _substitute(who, names)
+    return tuple(bound)
 
 
-def _replaced(who: Who, names: Mapping[str, Group]) -> Group:
+def _substitute(who: Who, names: Mapping[str, Group]) -> Group:
+    """Substitute the scenario's `names` in one name or selector. The result can have several members."""
     match who:
         case Named(name):
             return names.get(name, (who,))
         case But(inner, without):
-            others = _replaced(without, names)
-            return tuple(reduce(But, others, selector) for selector in _replaced(inner, names))
+            # Excluding a name that stands for several nodes takes one nested `But` for each of them.
+            excluded = _substitute(without, names)
+            return tuple(reduce(But, excluded, selector) for selector in _substitute(inner, names))
         case AnyOf(number, inner):
-            return tuple(AnyOf(number, selector) for selector in _replaced(inner, names))
+            return tuple(AnyOf(number, selector) for selector in _substitute(inner, names))
         case _:
             return (who,)
 
 
 def concerned(command: Command) -> Group:
-    """The nodes that `it` denotes after this resolved command. None if the command concerns the whole cluster."""
+    """Return the nodes that `it` refers to after this resolved command; empty if it is about no particular nodes."""
     match command:
         case OnNodes(_, nodes):
             return nodes
@@ -142,8 +162,10 @@ def concerned(command: Command) -> Group:
         case Partition(groups):
             return groups[0]
         case Ask(request):
-            row = request_of(type(request))
-            return nodes_of(request) if row is not None and row.is_about_nodes else ()
+            form = request_of(type(request))
+            if form is not None and form.is_about_nodes:
+                return nodes_of(request)
+            return ()
         case OnPoint(who):
             return (who,)
         case HealAll() | Calm() | OnMessage() | SetLoad():
@@ -153,22 +175,31 @@ def concerned(command: Command) -> Group:
 
 
 class Resolution:
-    """Resolves one command. Nodes that it names or has already selected are not selected again."""
+    """The state of resolving one command.
+
+    It tracks the nodes that the command has already named or selected, so that `kill random random` kills two different
+    servers. A system's request resolvers receive it too. Its methods raise BadInput if the command cannot run now.
+    """
 
     def __init__(self, world: World, spec: Spec, rng: RandomStream) -> None:
         self.world = world
         self.spec = spec
         self.rng = rng
         self.servers: tuple[str, ...] = tuple(name for name in world.names if name not in spec.clients)
+        """All nodes that are not clients, including those added during the run."""
         self.eligible: tuple[str, ...] = self.servers
+        """The servers that `random` may choose: those to which the command's fault can apply."""
         self.taken: list[str] = []
-        self._drawn: tuple[str, ...] = ()
+        """The nodes that the command has named or selected so far."""
+        self._shuffled_servers: tuple[str, ...] = ()
+        """The cached result of `_servers_in_random_order`."""
         self._zoned_clients: tuple[str, ...] = ()
-        """The clients that live in a zone, once the command has selected one. They are then part of the rest."""
-        self._with_programs: tuple[str, ...] = ()
-        """The clients that run a program of the service that is being asked."""
+        """The clients that are in a zone. Set once the command selects a zone; `rest` then includes them."""
+        self._program_clients: tuple[str, ...] = ()
+        """The clients that run a program of the service to which the request is addressed."""
 
     def command(self, command: Command) -> Command:
+        """Return the resolved form of any command."""
         match command:
             case OnNodes():
                 return self.on_nodes(command)
@@ -194,20 +225,22 @@ class Resolution:
     # ------------------------------------------------------------ kinds of commands
 
     def on_nodes(self, command: OnNodes) -> Command:
-        suits = description_of(command).suits
-        self.eligible = tuple(name for name in self.servers if suits(self.world.node(name)))
+        """Resolve a fault on nodes, and check its preconditions. `isolate` and `heal` become faults on links."""
+        is_eligible = description_of(command).suits
+        self.eligible = tuple(name for name in self.servers if is_eligible(self.world.node(name)))
         nodes = self.group(command.nodes)
         if not nodes:
             raise BadInput("no eligible nodes remain for this command")
+
         match command.fault:
             case "isolate":
                 return self.isolate(nodes)
             case "heal":
-                return self.on_links(OnLinks("heal", nodes, (Some(Choice.EVERYONE),), True))
+                return self.on_links(OnLinks("heal", nodes, (Some(Choice.EVERYONE),), both=True))
             case "fire" | "postpone":
                 return self.on_timer(replace(command, nodes=nodes))
             case "stop" | "start":
-                self._known("service", str(command.arguments[0]), tuple(service.name for service in self.spec.services))
+                self._require_known("service", str(command.arguments[0]), self._service_names())
                 self.servers_only(nodes)
             case "capacity":
                 self.servers_only(nodes)
@@ -219,265 +252,341 @@ class Resolution:
         return replace(command, nodes=nodes)
 
     def _must_have_queues(self, nodes: Group) -> None:
+        """Raise BadInput unless each node has a work queue whose capacity can be changed."""
         if not self.spec.load.capacity:
             raise BadInput(NO_CAPACITY)
         if not all(self.world.node(name).work for name in names_in(nodes)):
             raise BadInput('worker capacity is fixed; to slow a worker down, use a setting like slow_workers=["n2"]')
 
     def on_point(self, command: OnPoint) -> OnPoint:
-        """Selectors are resolved now, not when the point is reached, since only the world knows when that is."""
-        if command.trigger in ("receives", "sends") and (known := messages_of(self.spec)):
-            self._known("message", command.what, known)
+        """Resolve a triggered fault, such as `when n1 sends AppendEntries kill it`.
+
+        Its selectors are resolved now rather than when the trigger fires, because only the world sees that moment.
+        """
+        if command.trigger in ("receives", "sends"):
+            self._check_message_type(command.what)
         if isinstance(command.fault, OnNodes) and command.fault.fault == "disk wipe":
             raise BadInput("a trigger cannot wipe a disk, because the node must be down first")
-        who = self.named(command.who)
-        fault = bind(command.fault, {IT: (who,)})
-        return replace(command, who=who, fault=Resolution(self.world, self.spec, self.rng).command(fault))
+
+        node = self.named(command.who)
+        bound_fault = bind(command.fault, {IT: (node,)})
+        resolved_fault = Resolution(self.world, self.spec, self.rng).command(bound_fault)
+        return replace(command, who=node, fault=resolved_fault)
+
+    def _check_message_type(self, message_type: str) -> None:
+        """Raise BadInput if the cluster's message types are known, and this is not one of them."""
+        if message_types := messages_of(self.spec):
+            self._require_known("message", message_type, message_types)
 
     def on_timer(self, command: OnNodes) -> OnNodes:
-        """The command, with the service whose timer this is."""
-        timer, service, *extra = command.arguments
-        sets = [self.world.node(name).timers for name in names_in(command.nodes)]
-        named = [
-            key
-            for key in dict.fromkeys(timer_key for timers in sets for timer_key in timers)
-            if service in (None, key[0])
-        ]
-        found = next((key for key in named if key[1] == timer), None)
-        if found is None:
-            names = tuple(dict.fromkeys(name for _, name in named))
-            if any((service, timer) in node.timers for node in self.world.nodes.values()):
-                raise BadInput(f'the timer "{timer}" of {service} is not set on {" or ".join(names_in(command.nodes))}')
-            raise BadInput(no_such("timer", str(timer), names, names or ("none",)))
-        return replace(command, arguments=(timer, found[0], *extra))
+        """Check that the timer of `fire` or `postpone` is set on one of the nodes, and fill in its service."""
+        timer, service, *other_arguments = command.arguments
+        node_names = names_in(command.nodes)
+
+        set_timers: list[tuple[str, str]] = []
+        for name in node_names:
+            set_timers += self.world.node(name).timers
+
+        alternatives = []
+        for timer_service, timer_name in set_timers:
+            if service not in (None, timer_service):
+                continue
+            if timer_name == timer:
+                return replace(command, arguments=(timer, timer_service, *other_arguments))
+            alternatives.append(timer_name)
+
+        is_set_elsewhere = any((service, timer) in node.timers for node in self.world.nodes.values())
+        if is_set_elsewhere:
+            raise BadInput(f'the timer "{timer}" of {service} is not set on {" or ".join(node_names)}')
+        timer_names = tuple(dict.fromkeys(alternatives))
+        raise BadInput(no_such("timer", str(timer), timer_names, timer_names or ("none",)))
 
     def on_message(self, command: OnMessage) -> OnMessage:
-        """Raise BadInput if the message is not under way."""
-        under_way = [*self.world.held, *(packet for _, packet in self.world.in_flight())]
-        if all(packet.number != command.number for packet in under_way):
-            told = ", ".join(map(self._message, under_way[:LISTED]))
-            raise BadInput(f"message #{command.number} is not in flight; messages in flight: {told or 'none'}")
+        """Return a fault on one message unchanged. Raises BadInput if the message is neither in flight nor held."""
+        packets = [*self.world.held, *(packet for _, packet in self.world.in_flight())]
+        if all(packet.number != command.number for packet in packets):
+            listing = ", ".join(map(self._describe_message, packets[:LISTED])) or "none"
+            raise BadInput(f"message #{command.number} is not in flight; messages in flight: {listing}")
         return command
 
-    def _message(self, packet: Arrival) -> str:
-        kind = next(service.kind for service in self.spec.services if service.name == packet.service)
-        return f"#{packet.number} {system_of(kind).message_name(packet.message)} {packet.source} -> {packet.target}"
+    def _describe_message(self, packet: Arrival) -> str:
+        """Format a packet for an error message, as in `#48 AppendEntries n1 -> n2`."""
+        message_name = self._system_of_service(packet.service).message_name(packet.message)
+        return f"#{packet.number} {message_name} {packet.source} -> {packet.target}"
 
     def isolate(self, nodes: Group) -> Command:
-        others = tuple(Named(name) for name in self.servers if Named(name) not in nodes)
-        if not others:
+        """Return a `cut` between the nodes and all other servers.
+
+        If the command has selected a zone, the nodes are also cut off from the other clients that are in a zone.
+        """
+        other_servers = tuple(Named(name) for name in self.servers if Named(name) not in nodes)
+        if not other_servers:
             raise BadInput("there are no other servers to isolate these nodes from")
-        clients = tuple(Named(name) for name in self._zoned_clients if Named(name) not in nodes)
-        return OnLinks("cut", nodes, (*others, *clients), True)
+        other_clients = tuple(Named(name) for name in self._zoned_clients if Named(name) not in nodes)
+        return OnLinks("cut", nodes, (*other_servers, *other_clients), both=True)
 
     def _must_be_down(self, nodes: Group) -> None:
+        """Raise BadInput if one of the nodes whose disks are to be wiped is up."""
         for who in nodes:
             if isinstance(who, Named) and self.world.node(who.name).up:
                 raise BadInput(f"{who.name} is up; kill it before wiping its disk")
 
     def _must_be_on_disk(self, nodes: tuple[Named, ...], place: str) -> None:
-        for who in nodes:
-            image = self.world.node(who.name).disk.durable
-            if not image.records(place):
-                words = dict.fromkeys(
-                    word for record in image.records() for word in record.words[:2] if not word.isdigit()
-                )
-                there = ", ".join(list(words)[:LISTED]) or "nothing"
-                raise BadInput(f'the disk of {who.name} has no "{place}"; current contents: {there}')
+        """Raise BadInput unless the disk of each node has a durable record that matches `place`."""
+        for node in nodes:
+            image = self.world.node(node.name).disk.durable
+            if image.records(place):
+                continue
+
+            labels = []
+            for record in image.records():
+                labels += [word for word in record.words[:2] if not word.isdigit()]
+            distinct_labels = list(dict.fromkeys(labels))
+            contents = ", ".join(distinct_labels[:LISTED]) or "nothing"
+            raise BadInput(f'the disk of {node.name} has no "{place}"; current contents: {contents}')
 
     def on_links(self, command: OnLinks) -> Command:
-        if command.message and (known := messages_of(self.spec)):
-            self._known("message", command.message, known)
+        """Resolve the targets of a fault on links. Its sources must be resolved already."""
+        if command.message:
+            self._check_message_type(command.message)
         targets = self.group(command.targets)
-        if not any(source != target for source in command.sources for target in targets):
+        if all(source == target for source, target in product(command.sources, targets)):
             raise BadInput("a link must connect two different nodes")
         return replace(command, targets=targets)
 
     def partition(self, groups: tuple[Group, ...]) -> Command:
-        """Resolve groups that contain `rest` last, wherever they appear. `*` gets every node that is left then."""
-        others = (Some(Choice.EVERYONE),)
-        done: dict[int, Group] = {}
-        for place, group in sorted(enumerate(groups), key=lambda entry: (entry[1] == others, _has_rest(entry[1]))):
-            if group == others:
-                placed = {who for side in done.values() for who in side}
+        """Resolve the groups of a network partition, and keep their order.
+
+        `rest` and `*` depend on the other groups. So the groups that contain `rest` are resolved after the plain ones,
+        and `*` is resolved last: it gets every remaining node, clients included.
+        """
+        wildcard = (Some(Choice.EVERYONE),)
+
+        def resolution_order(index: int) -> tuple[bool, bool]:
+            return groups[index] == wildcard, _contains_rest(groups[index])
+
+        resolved: dict[int, Group] = {}
+        for index in sorted(range(len(groups)), key=resolution_order):
+            if groups[index] == wildcard:
+                assigned = set(chain.from_iterable(resolved.values()))
                 servers_first = sorted(self.world.names, key=lambda name: name in self.spec.clients)
-                done[place] = tuple(who for who in _named(servers_first) if who not in placed)
+                resolved[index] = tuple(node for node in _as_group(servers_first) if node not in assigned)
             else:
-                done[place] = self.group(group)
-        if any(not group for group in done.values()):
+                resolved[index] = self.group(groups[index])
+
+        if not all(resolved.values()):
             raise BadInput("one of the partition groups would be empty")
-        return Partition(tuple(done[place] for place in range(len(groups))))
+        return Partition(tuple(resolved[index] for index in range(len(groups))))
 
     def ask(self, command: Ask) -> Command:
+        """Resolve a client request: choose its service and client, and resolve any nodes that it names.
+
+        A request with a count, such as `add 3 consumers`, is only checked. The caller must split it up.
+        """
         clients = self.spec.clients
         if not clients:
             raise BadInput("this cluster has no client to send the request")
-        client = self._known("client", command.client or clients[0], clients)
+        client = self._require_known("client", command.client or clients[0], clients)
+
         if isinstance(command.request, Several):
             self._check_count(command, command.request)
             return command
+
+        # `add node` and `remove node` may be handled by the cluster itself, or by a change of a service's members.
         if is_left_to_cluster(self.spec, command):
-            return Ask(self._resolved_resizing(command.request), client, resizing_service(self.spec))
-        if changed := service_to_change(self.spec, command):
-            return Ask(self._resolved_resizing(command.request), client, changed)
-        service = self._asked(command)
-        kind = system_of(service.kind)
+            return Ask(self._resolve_resizing(command.request), client, resizing_service(self.spec))
+        if resized_service := service_to_change(self.spec, command):
+            return Ask(self._resolve_resizing(command.request), client, resized_service)
+
+        service = self._choose_service(command)
+        system = system_of(service.kind)
         self._must_be_possible(Ask(command.request, command.client, service.name, command.reach))
+
         if is_socket_request(command.request):
-            return self._of_a_socket(Ask(command.request, client, service.name))
-        if is_wire_request(command.request) and kind.adapter:
-            return self._at_the_wire(
-                Ask(command.request, command.client or (*self.spec.gateways, client)[0], service.name)
-            )
-        self._with_programs = _with_programs(service, clients)
-        request = self._resolved_request(command.request)
-        row = request_of(type(request))
-        if row is not None and row.picks_client and command.client is None:
-            return kind.requests.resolve(Ask(request, None, service.name, command.reach), service, self.world)
-        return kind.requests.resolve(Ask(request, client, service.name, command.reach), service, self.world)
+            return self._check_socket_request(Ask(command.request, client, service.name))
+        if is_wire_request(command.request) and system.adapter:
+            default_gateway = self.spec.gateways[0] if self.spec.gateways else client
+            return self._check_wire_request(Ask(command.request, command.client or default_gateway, service.name))
+
+        self._program_clients = _clients_with_programs(service, clients)
+        request = self._resolve_request(command.request)
+        form = request_of(type(request))
+        system_picks_client = form is not None and form.picks_client and command.client is None
+        sender = None if system_picks_client else client
+        return system.requests.resolve(Ask(request, sender, service.name, command.reach), service, self.world)
 
     def _check_count(self, command: Ask, several: Several) -> None:
-        """Refuse the whole command if a part of it would be refused for lack of nodes or clients."""
-        service = self._asked(command)
+        """Reject a request with a count as a whole if any part of it would fail for lack of nodes or clients."""
+        service = self._choose_service(command)
         if reason := names_of(self.spec).refusal(command):
             raise BadInput(reason)
-        row = request_of(type(several.request))
-        assert row is not None, f"No command says {several.request}."
-        if row.picks_client and command.client:
+        form = request_of(type(several.request))
+        assert form is not None, f"No command says {several.request}."
+        if form.picks_client and command.client:
             raise BadInput(f'this command selects its own clients; remove "on {command.client}"')
-        if row.check_count is not None:
-            row.check_count(several.count, service, self)
+        if form.check_count is not None:
+            form.check_count(several.count, service, self)
 
-    def _resolved_resizing(self, request: Record) -> Record:
+    def _resolve_resizing(self, request: Record) -> Record:
+        """Resolve an `add node` or `remove node` that is not handled by a system's own command."""
         if getattr(request, "weight", 1) != 1:
             raise BadInput("no service in this cluster supports node weights; remove --weight")
-        request = self._resolved_request(request)
-        self.servers_only(_named(names_in(nodes_of(request))))
+        request = self._resolve_request(request)
+        self.servers_only(_as_group(names_in(nodes_of(request))))
         return request
 
-    def _of_a_socket(self, command: Ask) -> Ask:
+    def _check_socket_request(self, command: Ask) -> Ask:
+        """Check that the client is a gateway (a node that relays real clients), and that a named server exists."""
         if command.client not in self.spec.gateways:
             remedy = hint('"playground serve" adds a client node with sockets', "they are unavailable in a browser")
             raise BadInput(f"{command.client} has no sockets; {remedy}")
         match command.request:
-            case PluginRequest("socket-opened", (_, str(server), _)) | PluginRequest(
-                "socket-listens", (str(server), _)
-            ):
-                self._known("server", server, self.servers)
+            case PluginRequest("socket-opened", (_, str(server), _)):
+                self._require_known("server", server, self.servers)
+            case PluginRequest("socket-listens", (str(server), _)):
+                self._require_known("server", server, self.servers)
         return command
 
-    def _at_the_wire(self, command: Ask) -> Ask:
-        client = self._of_a_socket(command).client or ""
-        service = command.service or ""
-        gateway = self.world.machine(client, service)
+    def _check_wire_request(self, command: Ask) -> Ask:
+        """Check a fault on the connections of real clients: the gateway must be up, and a named client connected."""
+        self._check_socket_request(command)
+        client = command.client or ""
+        gateway = self.world.machine(client, command.service or "")
         if gateway is None:
             raise BadInput(f"{client} is down, so it has no connections")
+
         match command.request:
             case PluginRequest("reset-connections", (str(name),)) if name:
-                connected = (connection.client for connection in getattr(gateway, "connections", {}).values())
-                self._known("connected client", name, tuple(dict.fromkeys(connected)))
+                connections = getattr(gateway, "connections", {}).values()
+                connected_clients = dict.fromkeys(connection.client for connection in connections)
+                self._require_known("connected client", name, tuple(connected_clients))
         return command
 
-    def _asked(self, command: Ask) -> ServiceSpec:
-        """The named service; otherwise the first one that supports the request, or the first of all.
+    def _choose_service(self, command: Ask) -> ServiceSpec:
+        """Return the service that the request names, else the first that supports it, else the cluster's first.
 
-        A request about a client, such as `shut down`, goes to the service that runs a program there.
+        A request about a client, such as `shut down`, goes to the service that runs a program on that client.
         """
         services = {service.name: service for service in self.spec.services}
         if command.service is not None:
-            return services[self._known("service", command.service, tuple(services))]
-        knowing = [
+            self._require_known("service", command.service, tuple(services))
+            return services[command.service]
+
+        supporting = [
             service for service in services.values() if not system_of(service.kind).refuses(command, service.name)
         ]
-        named = tuple(who.name for who in nodes_of(command.request) if isinstance(who, Named))
-        clients = tuple(name for name in named if name in self.spec.clients)
-        return (
-            [service for service in knowing if _with_programs(service, clients)] or knowing or [*services.values()]
-        )[0]
+        named_nodes = tuple(who.name for who in nodes_of(command.request) if isinstance(who, Named))
+        named_clients = tuple(name for name in named_nodes if name in self.spec.clients)
+        with_programs = [service for service in supporting if _clients_with_programs(service, named_clients)]
 
-    def _resolved_request(self, request: Record) -> Record:
-        row = request_of(type(request))
-        return row.resolve(request, self) if row is not None and row.resolve is not None else request
+        candidates = with_programs or supporting or list(services.values())
+        return candidates[0]
 
-    # ------------------------------------------------------------ for requests that name nodes
+    def _resolve_request(self, request: Record) -> Record:
+        """Resolve the nodes within a request, if its type has a resolver."""
+        form = request_of(type(request))
+        if form is None or form.resolve is None:
+            return request
+        return form.resolve(request, self)
+
+    # ------------------------------------------------------------ helpers for systems' requests
 
     def named(self, who: Who) -> Named:
-        """The single node that `who` denotes."""
+        """Return the single node that `who` selects, as a `Named` value."""
         return Named(self.one(who))
 
     def servers_only(self, group: tuple[Named, ...]) -> tuple[Named, ...]:
-        """Refuse clients, except those whose program is asked. Rings and brokers check their members themselves."""
-        clients = (node.name for node in group if node.name in self.spec.clients)
-        if client := next((name for name in clients if name not in self._with_programs), None):
-            raise BadInput(f"{client} is a client, not a server; valid servers: {', '.join(self.servers)}")
+        """Return the group unchanged, or raise BadInput if it contains a client.
+
+        A client that runs a program of the addressed service is allowed. Rings and brokers check their own members.
+        """
+        for node in group:
+            if node.name in self.spec.clients and node.name not in self._program_clients:
+                raise BadInput(f"{node.name} is a client, not a server; valid servers: {', '.join(self.servers)}")
         return group
 
     def in_order(self, group: Group) -> tuple[Named, ...]:
-        """Each name once, in the order given: the first replica is the preferred one."""
-        return _named(dict.fromkeys(name for who in group for name in self.names(who)))
+        """Resolve a group in the order given, without duplicates. For replicas, the first is the preferred one."""
+        names: list[str] = []
+        for who in group:
+            names += self.names(who)
+        return _as_group(dict.fromkeys(names))
 
     def new_name(self) -> str:
-        """The next free name for a server."""
-        return next_name(self.servers[-1], (*self.world.names, *(service.name for service in self.spec.services)))
+        """Return the next unused name for a new server."""
+        return next_name(self.servers[-1], (*self.world.names, *self._service_names()))
 
     def must_be_a_server(self, node: str) -> None:
-        """Check that `node` is a server or a valid name for a new one."""
+        """Raise BadInput unless `node` is an existing server, or a valid name for one that can still be added."""
         if node in self.spec.clients:
             raise BadInput(f"{node} is a client; choose another name for the node")
-        if node in (IT, *(service.name for service in self.spec.services)):
+        if node in (IT, *self._service_names()):
             raise BadInput(f'invalid node name "{node}"')
         if node not in self.servers and len(self.servers) >= NODES.most:
             raise BadInput(f"the cluster already has {len(self.servers)} nodes; the limit is {NODES.most}")
 
-    def _known(self, what: str, name: str, known: tuple[str, ...]) -> str:
-        if name not in known:
-            raise BadInput(no_such(what, name, known, known))
+    def _service_names(self) -> tuple[str, ...]:
+        return tuple(service.name for service in self.spec.services)
+
+    def _system_of_service(self, name: str) -> System:
+        """Return the system, such as Raft, that the service with this name runs."""
+        kind = next(service.kind for service in self.spec.services if service.name == name)
+        return system_of(kind)
+
+    def _require_known(self, noun: str, name: str, valid_names: tuple[str, ...]) -> str:
+        """Return `name` if it is valid, or raise BadInput. `noun` is what the error calls it, such as "service"."""
+        if name not in valid_names:
+            raise BadInput(no_such(noun, name, valid_names, valid_names))
         return name
 
-    def _must_be_possible(self, saying: Saying) -> None:
-        if reason := refusal(self.spec.services, saying):
+    def _must_be_possible(self, request_or_selector: Saying) -> None:
+        """Raise BadInput if no service of the cluster supports the request or selector."""
+        if reason := refusal(self.spec.services, request_or_selector):
             raise BadInput(reason)
 
     # ------------------------------------------------------------ selectors
 
     def one(self, who: Who) -> str:
-        found = self.names(who)
-        if len(found) != 1:
-            raise BadInput(f"this command requires exactly one node, not {len(found)}")
-        return found[0]
+        """Return the name of the single node that `who` selects. Raises BadInput if it selects none or several."""
+        names = self.names(who)
+        if len(names) != 1:
+            raise BadInput(f"this command requires exactly one node, not {len(names)}")
+        return names[0]
 
     def group(self, group: Group) -> tuple[Named, ...]:
-        """Each name once, in order. Explicit names are resolved before selectors."""
-        group = tuple(map(self._spelt_out, group if ZONE in self.world.names else with_zones(group)))
-        chosen = [name for who in group if isinstance(who, Named) for name in self.names(who)]
-        for who in group:
-            if not isinstance(who, Named):
-                chosen += self.names(who)
-        return _named(dict.fromkeys(chosen))
+        """Resolve a group, without duplicates. Explicit names come first, so that selectors can avoid those nodes."""
+        if ZONE not in self.world.names:
+            group = with_zones(group)  # No node is called "zone", so `zone a` is a selector and not two names.
+        group = tuple(map(self._expand_bare_selector, group))
+        explicit_names = [who for who in group if isinstance(who, Named)]
+        selectors = [who for who in group if not isinstance(who, Named)]
+        return self.in_order((*explicit_names, *selectors))
 
-    def _spelt_out(self, who: Who) -> Who:
-        """A role by itself, as in `kill leader`, is that of the first service that has such a role."""
+    def _expand_bare_selector(self, who: Who) -> Who:
+        """Supply the omitted argument of a selector, as in `kill leader`. Return anything else unchanged.
+
+        The parser reads such a word as a node name, and it stays one if a node has that name. Otherwise the argument is
+        the first service that supports the selector, or the only consumer group.
+        """
         if not isinstance(who, Named) or who.name in self.world.names:
             return who
-        is_role = any(who.name in system_of(service.kind).requests.forms.roles for service in self.spec.services)
-        if who.name in language().places_of_services and not is_role:
-            having = (
-                service.name
-                for service in self.spec.services
-                if who.name in system_of(service.kind).inspection.selectors
-            )
-            return PlaceSelector(who.name, next(having, ""), 1)
-        if who.name in language().places_of_groups and not is_role:
-            return PlaceSelector(who.name, self._only_group(who.name))
-        if who.name not in language().roles:
-            return who
-        services = (
-            service.name for service in self.spec.services if who.name in system_of(service.kind).inspection.roles
-        )
-        return InRole(who.name, next(services, self.spec.services[0].name))
+        word = who.name
+        services = self.spec.services
 
-    def _only_group(self, place: str) -> str:
-        """The consumer group that a selector means if it names none, as in `kill coordinator`."""
+        # A role that one of this cluster's systems declares takes precedence over a place selector of the same name.
+        is_role = any(word in system_of(service.kind).requests.forms.roles for service in services)
+        if word in language().places_of_services and not is_role:
+            supporting = (service.name for service in services if word in system_of(service.kind).inspection.selectors)
+            return PlaceSelector(word, next(supporting, ""), 1)
+        if word in language().places_of_groups and not is_role:
+            return PlaceSelector(word, self._only_consumer_group(word))
+        if word in language().roles:
+            supporting = (service.name for service in services if word in system_of(service.kind).inspection.roles)
+            return InRole(word, next(supporting, services[0].name))
+        return who
+
+    def _only_consumer_group(self, place: str) -> str:
+        """Return the consumer group for a selector without one, as in `kill coordinator`. Exactly one must exist."""
         self._must_be_possible(PlaceSelector(place, ""))
         groups: list[str] = []
         for service in self.spec.services:
@@ -490,96 +599,118 @@ class Resolution:
         return groups[0]
 
     def names(self, who: Who) -> tuple[str, ...]:
-        who = self._spelt_out(who)
+        """Return the names of the nodes that `who` selects, and add them to `taken`."""
+        who = self._expand_bare_selector(who)
         match who:
             case Named(name):
-                names: tuple[str, ...] = (self._node(name),)
+                names: tuple[str, ...] = (self._require_node(name),)
             case InRole(role, service):
-                names = (self._in_role(role, service),)
+                names = (self._choose_in_role(role, service),)
             case PlaceSelector():
-                names = (self._placed(who),)
+                names = (self._choose_by_place(who),)
             case InZone(zone):
-                names = self._in_zone(zone)
+                names = self._nodes_in_zone(zone)
             case Some(choice):
-                names = self._some(choice)
+                names = self._nodes_for_keyword(choice)
             case But(inner, without):
                 excluded = self.names(without)
                 names = tuple(name for name in self.names(inner) if name not in excluded)
             case AnyOf(number, inner):
-                names = self._any_of(number, inner)
+                names = self._choose_any_of(number, inner)
             case _:
                 assert_never(who)
+
+        # `all` and `*` take no nodes, or nothing would be left for the other selectors of the command.
         if who not in (Some(Choice.ALL), Some(Choice.EVERYONE)):
             self.taken += names
         return names
 
-    def _node(self, name: str) -> str:
-        if name not in self.world.names:
-            if name == IT:
-                raise BadInput('"it" needs an earlier command that names nodes')
-            raise BadInput(no_such_node(name, self.world.names, self.world.names))
-        return name
+    def _require_node(self, name: str) -> str:
+        """Return `name`, or raise BadInput if no node has that name."""
+        if name in self.world.names:
+            return name
+        if name == IT:
+            raise BadInput('"it" needs an earlier command that names nodes')
+        raise BadInput(no_such_node(name, self.world.names, self.world.names))
 
-    def _any_of(self, number: int, who: Who) -> tuple[str, ...]:
-        """Chosen among all nodes in a role, or all that another selector denotes."""
-        who = self._spelt_out(who)
+    def _choose_any_of(self, count: int, who: Who) -> tuple[str, ...]:
+        """Resolve `any COUNT of WHO` by choosing at random among the nodes that `who` could select."""
+        who = self._expand_bare_selector(who)
         if isinstance(who, InRole):
-            pool = self._all_in_role(who.role, who.service)
+            candidates = self._without_taken(self._all_in_role(who.role, who.service))
+        elif isinstance(who, InZone):
+            candidates = tuple(name for name in self.names(who) if name in self.servers)
+        elif who == Some(Choice.RANDOM):
+            candidates = self.eligible
         else:
-            pool = self.eligible if who == Some(Choice.RANDOM) else self.names(who)
-            pool = tuple(name for name in pool if name in self.servers) if isinstance(who, InZone) else pool
-        free = [name for name in pool if name not in self.taken or not isinstance(who, InRole)]
-        if len(free) < number:
-            raise BadInput(f"cannot select {number} nodes: {write_who(who)} currently matches {len(free)}")
-        return tuple(name for _, name in sorted((self.rng.random(), name) for name in free)[:number])
+            candidates = self.names(who)
+
+        if len(candidates) < count:
+            raise BadInput(f"cannot select {count} nodes: {write_who(who)} currently matches {len(candidates)}")
+        return self._shuffle(candidates)[:count]
 
     def _all_in_role(self, role: str, service: str) -> tuple[str, ...]:
-        self._known("service", service, tuple(candidate.name for candidate in self.spec.services))
+        """Return all nodes that `role(service)` could select. Raises BadInput for an unknown service or role."""
+        self._require_known("service", service, self._service_names())
         self._must_be_possible(InRole(role, service))
-        kind = next(candidate.kind for candidate in self.spec.services if candidate.name == service)
-        return system_of(kind).inspection.meant_by(self.world, service, role)
+        return self._system_of_service(service).inspection.meant_by(self.world, service, role)
 
-    def _in_role(self, role: str, service: str) -> str:
-        found = self._all_in_role(role, service)
-        free = tuple(name for name in found if name not in self.taken)
-        if not free:
-            error = NoLeader if role == "leader" and not found else BadInput
-            raise error(f"{service} currently has no {'other ' if found else ''}{role}")
-        return free[0] if role == "leader" else self._any(free)
+    def _choose_in_role(self, role: str, service: str) -> str:
+        """Choose a node with this role that is not taken: the newest leader, or a random node for any other role."""
+        in_role = self._all_in_role(role, service)
+        if not in_role:
+            error_type = NoLeader if role == "leader" else BadInput
+            raise error_type(f"{service} currently has no {role}")
 
-    def _placed(self, placed: PlaceSelector) -> str:
-        """Ask the first service whose kind has such places. A plug-in's own selector comes before a built-in one."""
-        self._must_be_possible(placed)
-        having = [
-            service for service in self.spec.services if placed.place in system_of(service.kind).inspection.selectors
+        candidates = self._without_taken(in_role)
+        if not candidates:
+            raise BadInput(f"{service} currently has no other {role}")
+        if role == "leader":
+            return candidates[0]
+        return self._choose_one(candidates)
+
+    def _choose_by_place(self, selector: PlaceSelector) -> str:
+        """Resolve a selector such as `owner(x)` by querying a service that supports it."""
+        self._must_be_possible(selector)
+        place = selector.place
+        supporting = [
+            service for service in self.spec.services if place in system_of(service.kind).inspection.selectors
         ]
-        own = [service for service in having if placed.place in system_of(service.kind).requests.forms.places]
-        named = [
-            service
-            for service in having
-            if service.name == placed.key and placed.place in language().places_of_services
-        ]
-        service = (named or own)[0] if own else having[0]
-        return system_of(service.kind).inspection.select(placed, service.name, self.world, self.rng, self.taken)
 
-    def _in_zone(self, zone: str) -> tuple[str, ...]:
-        if zone not in (known := zone_names(self.spec)):
-            raise BadInput(no_such_zone(zone, known))
-        self._zoned_clients = tuple(entry.partition("=")[0] for entry in self.spec.client_zones)
-        if not (names := nodes_in(self.spec, zone, (*self.servers, *self._zoned_clients))):
+        # Prefer a service whose own system declares the selector, so that a plug-in's selector shadows a built-in one.
+        declaring = [service for service in supporting if place in system_of(service.kind).requests.forms.places]
+        candidates = declaring or supporting
+        if declaring and place in language().places_of_services:
+            named_services = [service for service in supporting if service.name == selector.key]
+            candidates = named_services or declaring
+
+        service = candidates[0]
+        return system_of(service.kind).inspection.select(selector, service.name, self.world, self.rng, self.taken)
+
+    def _nodes_in_zone(self, zone: str) -> tuple[str, ...]:
+        """Return the servers and clients in a zone. Raises BadInput if the zone is unknown or empty."""
+        zones = zone_names(self.spec)
+        if zone not in zones:
+            raise BadInput(no_such_zone(zone, zones))
+
+        self._zoned_clients = tuple(placement.partition("=")[0] for placement in self.spec.client_zones)
+        names = nodes_in(self.spec, zone, (*self.servers, *self._zoned_clients))
+        if not names:
             raise BadInput(f"zone {zone} currently has no nodes")
         return names
 
-    def _some(self, choice: Choice) -> tuple[str, ...]:
+    def _nodes_for_keyword(self, choice: Choice) -> tuple[str, ...]:
+        """Resolve a selector without arguments, such as `majority` or `rest`."""
+        majority_size = len(self.servers) // 2 + 1
         match choice:
             case Choice.RANDOM:
-                return (self._random(),)
+                return (self._choose_eligible(),)
             case Choice.MAJORITY:
-                return self._shuffled()[: len(self.servers) // 2 + 1]
+                return self._servers_in_random_order()[:majority_size]
             case Choice.MINORITY:
-                return self._shuffled()[len(self.servers) // 2 + 1 :]
+                return self._servers_in_random_order()[majority_size:]
             case Choice.REST:
-                return tuple(name for name in (*self.servers, *self._zoned_clients) if name not in self.taken)
+                return self._without_taken((*self.servers, *self._zoned_clients))
             case Choice.ALL:
                 return self.servers
             case Choice.EVERYONE:
@@ -587,32 +718,46 @@ class Resolution:
             case _:
                 assert_never(choice)
 
-    def _random(self) -> str:
-        free = tuple(name for name in self.eligible if name not in self.taken)
-        if not free:
+    def _choose_eligible(self) -> str:
+        """Resolve `random` to an eligible server that is not taken."""
+        candidates = self._without_taken(self.eligible)
+        if not candidates:
             raise BadInput("no node is currently eligible for this command")
-        return self._any(free)
+        return self._choose_one(candidates)
 
-    def _any(self, names: tuple[str, ...]) -> str:
+    def _without_taken(self, names: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(name for name in names if name not in self.taken)
+
+    def _choose_one(self, names: tuple[str, ...]) -> str:
+        """Return one of the names at random."""
         return names[int(self.rng.random() * len(names))]
 
-    def _shuffled(self) -> tuple[str, ...]:
-        """The servers in a random order that is fixed for the whole command, so that `majority` and `minority` are
-        complements."""
-        if not self._drawn:
-            keyed = sorted((self.rng.random(), name) for name in self.servers)
-            self._drawn = tuple(name for _, name in keyed)
-        return self._drawn
+    def _shuffle(self, names: tuple[str, ...]) -> tuple[str, ...]:
+        """Return the names in a random order, drawing one number for each."""
+        ranked = sorted((self.rng.random(), name) for name in names)
+        return tuple(name for _, name in ranked)
+
+    def _servers_in_random_order(self) -> tuple[str, ...]:
+        """Return the servers, shuffled once per command so that `majority` and `minority` are complements."""
+        if not self._shuffled_servers:
+            self._shuffled_servers = self._shuffle(self.servers)
+        return self._shuffled_servers
 
 
-def _named(names: Iterable[str]) -> tuple[Named, ...]:
+def _as_group(names: Iterable[str]) -> tuple[Named, ...]:
     return tuple(Named(name) for name in names)
 
 
-def _has_rest(group: Group) -> bool:
-    """Whether the group contains what others leave over, directly or within another selector."""
-    return any(who == Some(Choice.REST) or (isinstance(who, But | AnyOf) and _has_rest((who.who,))) for who in group)
+def _contains_rest(group: Group) -> bool:
+    """Return whether the group contains `rest`, directly or as in `rest but n1` and `any 2 of rest`."""
+    for who in group:
+        if who == Some(Choice.REST):
+            return True
+        if isinstance(who, But | AnyOf) and _contains_rest((who.who,)):
+            return True
+    return False
 
 
-def _with_programs(service: ServiceSpec, clients: tuple[str, ...]) -> tuple[str, ...]:
+def _clients_with_programs(service: ServiceSpec, clients: tuple[str, ...]) -> tuple[str, ...]:
+    """Return those of the `clients` that run a program as their client of this service."""
     return tuple(name for name in clients if getattr(service.client_settings(name), "program", ""))

@@ -1,7 +1,14 @@
-"""Every command, selector, step and question with its form, one line of help and an example.
+"""The catalogue of the command language: the syntax, a line of help and an example for each construct.
 
-Each system declares its own in a `Forms`, and those of faults come from `faults`. Help, the reference and tests
-all use this table. Each verb of the grammar has a form, and each example can be parsed.
+- A *command* injects a fault or sends a client request: `kill n1`.
+- A *selector* stands for nodes that are chosen when the command runs: `leader(raft)`.
+- A *step* is a line of a scenario that schedules commands or checks a condition: `wait 500ms`.
+- A *question* is a function that a condition can call: `term(n1)`.
+
+This module declares the constructs that all systems share. Each system declares its own in a `Forms` record, and the
+forms of faults come from the package `faults`. `Language` merges them, and `language()` returns the result for the
+plug-ins in use. Help, the reference and the tests all read this catalogue. Every verb of the grammar has a form here,
+and every example can be parsed.
 """
 
 from __future__ import annotations
@@ -16,11 +23,14 @@ from playground.session.language.names import no_such
 from playground.session.plugin.catalogue import all_forms, cached_per_language, forms, package_of, plugins
 from playground.session.plugin.forms import NUMBER, TRUTH, Form, Forms, Gives, Question
 
-_FAULTS: tuple[Form, ...] = (
+_COMMON_ROLES = ("leader", "follower", "candidate", "pre_candidate")
+
+_COMMON_COMMANDS: tuple[Form, ...] = (
     *(description.form for description in DESCRIPTIONS),
     Form("load", "load FACTOR", "multiply the base request rate of all workloads by FACTOR", "load 3"),
 )
-_SELECTORS: tuple[Form, ...] = (
+
+_COMMON_SELECTORS: tuple[Form, ...] = (
     Form(
         "leader",
         "leader(SERVICE)",
@@ -43,20 +53,19 @@ _SELECTORS: tuple[Form, ...] = (
     ),
     Form("any", "any NUMBER of NODE", "NUMBER random nodes that match the selector", "any 2 of rest"),
 )
+
 MOST_ARGUMENTS = 16
-"""The most arguments of questions that take any number of them."""
+"""The maximum number of arguments of a variadic question, such as `max`."""
 
 CAUSES = ("cut", "loss", "full queue", "dead")
-"""Why a packet can be lost."""
+"""The causes of packet loss that the question `lost` accepts."""
 
-FIGURES = {
-    question.name: question
-    for question in (*(figure.question for figure in DECLARED), RECOVERY)
-    if question and question is not LATENCY
-}
-"""The questions about the table of a report, by name, apart from `LATENCY`."""
+_METRIC_QUESTIONS = (*(metric.question for metric in DECLARED), RECOVERY)
+FIGURES = {question.name: question for question in _METRIC_QUESTIONS if question and question is not LATENCY}
+"""The questions about the metrics in a report's table, by name. `LATENCY` is listed separately."""
 
-_QUESTIONS: tuple[Question, ...] = (
+# The positional fields are: name, minimum and maximum number of arguments, usage, help text and example.
+_COMMON_QUESTIONS: tuple[Question, ...] = (
     Question(
         "role", 1, 2, "role(NODE [, SERVICE])", "the role of the node", "role(n3) == follower", gives=Gives("role")
     ),
@@ -303,51 +312,66 @@ STEPS: tuple[Form, ...] = (
         'show keys(n1) "keys of n1 before"',
     ),
 )
-"""The lines of a scenario other than commands. `it` is the node that the previous command named."""
+"""The scenario steps other than plain commands. In the examples, `it` is the node that the previous command named."""
 
 
 class Language:
-    """The common forms, and those that these systems add."""
+    """The constructs of the command language: the common ones, plus those that the given systems add."""
 
     def __init__(self, systems: Sequence[Forms]) -> None:
-        self.commands = (*_FAULTS, *(form for own in systems for form in own.commands), *wire.FORMS)
-        """In the order in which help shows them. NODES are names or selectors, LINKS are `NODES -> NODES` or
-        `NODES -- NODES`, and `*` at an end of a link is every other node, clients included. MESSAGE is the type of a
-        message, such as `AppendEntries`."""
-        self.selectors = (*(form for own in systems for form in own.selectors), *_SELECTORS)
-        """Words that choose nodes when the command runs. Recordings have the names that were chosen."""
+        system_commands: list[Form] = []
+        system_selectors: list[Form] = []
+        system_places: list[str] = []
+        system_roles: list[str] = []
+        system_questions: list[Question] = []
+        for system in systems:
+            system_commands += system.commands
+            system_selectors += system.selectors
+            system_places += system.places
+            system_roles += system.roles
+            system_questions += system.questions
+
+        self.commands = (*_COMMON_COMMANDS, *system_commands, *wire.FORMS)
+        """All commands, in the order in which help lists them.
+
+        In their usage texts, NODES are names or selectors, and LINKS are `NODES -> NODES` or `NODES -- NODES`. A `*` at
+        one end of a link is every other node, clients included. MESSAGE is a message type, such as `AppendEntries`.
+        """
+
+        self.selectors = (*system_selectors, *_COMMON_SELECTORS)
+        """All selectors. A recording stores the names of the nodes that they chose."""
         self.numbered = tuple(form.verb for form in self.selectors if "NUMBER" in form.form)
-        """Selectors that take a number after the key."""
-        self.places = tuple(place for own in systems for place in own.places)
-        """Selectors whose argument is not a service."""
-        self.places_of_services = tuple(
-            form.verb for form in self.selectors if form.verb in self.places and "(SERVICE)" in form.form
-        )
-        """Like a role, each of these can stand without its service, as in `kill controller`."""
-        self.places_of_groups = tuple(
-            form.verb for form in self.selectors if form.verb in self.places and "(GROUP)" in form.form
-        )
-        """Each of these can stand alone while there is only one group, as in `kill coordinator`."""
-        self.roles = (*_ROLES, *(role for own in systems for role in own.roles))
-        self.of_systems = tuple(question for own in systems for question in own.questions)
-        """The questions about one system. Each takes the name of a service as a further argument."""
-        self.questions: tuple[Question, ...] = (*_QUESTIONS, *self.of_systems)
-        """The functions of conditions, apart from `ROLE(SERVICE)`. A comparison with a missing value is never true."""
+        """The names of the selectors that take a number, such as the position of a replica after its key."""
+        self.roles = (*_COMMON_ROLES, *system_roles)
+        """The names of the selectors that choose a node by its role in a service, as in `leader(raft)`."""
+        self.places = tuple(system_places)
+        """The names of the *place selectors*, which choose the node responsible for something, as in `owner(x)`."""
+        self.places_of_services = self._places_with_argument("(SERVICE)")
+        """The place selectors that take a service. As with a role, it can be omitted: `kill controller`."""
+        self.places_of_groups = self._places_with_argument("(GROUP)")
+        """The place selectors that take a consumer group. A sole group can be omitted: `kill coordinator`."""
+
+        self.of_systems = tuple(system_questions)
+        """The questions that belong to one system. Each accepts the name of a service as an extra argument."""
+        self.questions: tuple[Question, ...] = (*_COMMON_QUESTIONS, *self.of_systems)
+        """All functions of conditions except `ROLE(SERVICE)`. A comparison with a missing value is never true."""
         self.questions_by_name: dict[str, list[Question]] = {}
+        """The same questions by name. Several can share a name; `question_for` chooses among them."""
         for question in self.questions:
             self.questions_by_name.setdefault(question.name, []).append(question)
 
+    def _places_with_argument(self, argument_list: str) -> tuple[str, ...]:
+        """Return the names of the place selectors whose usage text contains `argument_list`."""
+        return tuple(form.verb for form in self.selectors if form.verb in self.places and argument_list in form.form)
+
     def has_function(self, name: str) -> bool:
-        """Whether a condition can ask `name(...)`."""
+        """Return whether a condition can call `name(...)`."""
         return name in self.questions_by_name or name in self.roles
-
-
-_ROLES = ("leader", "follower", "candidate", "pre_candidate")
 
 
 @cached_per_language
 def language() -> Language:
-    """The language with the plug-ins that are in use."""
+    """Return the language, including the constructs of the plug-ins that are in use."""
     return Language(tuple(all_forms().values()))
 
 
@@ -359,33 +383,50 @@ QUESTIONS = BUILT_IN.questions
 
 
 def no_such_node(word: str, nodes: tuple[str, ...], listed: tuple[str, ...]) -> str:
-    """An error message that suggests a node or a selector, or else names those that are `listed`."""
+    """Return the error message for an unknown node name.
+
+    If `word` is the name of a selector, the message shows its usage. Otherwise it suggests a similar name from `nodes`
+    or the selectors, or else gives the names in `listed`.
+    """
     selectors = {form.verb: form for form in language().selectors}
     if word in selectors:
-        fact = f'unknown node "{word}"; use {selectors[word].form}'
-        return Problem(fact, f', as in "{selectors[word].example}"').message
+        selector = selectors[word]
+        return Problem(f'unknown node "{word}"; use {selector.form}', f', as in "{selector.example}"').message
     return no_such("node", word, (*nodes, *selectors), listed)
 
 
 def question_for(name: str, words: Sequence[str]) -> Question | None:
-    """The question that is meant by this name with these arguments; None if there is none."""
-    plugin, _, own_name = name.rpartition(":")  # See `namesakes.question_meant`.
+    """Return the question that a call of `name` with the arguments `words` refers to, or None if there is none.
+
+    A name of the form `PLUGIN:NAME` selects that plug-in's question (see `namesakes.question_meant`). For a plain name,
+    the built-in language takes precedence.
+    """
+    plugin, _, unqualified_name = name.rpartition(":")
     if plugin:
-        return next(
-            (question for question in all_forms()[package_of(plugin)].questions if question.name == own_name), None
-        )
-    known = BUILT_IN if BUILT_IN.has_function(name) else language()
-    for question in known.questions_by_name.get(name, ()):
+        plugin_questions = all_forms()[package_of(plugin)].questions
+        return next((question for question in plugin_questions if question.name == unqualified_name), None)
+
+    defining_language = BUILT_IN if BUILT_IN.has_function(name) else language()
+    for question in defining_language.questions_by_name.get(name, ()):
         if not question.only or ", ".join(words) in question.only:
             return question
     return None
 
 
 def roles() -> tuple[str, ...]:
-    """The language's roles, and those of all installed plug-ins, which are loaded for that."""
-    return (*language().roles, *(role for system in plugins() for role in system.inspection.roles))
+    """Return the roles of the current language and of all installed plug-ins. This loads the plug-ins."""
+    all_roles = list(language().roles)
+    for system in plugins():
+        all_roles += system.inspection.roles
+    return tuple(all_roles)
 
 
 def asked_of_services() -> tuple[str, ...]:
-    """What a condition can ask as `WORD(SERVICE)`, beyond `QUESTIONS`: roles, and questions of other packages."""
-    return (*roles(), *(question for system in plugins() for question in system.inspection.questions))
+    """Return the names, beyond `QUESTIONS`, that a condition can call as `NAME(SERVICE)`.
+
+    These are the roles, and the questions that installed plug-ins declare in their `Inspection`.
+    """
+    names = list(roles())
+    for system in plugins():
+        names += system.inspection.questions
+    return tuple(names)

@@ -1,10 +1,14 @@
-"""Writes values as text in canonical form.
+"""Formats commands, conditions and scenario steps as text: the inverse of `grammar`.
 
-Parsing the text gives the same value, so a recording is also a scenario.
+Each value has one canonical form, and parsing that text gives the same value again. A session relies on this to store
+commands as text in its recording. The entry points are `write` for a command, `write_condition` and `write_step`.
+
+A *selector*, such as `leader(raft)` or `majority`, stands for nodes that are chosen when the command runs.
 """
 
 from __future__ import annotations
 
+from types import UnionType
 from typing import assert_never
 
 from playground.io.amounts import write_duration
@@ -17,19 +21,19 @@ from playground.session.language.table import language
 
 
 def write(command: values.Command) -> str:
-    """The command as one line."""
+    """Format a command as one line."""
     match command:
         case values.OnNodes():
-            return _fault(command, write_group(command.nodes))
-        case values.OnLinks(_, sources, targets, both, _, message):
-            links = f"{write_group(sources)} {'--' if both else '->'} {write_group(targets)}"
-            return f"{_fault(command, links)}{f' of {message}' if message else ''}"
+            return _write_fault(command, write_group(command.nodes))
+        case values.OnLinks():
+            return _write_link_fault(command)
         case values.OnMessage(fault, number, times):
             return " ".join((fault, f"#{number}", *map(write_duration, times)))
-        case values.OnPoint(who, trigger, what, inner, always):
-            return f"when{'ever' if always else ''} {write_who(who)} {trigger} {write_key(what)} {write(inner)}"
+        case values.OnPoint(who, trigger, subject, inner_fault, always):
+            keyword = "whenever" if always else "when"
+            return f"{keyword} {write_who(who)} {trigger} {write_key(subject)} {write(inner_fault)}"
         case values.Partition(groups):
-            return f"partition {' | '.join(write_group(group) for group in groups)}"
+            return "partition " + " | ".join(write_group(group) for group in groups)
         case values.HealAll():
             return "heal"
         case values.Calm():
@@ -37,47 +41,73 @@ def write(command: values.Command) -> str:
         case values.SetLoad(factor):
             return f"load {write_number(factor)}"
         case values.Ask():
-            return f"{f'{command.service}: ' if command.service else ''}{_request(command)}"
+            prefix = f"{command.service}: " if command.service else ""
+            return prefix + _write_request(command)
         case _:
             assert_never(command)
 
 
-def _fault(command: values.OnNodes | values.OnLinks, subject: str) -> str:
-    """A description cannot quote its own key: that takes the parser, which is made from the descriptions."""
-    described = description_of(command)
+def _write_link_fault(command: values.OnLinks) -> str:
+    """Format a fault on links, as in `cut n1 -> n2 of AppendEntries`."""
+    arrow = "--" if command.both else "->"
+    links = f"{write_group(command.sources)} {arrow} {write_group(command.targets)}"
+    text = _write_fault(command, links)
+    if command.message:
+        text += f" of {command.message}"
+    return text
+
+
+def _write_fault(command: values.OnNodes | values.OnLinks, subject: str) -> str:
+    """Format a fault from its description. `subject` is the text of the nodes or links that it affects."""
+    description = description_of(command)
     arguments = command.arguments
-    if arguments and "key" in described.grammar.replace("[key]", "key").split():
-        arguments = write_key(str(arguments[0])), *arguments[1:]
-    return described.written(subject, *arguments)
+
+    # A description cannot quote a key itself: quoting needs the parser, which is built from the descriptions.
+    if arguments and "key" in description.grammar.replace("[key]", "key").split():
+        key, *other_arguments = arguments
+        arguments = (write_key(str(key)), *other_arguments)
+    return description.written(subject, *arguments)
 
 
-def _request(ask: values.Ask) -> str:
-    row = request_of(type(ask.request))
-    assert row is not None, f"no command says {ask.request}"
-    client = ask.client or ""
-    if row.with_client is not None and client and (whole := row.with_client(ask.request, client)):
-        return whole
-    reach = (("n", ask.reach.n), ("r", ask.reach.r), ("w", ask.reach.w))
-    flags = "".join(f" --{flag} {count}" for flag, count in reach if count)
-    return f"{row.write(ask.request)}{flags}{f' on {client}' if client else ''}"
+def _write_request(ask: values.Ask) -> str:
+    """Format a client request with its quorum flags and its client, but without the service prefix."""
+    form = request_of(type(ask.request))
+    assert form is not None, f"no command says {ask.request}"
+
+    # Some requests have a syntax of their own for naming the client.
+    if form.with_client is not None and ask.client:
+        text_with_client = form.with_client(ask.request, ask.client)
+        if text_with_client:
+            return text_with_client
+
+    text = form.write(ask.request)
+    for flag, count in (("n", ask.reach.n), ("r", ask.reach.r), ("w", ask.reach.w)):
+        if count:
+            text += f" --{flag} {count}"
+    if ask.client:
+        text += f" on {ask.client}"
+    return text
 
 
 def write_group(group: values.Group) -> str:
-    """Nodes and selectors, separated by spaces."""
+    """Format a group of node names and selectors, separated by spaces."""
     return " ".join(write_who(who) for who in group)
 
 
 def write_who(who: values.Who) -> str:
-    """One node or selector."""
+    """Format one node name or selector. A name that is a reserved word is quoted."""
     match who:
         case values.Named(name):
             return quote(name) if name in RESERVED else name
         case values.InRole(role, service):
             return f"{role}({service})"
         case values.PlaceSelector(place, key, number):
-            return f"{place}({write_place(key)}{f', {number}' if place in language().numbered else ''})"
+            if place in language().numbered:
+                return f"{place}({write_place(key)}, {number})"
+            return f"{place}({write_place(key)})"
         case values.InZone(zone):
-            return f"zone {quote(zone) if zone in RESERVED else write_key(zone)}"
+            zone_name = quote(zone) if zone in RESERVED else write_key(zone)
+            return f"zone {zone_name}"
         case values.Some(choice):
             return choice.value
         case values.But(inner, without):
@@ -92,14 +122,14 @@ def write_who(who: values.Who) -> str:
 
 
 def write_condition(condition: conditions.Condition) -> str:
-    """The condition as text, with parentheses only where they are needed."""
+    """Format a condition, with parentheses only where they are needed."""
     match condition:
         case conditions.Either(parts):
-            return " or ".join(_inside(part, conditions.Either) for part in parts)
+            return " or ".join(_write_operand(part, conditions.Either) for part in parts)
         case conditions.Both(parts):
-            return " and ".join(_inside(part, conditions.Either | conditions.Both) for part in parts)
+            return " and ".join(_write_operand(part, conditions.Either | conditions.Both) for part in parts)
         case conditions.Negation(part):
-            return f"not {_inside(part, conditions.Either | conditions.Both)}"
+            return f"not {_write_operand(part, conditions.Either | conditions.Both)}"
         case conditions.ValueComparison(operator, left, right):
             return f"{write_term(left)} {operator} {write_term(right)}"
         case conditions.Word() | conditions.Constant() | conditions.Call() | conditions.Sum():
@@ -109,74 +139,95 @@ def write_condition(condition: conditions.Condition) -> str:
 
 
 def write_term(term: conditions.Term) -> str:
-    """One side of a comparison."""
+    """Format a term of a condition: a word, a constant, a function call or a sum."""
     match term:
         case conditions.Word(text):
             return text
         case conditions.Constant(value, with_unit):
             return with_unit or write_value(value)
         case conditions.Call(_, arguments):
-            return f"{term.name}({', '.join(write_term(argument) for argument in arguments)})"
+            argument_list = ", ".join(write_term(argument) for argument in arguments)
+            return f"{term.name}({argument_list})"
         case conditions.Sum(left, sign, right):
-            return f"{write_term(left)} {'+' if sign > 0 else '-'} {write_term(right)}"
+            operator = "+" if sign > 0 else "-"
+            return f"{write_term(left)} {operator} {write_term(right)}"
         case _:
             assert_never(term)
 
 
-def _inside(part: conditions.Condition, weaker: object) -> str:
-    text = write_condition(part)
-    return f"({text})" if isinstance(part, weaker) else text  # type: ignore[arg-type]
+def _write_operand(operand: conditions.Condition, types_to_parenthesize: type | UnionType) -> str:
+    """Format an operand of `and`, `or` or `not`, in parentheses if it has one of the given types."""
+    text = write_condition(operand)
+    if isinstance(operand, types_to_parenthesize):
+        return f"({text})"
+    return text
 
 
 # ---------------------------------------------------------------- steps
 
 
 def write_step(step: steps.Step) -> str:
-    """The step as one line of a scenario."""
-    return _acting(step) if isinstance(step, steps.Acting) else _looking(step)
+    """Format a step as one line of a scenario."""
+    if isinstance(step, steps.Acting):
+        return _write_acting_step(step)
+    return _write_looking_step(step)
 
 
-def _acting(step: steps.Acting) -> str:
+def _write_acting_step(step: steps.Acting) -> str:
+    """Format a step that runs commands."""
     match step:
         case steps.Now(actions):
-            return _actions(actions)
+            return _write_actions(actions)
         case steps.At(at, actions):
-            return f"at {write_duration(at)} {_actions(actions)}"
+            return f"at {write_duration(at)} {_write_actions(actions)}"
         case steps.After(delay, actions):
-            return f"after {write_duration(delay)} {_actions(actions)}"
+            return f"after {write_duration(delay)} {_write_actions(actions)}"
         case steps.Every(period, duration, actions):
-            return f"every {write_duration(period)} for {write_duration(duration)} {_actions(actions)}"
+            return f"every {write_duration(period)} for {write_duration(duration)} {_write_actions(actions)}"
         case steps.Changes(who, actions, always):
-            return f"when{'ever' if always else ''} {write_who(who)} changes {_actions(actions)}"
+            keyword = "whenever" if always else "when"
+            return f"{keyword} {write_who(who)} changes {_write_actions(actions)}"
         case steps.RollingRestart(nodes):
             return f"rolling restart {write_group(nodes)}"
         case _:
             assert_never(step)
 
 
-def _looking(step: steps.Looking) -> str:
+def _write_looking_step(step: steps.Looking) -> str:
+    """Format a step that only waits for the cluster or inspects it."""
     match step:
         case steps.Wait(duration):
             return f"wait {write_duration(duration)}"
         case steps.WaitUntil(condition, within):
             return f"wait until {write_condition(condition)} within {write_duration(within)}"
-        case steps.Expect(condition) | steps.Sometimes(condition):
-            return f"{type(step).__name__.lower()} {write_condition(condition)}"
+        case steps.Expect(condition):
+            return f"expect {write_condition(condition)}"
+        case steps.Sometimes(condition):
+            return f"sometimes {write_condition(condition)}"
         case steps.ExpectFor(condition, duration):
             return f"expect {write_condition(condition)} for {write_duration(duration)}"
         case steps.Let(name, who):
             return f"let {name} = {write_who(who)}"
-        case steps.Show(what, label):
-            return f"show {write_term(what)}{f' {quote(label)}' if label else ''}"
+        case steps.Show(term, label):
+            if label:
+                return f"show {write_term(term)} {quote(label)}"
+            return f"show {write_term(term)}"
         case _:
             assert_never(step)
 
 
-def _actions(actions: steps.StepActions) -> str:
-    return " then ".join(map(_action, actions))
+def _write_actions(actions: steps.StepActions) -> str:
+    """Format the commands of a step, joined by `then`."""
+    return " then ".join(map(_write_action, actions))
 
 
-def _action(action: steps.StepAction) -> str:
-    lasts = f" for {write_duration(action.lasts)}" if action.lasts else ""
-    delay = f" after {write_duration(action.delay)}" if action.delay else ""
-    return f"{write(action.command)}{' refused' if action.refused else ''}{lasts}{delay}"
+def _write_action(action: steps.StepAction) -> str:
+    """Format one command of a step with its modifiers, as in `kill n1 for 2s after 1s`."""
+    text = write(action.command)
+    if action.refused:
+        text += " refused"
+    if action.lasts:
+        text += f" for {write_duration(action.lasts)}"
+    if action.delay:
+        text += f" after {write_duration(action.delay)}"
+    return text
