@@ -1,4 +1,4 @@
-"""Holds a running cluster, carries out commands on it, and records them so that the run can be repeated.
+"""Holds a running cluster, executes commands on it, and records them so that the run can be replayed.
 
     session = Session(spec, seed=1)
     session.run_until(1_000_000)
@@ -12,6 +12,9 @@ a command through four stages:
 2. Resolve it: replace each *selector*, such as `leader(raft)`, by the nodes that it denotes now.
 3. Record the resolved command and its time as an *intervention*.
 4. Perform it on the *world*, the simulator: send a client's request, or inject faults.
+
+A *service* is a named instance of a *system*, such as Raft. A command can also use names that stand for nodes: those
+that a scenario defines with `let`, and `it` for the nodes of the previous command.
 
 A command takes effect after all other events of the same instant. So the spec, the seed and the interventions always
 reproduce the same history. Times are microseconds of virtual time.
@@ -68,15 +71,17 @@ from playground.session.timelines import timelines_of
 from playground.status.state import ServiceState
 
 JOB_STRIDE = 10_000
-"""The virtual time (us) after which a background job can report its progress, or be cancelled."""
+"""The interval of virtual time, in microseconds, at which a background job can report progress or be cancelled."""
 
 
 class Session:
     """A cluster and the commands carried out on it. Observers receive every observation.
 
-    `given` is the path of the file that commands call `input`. If it is empty, the file is generated from the seed.
-    `drawn` receives the world's random choices by name. A new session has played the spec's `head_start`, and is at
-    time 0. With `stops_at_boot`, the caller does that, so that observers which need the session miss nothing.
+    `given` is the path of the file that commands refer to as `input`. If it is empty, the file is generated from the
+    seed. If `drawn` is a list, the world appends its named random choices to it.
+
+    A new session has already run through the spec's `head_start`, and is at time 0. With `stops_at_boot`, the caller
+    must call `play_head_start` instead. That lets it first attach observers that need the session itself.
     """
 
     def __init__(
@@ -92,9 +97,9 @@ class Session:
         self.seed = seed
         self.given = given
         self.plant = planted_now()
-        """The name of the planted bug with which the run began."""
+        """The name of the planted bug (a deliberately broken rule of an algorithm) at the start of the run, if any."""
         self.answers = Answers()
-        """The client requests, and how they ended."""
+        """The client requests that commands have sent, and their outcomes."""
         self.interventions: list[Intervention] = []
         """The commands so far, resolved, with their times."""
 
@@ -102,18 +107,16 @@ class Session:
         self.timelines = timelines_of(self.world, spec)
         """The past states of each service, by the service's name."""
         self.ledgers: dict[str, Ledger] = {}
-        """The observers with which systems keep their own accounts of a service, by the service's name."""
+        """By service name, the observer with which the service's system keeps its own records, if it has one."""
         self._create_ledgers()
         self.attach_ledgers()
 
         self._rng: dict[str, RandomStream] = {}
-        """One random stream per command text, so that adding or removing a command does not change the choices of the
-        others."""
+        """One random stream per command text, so that adding or removing a command does not affect other commands."""
         self._names: dict[tuple[str, Group], Name] = {}
-        """How each name, such as `it` or one from `let`, got its meaning. The key is the name and its nodes."""
+        """How each name, such as `it` or one from `let`, was bound. The key is the name and its nodes."""
         self.kept: dict[str, Any] = {}
-        """Data that systems keep outside the world, by a name of their choice. Forks share it, so entries may only be
-        added."""
+        """Data that systems keep outside the world, under keys of their choice. Forks share it, so only add entries."""
 
         if not stops_at_boot:
             self.play_head_start()
@@ -127,8 +130,8 @@ class Session:
             self.world.run_until(0)
 
     def run_until(self, at: int) -> None:
-        """Let virtual time pass until `at` (true time, microseconds)."""
-        # A job in the background goes in strides, so that it can report its progress and be cancelled.
+        """Advance the simulation to the virtual time `at`, in microseconds. Skewed node clocks do not affect `at`."""
+        # A background job advances in short strides, so that it can report its progress and be cancelled.
         while checkpoint(self.world.now) and self.world.now + JOB_STRIDE < at:
             self.world.run_until(self.world.now + JOB_STRIDE)
         self.world.run_until(at)
@@ -136,29 +139,30 @@ class Session:
     # ------------------------------------------------------------ observers
 
     def _create_ledgers(self) -> None:
+        """Create the ledger of each service whose system has one."""
         for service in self.spec.services:
             ledger = system_of(service.kind).inspection.ledger(self.world, service.name, self.spec.clients)
             if ledger is not None:
                 self.ledgers[service.name] = ledger
 
     def attach_ledgers(self) -> None:
-        """Let the timelines and the ledgers observe the world. A copy of a world needs this, as it has no observers."""
+        """Register the timelines and ledgers as observers. A copied world needs this, because it has no observers."""
         for timeline in self.timelines.values():
             timeline.attach()
         for service, ledger in self.ledgers.items():
             self.watch(service, ledger.observe, only_servers=getattr(ledger, "sees_only_servers", False))
 
     def watch(self, service: str, observer: Observer, only_servers: bool) -> None:
-        """Pass the turns of a service to `observer`, with or without those of its clients."""
+        """Call `observer` for each event that a service handles. `only_servers` excludes the events of its clients."""
         nodes = self.timelines[service].servers if only_servers else None
         self.world.add_observer(Watch(observer, service, nodes))
 
-    # ------------------------------------------------------------ giving commands
+    # ------------------------------------------------------------ executing commands
 
     def do(self, command: str | Command, where: str = "console", names: Mapping[str, Group] | None = None) -> Done:
-        """Carry out a command now. Raises BadInput if it cannot be parsed, or is impossible at the moment.
+        """Execute a command now. Raises BadInput if it cannot be parsed, or is impossible at the moment.
 
-        `where` names the command's source in error messages. `names` maps the names of `let`, and `it`, to their nodes.
+        `where` names the command's source in error messages. `names` maps `it` and the names from `let` to their nodes.
         """
         if names is None:
             names = {}
@@ -176,26 +180,26 @@ class Session:
 
         # The recording keeps the command as it was typed, with the origin of each name that it uses.
         used_names = _names_used_by(parsed, names)
-        origins = tuple(self._names[meaning] for meaning in used_names.items() if meaning in self._names)
+        origins = tuple(self._names[binding] for binding in used_names.items() if binding in self._names)
         bound = bind(parsed, used_names) if used_names else parsed
         if len(origins) < len(used_names):
             # The typed text cannot be repeated with a name of unknown origin, so keep the nodes in its place.
             typed = write(bound)
             origins = ()
-        return self._carry_out(bound, typed, origins)
+        return self._execute(bound, typed, origins)
 
     def repeat(self, recorded: Intervention, where: str) -> Done:
-        """Carry out a recorded command now, and keep how it was typed. Raises BadInput like `do`."""
+        """Execute a recorded command now, and preserve how it was typed. Raises BadInput like `do`."""
         command = self._parse(recorded.text, where, {})
-        done = self._carry_out(command, recorded.typed, recorded.names)
+        done = self._execute(command, recorded.typed, recorded.names)
         if recorded.lasts:
             self.note_duration(recorded.lasts)
         return done
 
     def feed(self, client: str, service: str, event: SocketEvent) -> Done:
-        """Record what has happened on a real client's socket, and pass it to the gateway on the node `client`.
+        """Record an event on a real client's socket, and deliver it to the gateway that relays it, the node `client`.
 
-        `do` with the recorded text has the same effect, and takes longer.
+        Calling `do` with the recorded text has the same effect, but is slower.
         """
         self._finish_instant()
         if type(event) is SocketData:
@@ -207,7 +211,7 @@ class Session:
         return Done(text)
 
     def note_duration(self, lasts: int) -> None:
-        """Record that the last command was given with `for` and this time (us), as in `kill n1 for 2s`."""
+        """Record that the last command had a duration, as in `kill n1 for 2s`. `lasts` is in microseconds."""
         self.interventions[-1] = msgspec.structs.replace(self.interventions[-1], lasts=lasts)
 
     def note_name(self, name: str, who: Who, node: str) -> None:
@@ -228,9 +232,9 @@ class Session:
         return parse(line, where)
 
     def among_nodes(self, line: str, names: Mapping[str, Group]) -> Command | None:
-        """Parse a line with the cluster's names known, so that a word such as `and` or `the` is taken for no node.
+        """Parse a line using the cluster's names, so that a word such as `and` or `the` is not mistaken for a node.
 
-        Returns None if the line has no such reading.
+        Return None if the line is invalid with these names.
         """
         try:
             known_names = bare_names(self.spec, (*self.world.names, *names))
@@ -261,25 +265,26 @@ class Session:
         return resolve_node(who, self.world, self.spec, self._rng[text])
 
     def choose_like(self, other: Session) -> None:
-        """Let selectors choose from now on as they would in `other`.
+        """Adopt the random streams and name bindings of `other`, so that selectors choose as they would there.
 
-        A replayed session needs this: its commands were resolved already, so it has not advanced its random streams.
+        A replayed session needs this: its commands were already resolved, so it has not advanced its random streams.
         """
         self._rng = other._rng
         self._names = other._names
 
     # ------------------------------------------------------------ recording and performing
 
-    def _carry_out(self, command: Command, typed: str, name_origins: tuple[Name, ...]) -> Done:
+    def _execute(self, command: Command, typed: str, name_origins: tuple[Name, ...]) -> Done:
         """Resolve, record and perform a command."""
         self._finish_instant()
         resolved = self._resolve(command)
-        if isinstance(resolved, Ask) and isinstance(resolved.request, Several):
-            raise BadInput(f'a session takes one request at a time; repeat "{verb_of(resolved.request)}" for each one')
         if isinstance(resolved, Ask):
+            if isinstance(resolved.request, Several):
+                verb = verb_of(resolved.request)
+                raise BadInput(f'a session takes one request at a time; repeat "{verb}" for each one')
             resolved = self._with_file_data(resolved)
 
-        # It is recorded before it is performed, so that the recording reproduces an exception that it causes.
+        # Record the command before performing it, so that the recording reproduces any exception that it causes.
         text = write(resolved)
         nodes = concerned(resolved)
         if nodes:
@@ -300,13 +305,14 @@ class Session:
         self.world.run_until(self.world.now)
 
     def _with_file_data(self, ask: Ask) -> Ask:
-        """Add to the request the data that it needs from a file on this computer."""
+        """Return the request with any data that it needs from a local file added."""
         form = request_of(type(ask.request))
         if form is None or form.read_in is None:
             return ask
         return msgspec.structs.replace(ask, request=form.read_in(ask.request, self))
 
     def _inject_faults(self, command: Command) -> None:
+        """Inject the faults of a resolved command into the world, and reinstall any node whose disk was wiped."""
         for fault in faults_of(command):
             self.world.inject(fault)
             if isinstance(fault, WipeDisk):
@@ -314,7 +320,7 @@ class Session:
         self.world.end_faults()
 
     def _send_request(self, ask: Ask) -> int | None:
-        """Hand the request that was just recorded to its machine. Returns its id, or None if no answer will come."""
+        """Deliver the request that was just recorded. Return its id, or None if no response will come."""
         assert ask.client is not None, "A resolved request names its client."
         assert ask.service is not None, "A resolved request names its service."
 
@@ -323,8 +329,9 @@ class Session:
             for who in nodes_of(ask.request):
                 self._make_node(who)
 
-        if is_left_to_cluster(self.spec, ask):
-            self.answers.done_at_once(ask, len(self.interventions) - 1)
+        intervention_index = len(self.interventions) - 1
+        if is_left_to_cluster(self.spec, ask):  # An `add node` or `remove node` that no service takes part in.
+            self.answers.done_at_once(ask, intervention_index)
             return None
 
         command = self.system(ask.service).command_of(ask, self)
@@ -336,7 +343,7 @@ class Session:
             request_id = self.world.ask(command.node, ask.service, command.command)
         else:
             request_id = self.world.ask(ask.client, ask.service, command)
-        self.answers.asked(request_id, ask, len(self.interventions) - 1)
+        self.answers.asked(request_id, ask, intervention_index)
         return request_id
 
     def _make_node(self, who: Who) -> None:
@@ -346,17 +353,17 @@ class Session:
             add_server(self.world, self.spec, who.name)
             self.world.boot(who.name)
 
-    # ------------------------------------------------------------ looking at the run
+    # ------------------------------------------------------------ inspecting the run
 
     def outcome(self, request_id: int) -> Record | None:
-        """Take the outcome of a request. Returns None while it is in progress, and once the outcome has been taken."""
+        """Remove and return the outcome of a request. Return None while it is in progress, or if already removed."""
         outcome = self.world.outcomes.pop(request_id, None)
         if outcome is not None:
             self.answers.ended(request_id, outcome)
         return outcome
 
     def remarks(self, warnings: bool = False) -> tuple[str, ...]:
-        """Return what the completed requests have to report, in their order: either their warnings, or the rest."""
+        """Return the `remark` of each completed request in order: only the warnings, or only the other remarks."""
         remarks = []
         for request_id, ask in self.answers.requests.items():
             form = request_of(type(ask.request))
@@ -367,7 +374,7 @@ class Session:
         return tuple(remarks)
 
     def remark(self, request_id: int) -> str:
-        """Return what a completed request has to report, such as whether a file came back intact; usually nothing."""
+        """Return a note on a completed request, such as whether a file was read back intact. Most requests have ""."""
         self.answers.look(self.world)
         ask = self.answers.requests.get(request_id)
         outcome = self.answers.outcome(request_id)
@@ -385,7 +392,7 @@ class Session:
         return system_of(kind)
 
     def state(self, service: str) -> ServiceState:
-        """Return the current state of a service. It is valid only until the world goes on."""
+        """Return the current state of a service. The result is valid only until the simulation advances."""
         return self.timelines[service].state()
 
     def leader(self, service: str) -> str | None:
@@ -402,7 +409,7 @@ class Session:
         other._names = dict(self._names)
         other.answers = self.answers.copy()
 
-        # These are copied in one piece, so that their references to each other lead to the copies.
+        # One pickle copies these together, so that their references to each other point to the copies.
         pickled = pickle.dumps((self.world, self._rng, self.timelines, self.ledgers))
         other.world, other._rng, other.timelines, other.ledgers = pickle.loads(pickled)
         other.attach_ledgers()
@@ -412,17 +419,18 @@ class Session:
         """Return the run so far in the form that `replay` takes. A request that did not succeed carries its reason."""
         self.answers.look(self.world)
         reasons = self.answers.reasons()
-        unknown = self.answers.unknown_places()
+        unknown_indexes = self.answers.unknown_places()
 
         interventions = []
         for index, intervention in enumerate(self.interventions):
             if index in reasons:
-                intervention = msgspec.structs.replace(intervention, reason=reasons[index], is_unknown=index in unknown)
+                is_unknown = index in unknown_indexes
+                intervention = msgspec.structs.replace(intervention, reason=reasons[index], is_unknown=is_unknown)
             interventions.append(intervention)
         return Recording(self.recorded_spec(), self.seed, tuple(interventions), self.world.now, self.plant)
 
     def recorded_spec(self) -> Spec:
-        """Return the spec with what else the systems need to repeat the run, such as the output of foreign programs."""
+        """Return the spec plus any data that the systems need for a replay, such as the output of external programs."""
         services = []
         for service in self.spec.services:
             recorded = system_of(service.kind).user_code.recorded(self.world, service)
@@ -431,12 +439,12 @@ class Session:
 
 
 def _names_used_by(command: Command, names: Mapping[str, Group]) -> dict[str, Group]:
-    """Return those of the `names` that occur in the command, which shows in that binding them changes it."""
+    """Return those of the `names` that the command uses. It uses a name if binding that name changes the command."""
     return {name: nodes for name, nodes in names.items() if bind(command, {name: nodes}) != command}
 
 
 def replay(recording: Recording, until: int | None = None, observers: tuple[Observer | Watch, ...] = ()) -> Session:
-    """Repeat a run, with its planted bug, up to `until` (true time; by default the end of the recording)."""
+    """Replay a run in a new session, with its planted bug, up to the time `until` (default: the recording's end)."""
     with with_bug(recording.plant):
         session = Session(recording.spec, recording.seed, observers)
         play_again(session, recording, until)
@@ -444,7 +452,7 @@ def replay(recording: Recording, until: int | None = None, observers: tuple[Obse
 
 
 def play_again(session: Session, recording: Recording, until: int | None = None) -> None:
-    """Repeat the recorded commands up to `until`, in a session that is at an earlier moment of the same run."""
+    """Replay the remaining commands up to `until`, in a session that is at an earlier moment of the same run."""
     end = recording.until if until is None else until
     already_played = len(session.interventions)
     remaining = recording.interventions[already_played:]

@@ -1,8 +1,12 @@
-"""The interface between the playground and a system: one value, `SYSTEM`, for each.
+"""Defines `System`, the interface between the playground and a distributed system such as Raft.
 
-A system consists of a few parts. Each part is a class whose methods have defaults, so a system overrides only what it
-has. Parts keep no state: a cluster may run several services of one system, so their methods get the world and the
-service. Code that handles several services asks their systems and knows none of them by name.
+Every system, whether built in or a plug-in, exports one `System` value named `SYSTEM`. A *service* is a named instance
+of a system in a cluster. Code that handles several services goes through their `System`, and knows none by name.
+
+A system consists of a few *parts*, such as `machines` and `checking`. Each part is a class whose methods have defaults,
+so a system overrides only what it supports. Parts are stateless, because a cluster may run several services of one
+system; their methods receive the world (the simulator) and the service instead. This module re-exports the classes of
+the parts for the authors of plug-ins.
 """
 
 from __future__ import annotations
@@ -45,18 +49,23 @@ __all__ = [
     "System", "Unanswered", "UserCode", "Watcher", "Welcome", "Workloads",
 ]  # fmt: skip
 
+_TYPO_SIMILARITY = 0.8
+"""How similar (from 0 to 1) an unknown verb must be to a wire command to be reported as a typo of that command."""
+
 
 class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKeywords):
     """One system: its name and its parts. Only `machines` is required."""
 
     name: str
-    """The word for it in a cluster's `kind`, and the name of its packages."""
+    """The value of `kind` that selects this system in a cluster, and the name of its packages."""
     guarantee: str = ""
-    """The guarantee for its clients, and its price, in one line."""
+    """One line on what the system guarantees to its clients, and at what cost."""
     glossary: Mapping[str, str] = {}
-    """The terms that only this system uses, each with its meaning in one line."""
+    """The terms that only this system uses, each with a one-line definition."""
     api_version: int = API_VERSION
+    """The version of the plug-in interface that the system was written for."""
 
+    # The parts. Each is documented in its own class.
     machines: Machines = Machines()
     requests: Requests = Requests()
     workloads: Workloads = NoWorkloads()
@@ -67,121 +76,142 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     user_code: UserCode = UserCode()
     demo: Demo = Demo()
 
+    # Optional features. A field that names a module holds its import path, or is empty if the feature is missing.
     following: str = ""
-    """The module whose `FOLLOWING` tells a followed request step by step. Without one, its messages are told."""
+    """The module whose `FOLLOWING` describes one request step by step. Without it, the request's messages are shown."""
     replicas: str = ""
     """The module whose `KEY_OBSERVER` lets a lesson draw the replicas of one key."""
     capacity: str = ""
-    """The module whose `CAPACITY` says what its work costs. Without one, its servers do any amount at once."""
+    """The module whose `CAPACITY` defines the cost of the system's work. Without it, all work is free."""
     has_own_queues: bool = False
-    """Whether its servers can be full even in a cluster without a capacity, so that their load is always measured."""
+    """Whether the servers can saturate even in a cluster without a capacity, so that their load is always measured."""
     adapter: str = ""
-    """The module whose `ADAPTER` speaks a real protocol to real clients. Only a cluster with gateways imports it."""
+    """The module whose `ADAPTER` serves a real wire protocol to real clients.
+
+    It is imported only for a cluster with *gateways*, the client nodes that relay the traffic of real clients.
+    """
     typed_client: str = ""
     """The module whose `CLIENT` a test gets as the cluster's attribute with this system's name."""
     client_libraries: tuple[str, ...] = ()
-    """The Python packages that speak that protocol. `playground test` starts the system if a program uses one."""
+    """Python client packages for the adapter's protocol. `playground test` starts the system if a program uses one."""
     real_timings: RealTimings | None = None
-    """The timings of the real system, if its own are shorter."""
+    """The timings of the real system, if the simulated system's defaults are shorter."""
     script_timings: RealTimings | None = None
-    """Real timings that only scripts and the dashboard take. TOML files have had `real_timings` without them."""
+    """Real timings for scripts and the dashboard only. TOML scenarios keep using `real_timings`."""
     production: Production | None = None
-    """Its part of the cluster `production`. Only built-in systems are there."""
+    """The system's configuration in the preset cluster `production`, which has only built-in systems."""
+
+    # Former defaults, with which runs that an earlier release recorded are replayed unchanged.
     earlier_gateway: Mapping[str, Any] = {}
-    """Client settings with which its gateways act as they did before these settings existed, for stored runs."""
+    """The client settings that make gateways behave as they did before these settings existed."""
     settings_before: Mapping[str, Mapping[str, Any]] = {}
-    """By a version of the playground: the settings with which its servers act as in runs stored before that version."""
+    """By playground version, the server settings for runs that were recorded before that version."""
     client_settings_before: Mapping[str, Mapping[str, Any]] = {}
-    """The same for its clients."""
+    """By playground version, the client settings for runs that were recorded before that version."""
 
     @property
     def timings_in_scripts(self) -> RealTimings | None:
-        """What `real_timings = true` gives the system in a script and on the dashboard."""
+        """The timings that the setting `real_timings = true` selects in a script and on the dashboard."""
         return self.script_timings or self.real_timings
 
     def settings_in(self, release: Release) -> dict[str, Any]:
-        """The defaults that differ for a run which that release has stored."""
-        return _in_release(self.settings_before, release)
+        """Return the server settings whose defaults differ for a run that `release` recorded."""
+        return _defaults_in_release(self.settings_before, release)
 
     def client_settings_in(self, release: Release) -> dict[str, Any]:
-        """The same for its clients."""
-        return _in_release(self.client_settings_before, release)
+        """Return the client settings whose defaults differ for a run that `release` recorded."""
+        return _defaults_in_release(self.client_settings_before, release)
 
     @property
     def speech(self) -> Speech:
-        """What its messages say."""
-        from playground.session.plugin.speech import Speech  # Most commands show no message.
+        """The descriptions of this system's messages, for display."""
+        from playground.session.plugin.speech import Speech  # Imported late, as most commands display no messages.
 
         return Speech(self.messaging.sayings, self.messaging.payload)
 
     def message_name(self, message: Record) -> str:
-        """What a message is called: the type of what it carries."""
+        """Return the display name of a message: the type of its payload, or its own type if it has no payload."""
         return type_name(self.messaging.payload(message) or message)
 
     def load_adapter(self) -> Adapter:
-        """Import the adapter. Raises BadInput if it needs a library that is not installed."""
+        """Import and return the wire protocol adapter. Raises BadInput if it needs a library that is not installed."""
         try:
             adapter: Adapter = import_module(self.adapter).ADAPTER
         except ModuleNotFoundError as error:
-            how = how_to_install("serve")
-            raise BadInput(f"real clients of {self.name} need the package {error.name}; {how}") from None
+            advice = how_to_install("serve")
+            raise BadInput(f"real clients of {self.name} need the package {error.name}; {advice}") from None
         return adapter
 
     @property
-    def _own_commands(self) -> Mapping[str, type[Record]]:
-        """The commands by verb. A system that serves real clients also has those for sockets and wire faults."""
+    def _commands_by_verb(self) -> Mapping[str, type[Record]]:
+        """The record type of each verb. A system with an adapter also has the verbs for sockets and wire faults."""
         if self.adapter:
             return {**self.requests.commands, **SOCKET_COMMANDS, **WIRE_COMMANDS}
         return self.requests.commands
 
     def refuses(self, ask: Ask, service: str) -> str:
-        """Why no service of this kind can ever do what is asked; empty if it can."""
-        if isinstance(ask.request, PluginRequest) and ask.request.verb in self._own_commands:
-            return self._misfit(ask.request)
-        verb = ask.request.verb if isinstance(ask.request, PluginRequest) else ""
-        if self.adapter and get_close_matches(verb, WIRE_COMMANDS, cutoff=0.8):
-            return unsupported(service, verb, meant=closest(verb, WIRE_COMMANDS))
+        """Return why no service of this system can ever execute the request, or "" if one can.
+
+        `service` is the name of the service, for use in the message.
+        """
+        request = ask.request
+        if isinstance(request, PluginRequest):
+            if request.verb in self._commands_by_verb:
+                return self._check_arguments(request)
+            if self.adapter and get_close_matches(request.verb, WIRE_COMMANDS, cutoff=_TYPO_SIMILARITY):
+                return unsupported(service, request.verb, meant=closest(request.verb, WIRE_COMMANDS))
+
         refusal = self.requests.refusal(ask, service)
-        if not refusal and is_namesake_for(self.name, ask.request):
-            return f'invalid arguments for "{verb_of(ask.request)}" on {service}; see "help" for usage'
-        word, _, kind = verb_of(ask.request).partition(" ")
-        if refusal and kind == "PATH" and word in self.requests.verbs:
-            return f'{service} has keys, not paths; quote a key that starts with a slash, as in {word} "/a"'
+        if not refusal and is_namesake_for(self.name, request):
+            # The verb exists here too, but the arguments were parsed as another system's command.
+            return f'invalid arguments for "{verb_of(request)}" on {service}; see "help" for usage'
+
+        verb, _, argument_kind = verb_of(request).partition(" ")
+        if refusal and argument_kind == "PATH" and verb in self.requests.verbs:
+            return f'{service} has keys, not paths; quote a key that starts with a slash, as in {verb} "/a"'
         return refusal
 
-    def _misfit(self, said: PluginRequest) -> str:
-        """Why the arguments do not fit the command; empty if they do."""
+    def _check_arguments(self, request: PluginRequest) -> str:
+        """Return why the arguments of the request are invalid for its verb, or "" if they are valid."""
+        verb = request.verb
         try:
-            command = self._command(said)
+            command = self._build_command(request)
         except (msgspec.ValidationError, ValueError) as error:
-            if self.adapter and said.verb in WIRE_COMMANDS:
-                return usage(said.verb)
-            fields = " ".join(field.upper() for field in self._own_commands[said.verb].__struct_fields__)
-            return f'invalid arguments for "{said.verb}"; usage: {said.verb} {fields}'.rstrip() + f" ({error})"
-        if isinstance(command, Unanswered) and said.verb in WIRE_COMMANDS:
+            if self.adapter and verb in WIRE_COMMANDS:
+                return usage(verb)
+            placeholders = [field.upper() for field in self._commands_by_verb[verb].__struct_fields__]
+            syntax = " ".join((verb, *placeholders))
+            return f'invalid arguments for "{verb}"; usage: {syntax} ({error})'
+
+        if isinstance(command, Unanswered) and verb in WIRE_COMMANDS:
             return self.load_adapter().vocabulary.why_not(command.message)
         return ""
 
-    def _command(self, said: PluginRequest) -> Record:
-        kind = self._own_commands[said.verb]
-        given: Mapping[str, object] = dict(zip(kind.__struct_fields__, said.arguments, strict=False))
-        if kind is WIRE_COMMANDS.get(said.verb):
-            given = wire_arguments(kind, said.arguments)
-        elif len(given) < len(said.arguments):
-            raise ValueError(f"got {len(said.arguments)} arguments, expected at most {len(given)}")
-        found: Record = msgspec.convert({"type": kind.__name__, **given}, type=kind)
-        return found if said.verb in self.requests.commands else Unanswered(found)
+    def _build_command(self, request: PluginRequest) -> Record:
+        """Convert a verb and its arguments to the verb's record. Raises ValueError or msgspec.ValidationError."""
+        command_type = self._commands_by_verb[request.verb]
+        fields: Mapping[str, object] = dict(zip(command_type.__struct_fields__, request.arguments, strict=False))
+        if command_type is WIRE_COMMANDS.get(request.verb):
+            fields = wire_arguments(command_type, request.arguments)
+        elif len(fields) < len(request.arguments):
+            raise ValueError(f"got {len(request.arguments)} arguments, expected at most {len(fields)}")
+
+        command: Record = msgspec.convert({"type": command_type.__name__, **fields}, type=command_type)
+        if request.verb in self.requests.commands:
+            return command
+        return Unanswered(command)  # Socket events and wire faults get no response.
 
     def command_of(self, ask: Ask, session: Running) -> Record:
-        """The command for the client machine, of a resolved request."""
+        """Return the command that the client's state machine receives for a resolved request."""
         if isinstance(ask.request, PluginRequest):
-            return self._command(ask.request)
+            return self._build_command(ask.request)
         return self.requests.request(ask, session)
 
 
-def _in_release(settings_before: Mapping[str, Mapping[str, Any]], release: Release) -> dict[str, Any]:
-    found: dict[str, Any] = {}
-    for version, former in settings_before.items():
+def _defaults_in_release(settings_before: Mapping[str, Mapping[str, Any]], release: Release) -> dict[str, Any]:
+    """Merge the settings of all versions later than `release`. If two have the same key, the first listed wins."""
+    defaults: dict[str, Any] = {}
+    for version, former_defaults in settings_before.items():
         if release.is_before(version):
-            found = {**former, **found}
-    return found
+            defaults = {**former_defaults, **defaults}
+    return defaults
