@@ -18,8 +18,9 @@ from playground.session.plugin.catalogue import BUILT_IN, SIDE_BY_SIDE, names
 from playground.session.plugin.registry import load_system, system_of
 from playground.session.plugin.showing import Showing
 from playground.session.production import in_production
-from playground.session.recording import changed, spec_of
+from playground.session.set_option import changed
 from playground.session.spec import LoadSpec, ServiceSpec, Spec, service_of
+from playground.session.table_conversion import spec_of
 from playground.session.workload import WorkloadSpec
 
 APPLICATION = ("app1", "app2")

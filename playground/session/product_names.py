@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from playground.session.plugin.catalogue import kind_called, service_called
 from playground.session.real_names import as_setting, key_of, outline
-from playground.session.recording import value_of
+from playground.session.set_option import value_of
 from playground.session.setting_names import meanings_of, why_unmodelled
 from playground.session.spec import Spec
 

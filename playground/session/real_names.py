@@ -22,10 +22,11 @@ from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import Changes
 from playground.session.real_values import read_ours, read_real, text_of, write_ours
-from playground.session.recording import cluster_table, value_of
+from playground.session.set_option import value_of
 from playground.session.setting_names import ServiceSetting, meanings_of, our_meaning, real_names_of, spelling_of
 from playground.session.spec import ServiceSpec, Spec, service_of
 from playground.session.spec_tables import read_names
+from playground.session.table_conversion import cluster_table
 
 
 class ResolvedSetting(NamedTuple):

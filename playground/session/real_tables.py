@@ -10,9 +10,9 @@ from playground.io.errors import BadInput, together
 from playground.io.tables import DEEPEST, Table, merged
 from playground.session.product_names import ProductNames
 from playground.session.real_names import ResolvedSetting, as_setting, outline, read_setting, translated
-from playground.session.recording import cluster_table
 from playground.session.setting_names import real_names_of, why_no_setting
 from playground.session.spec import Spec
+from playground.session.table_conversion import cluster_table
 from playground.session.variation import MOST_EXAMINED
 
 

@@ -17,7 +17,7 @@ from playground.io.ranges import CENTURY
 from playground.io.tables import Table, types_of_fields
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import CLIENT, Notation
-from playground.session.recording import value_of
+from playground.session.set_option import value_of
 
 TIME_UNITS = {
     "us": 1,

@@ -14,8 +14,8 @@ from playground.session.language import write_duration
 from playground.session.plugin.production import Default
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.spelling import CLIENT
-from playground.session.recording import cluster_table
 from playground.session.spec import ServiceSpec, Spec
+from playground.session.table_conversion import cluster_table
 from playground.status.words import lasting
 
 

@@ -12,7 +12,7 @@ from playground.io.tables import Table
 from playground.session.plugin.catalogue import IMITATIONS
 from playground.session.plugin.registry import system_of
 from playground.session.real_names import key_of, outline
-from playground.session.recording import value_of
+from playground.session.set_option import value_of
 from playground.session.spec import ServiceSpec, Spec
 
 

@@ -21,7 +21,7 @@ from playground.runs.scenarios.scenario import Scenario, load, read_scenario
 from playground.session.default_cluster import CLUSTERS
 from playground.session.language import read_duration
 from playground.session.real_tables import translate_products
-from playground.session.recording import cluster_table, workload_table
+from playground.session.table_conversion import cluster_table, workload_table
 
 CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}
 """A test begins at once, and is short."""

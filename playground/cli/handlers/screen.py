@@ -12,7 +12,7 @@ from playground.runs.scenarios.built_in import is_built_in
 from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
-from playground.session.recording import changed
+from playground.session.set_option import changed
 from playground.session.spec import Spec
 
 SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")

@@ -17,9 +17,10 @@ from playground.session.editions import FAULT_EDITION, PRODUCTION_EDITION, ZONE_
 from playground.session.language import Ask, Command, Who, parse, write
 from playground.session.language.requests import nodes_of, request_of
 from playground.session.language.values import Choice, Group, Named, OnLinks, Partition, Some
-from playground.session.recording import Intervention, Recording, differences
+from playground.session.recording import Intervention, Recording
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
+from playground.session.table_conversion import differences
 from playground.session.variation import asked_by, varied
 from playground.session.zones import zone_names
 

@@ -26,8 +26,9 @@ from playground.session import recording
 from playground.session.language import read_duration, write_duration
 from playground.session.origin import Origin
 from playground.session.own_code import hosting, is_hosted
-from playground.session.recording import Recording, StoredRun, cluster_table, workload_table
+from playground.session.recording import Recording, StoredRun
 from playground.session.spec import Spec
+from playground.session.table_conversion import cluster_table, workload_table
 
 VERSION = 1
 LINE = re.compile(r"\s*playground([0-9]{1,6}):(.*)", re.DOTALL)

@@ -47,7 +47,7 @@ from playground.session.failure import how_to_see
 from playground.session.language import write_duration
 from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
-from playground.session.recording import changed
+from playground.session.set_option import changed
 from playground.session.spec import Spec
 
 NEVER_TRUE = "never-true"

@@ -18,7 +18,7 @@ from playground.runs.scenarios.built_in import all_names, built_in, is_built_in
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.plugin.catalogue import names, other_names, system_called
 from playground.session.plugin.registry import system_of
-from playground.session.recording import changed
+from playground.session.set_option import changed
 from playground.session.spec import ServiceSpec, Spec, service_of, with_gateways
 from playground.session.timings import time_to_settle
 

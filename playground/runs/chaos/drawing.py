@@ -35,8 +35,9 @@ from playground.session.language import write_duration
 from playground.session.language.names import words_in
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
-from playground.session.recording import changed, cluster_table, workload_table
+from playground.session.set_option import changed
 from playground.session.spec import Spec
+from playground.session.table_conversion import cluster_table, workload_table
 from playground.session.workload import WorkloadSpec
 
 T = TypeVar("T")

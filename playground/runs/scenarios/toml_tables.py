@@ -29,9 +29,9 @@ from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import HOSTS, PROGRAM
 from playground.session.plugin.faults import write_list
 from playground.session.production import derived_settings
-from playground.session.recording import cluster_table, workload_table
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_names, read_production_edition
+from playground.session.table_conversion import cluster_table, workload_table
 from playground.session.variation import asked_by, varied
 
 NO_PROGRAMS = f'this profile targets services of kind "{PROGRAM}", but this cluster has none'

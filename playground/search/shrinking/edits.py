@@ -21,8 +21,9 @@ from playground.session.language import Ask, Command, parse, write
 from playground.session.language.faults import CHANCES
 from playground.session.language.values import Calm, HealAll, OnLinks, OnPoint
 from playground.session.language.wire import is_wire_line
-from playground.session.recording import Intervention, Recording, cluster_table, spec_of, workload_table
+from playground.session.recording import Intervention, Recording
 from playground.session.spec import Spec
+from playground.session.table_conversion import cluster_table, spec_of, workload_table
 from playground.session.workload import WorkloadSpec
 
 STRUCTURE = ("nodes", "clients", "services", "kind", "quiet", "draws", "only")

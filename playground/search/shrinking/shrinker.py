@@ -50,7 +50,8 @@ from playground.search.shrinking.edits import (
 )
 from playground.search.shrinking.halving import stretches
 from playground.session.language.wire import is_wire_line
-from playground.session.recording import Recording, spec_of
+from playground.session.recording import Recording
+from playground.session.table_conversion import spec_of
 
 FINEST = 20_000
 """No shorter stretch of time is cut out (us)."""

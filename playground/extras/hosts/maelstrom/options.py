@@ -28,7 +28,7 @@ from playground.runs.steps.line import Line
 from playground.session.language import read_duration, write_duration
 from playground.session.language.steps import Now, StepAction, StepActions, Wait
 from playground.session.language.values import Named, OnLinks
-from playground.session.recording import changed
+from playground.session.set_option import changed
 from playground.session.spec import Spec
 
 FAULTS = {**GROUPS, "none": ()}
