@@ -1,4 +1,12 @@
-"""The state of any service in which a quorum elects a leader. The system only describes its servers as `Voter`s."""
+"""The base class for the state of a service in which a quorum elects a leader, such as Raft, Multi-Paxos or Zab.
+
+A system subclasses `ElectionState` and implements `voter`, which describes one server as a `Voter`. From those
+descriptions and the state of the network, this module derives who leads, who could be elected, why the service is
+down, and the `Status` that the dashboard shows.
+
+One server *reaches* another if both are running and messages pass in both directions. A leader *works* if it reaches a
+quorum. *Term* also stands for a ballot or an epoch.
+"""
 
 from __future__ import annotations
 
@@ -19,54 +27,58 @@ from playground.status.values import HEADLINE, Health, Offer, Status
 from playground.status.words import lasting, they
 
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
-"""Groups of servers, each with how many of them are needed. There are two while the members change."""
+"""Groups of servers, each with the number of votes required from it. A membership change has two groups."""
 
+# The values of `Voter.role`.
 FOLLOWER = "follower"
 ASKING = "asking"
-"""Before a campaign, as in a pre-vote."""
+"""The server is checking whether it could win, as in a pre-vote."""
 CANDIDATE = "candidate"
 ELECTED = "elected"
-"""After a campaign, while the leader cannot serve yet."""
+"""The server has won the election, but cannot serve requests yet."""
 LEADER = "leader"
 
 FAR_OFF = 60_000_000
-"""A timer that is further off (us) was set so by a lesson in which the reader calls the elections."""
+"""The longest election countdown that is shown (us). Lessons set longer timers so that the user starts elections."""
 
 
 class Voter(NamedTuple):
-    """One server, in the terms that all elections share."""
+    """One server's election state, in a form that is common to all algorithms."""
 
     role: str
     term: int
-    """The newest that it knows."""
+    """The newest term that the server knows."""
     aim: int
-    """The term that it leads or campaigns for."""
+    """The term that the server leads or campaigns for."""
     leader: str | None
+    """The leader that the server recognizes, if any."""
     votes: int
-    """How many it has in its campaign, or had when it won."""
+    """The number of votes that the server has collected in its campaign, or had when it won."""
     committed: int
-    """A number that grows with what it knows to be committed."""
+    """The server's commit index, or another number that grows as it learns of commits."""
     to_win: Quorums
+    """The quorums required to win an election, according to this server."""
     to_commit: Quorums
+    """The quorums required to commit an entry, according to this server."""
     learners: tuple[str, ...] = ()
     stored: int | None = None
-    """The end of its log, in the units of `committed`; None if that is the same."""
+    """The end of the server's log, in the units of `committed`; None if the two are the same."""
     choice: str | None = None
-    """Who has its only vote in `term`, in a system where votes can split."""
+    """The candidate that the server voted for in `term`, in a system where votes can split."""
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """The servers that count, as far as this one knows."""
+        """The servers that have a vote, according to this server."""
         return self.to_win[0][0] if len(self.to_win) == 1 else _names_in(self.to_win)
 
     @property
     def to_work(self) -> Quorums:
-        """What it takes both to win and to commit. Flexible Paxos has two sizes."""
+        """The larger of the quorums `to_win` and `to_commit`, which can differ in Flexible Paxos."""
         return max(self.to_win, self.to_commit, key=lambda quorums: [needed for _, needed in quorums])
 
 
 class _Turnout(NamedTuple):
-    """How many servers of one group can work together, out of how many, and how many must."""
+    """The number of available servers in one quorum group, the group's size, and the number required."""
 
     present: int
     total: int
@@ -74,67 +86,91 @@ class _Turnout(NamedTuple):
 
 
 def _names_in(quorums: Quorums) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(name for group, _ in quorums for name in group))
+    """Return the servers of all groups, in order and without duplicates."""
+    names: list[str] = []
+    for group, _ in quorums:
+        names += group
+    return tuple(dict.fromkeys(names))
 
 
 def spare(quorums: Quorums, present: Sequence[str]) -> int:
-    """How many of `present` could fail and still leave a quorum; negative if they are too few already."""
-    return min((sum(name in present for name in group) - needed for group, needed in quorums), default=-1)
+    """Return how many of the `present` servers could fail without losing the quorum; negative if there is none."""
+    margins = []
+    for group, needed in quorums:
+        available = sum(name in present for name in group)
+        margins.append(available - needed)
+    return min(margins, default=-1)
 
 
 class ElectionState(ServiceState):
-    """A service is down while no leader reaches a quorum, and degraded while a voter is missing or behind."""
+    """The state at one moment of a service with an elected leader.
+
+    The service is down while no leader reaches a quorum, and degraded while a voter is missing or lagging. Subclasses
+    implement `voter`, and set the class variables to their algorithm's names.
+    """
 
     has_leaders = True
     timer: ClassVar[str] = "election"
-    """The timer that starts an election."""
+    """The name of the timer that starts an election."""
     election_timeout: ClassVar[str] = "election_timeout_shortest"
-    """The setting that says how long a server waits for its leader."""
+    """The name of the setting for how long a server waits for its leader."""
     vote_noun: ClassVar[str] = "vote"
     voters_noun: ClassVar[str] = "voters"
     quorum_noun: ClassVar[str] = "majority"
     outsider: ClassVar[str] = 'has no vote until the command "{command}" adds it'
-    """What is said of a server that is no voter."""
+    """The text that follows the name of a server that has no vote."""
     can_add_voters: ClassVar[bool] = True
+    """Whether a command can give a server a vote."""
 
     @abstractmethod
     def voter(self, machine: Any) -> Voter:
-        """A server's part in elections."""
+        """Return the election state of a server's machine."""
 
     def _voter_of(self, name: str) -> Voter:
         return self.voter(self.world.machine(name, self.service))
 
     @cached_property
     def everyone(self) -> dict[str, Voter]:
-        """Each of the `members` as a voter. A headless run asks only about leaders, and does without."""
+        """The election state of each of the `members`, by name. Code that needs only the leaders avoids building it."""
         return {name: self._voter_of(name) for name in self.members}
 
     def reached(self, name: str) -> list[str]:
-        """The voters that this member can talk to."""
+        """Return the voters that the server `name` reaches, including itself if it is one."""
         return self.servers.reached(name, self.everyone[name].voters)
 
     def as_leader(self, name: str) -> Leader:
-        """The leadership of `name`. It works if it reaches a quorum of voters that know no newer term."""
-        own = self._voter_of(name)
+        """Describe `name` as a `Leader`, which works if it reaches a quorum of voters that know no newer term."""
+        leader = self._voter_of(name)
         members = self.members
-        loyal = [voter for voter in self.servers.reached(name, own.voters) if (members[voter].term or 0) <= own.aim]
-        return Leader(name, own.aim, f"{self.term_noun} {own.aim}", spare(own.to_commit, loyal) >= 0)
+        reachable = self.servers.reached(name, leader.voters)
+        supporters = [voter for voter in reachable if (members[voter].term or 0) <= leader.aim]
+        works = spare(leader.to_commit, supporters) >= 0
+        return Leader(name, leader.aim, f"{self.term_noun} {leader.aim}", works)
 
     @cached_property
     def eligible(self) -> list[str]:
         """The voters that reach enough others to be elected, and then to commit."""
-        voters = (name for name, own in self.everyone.items() if name in own.voters)
-        return [name for name in voters if spare(self.everyone[name].to_work, self.reached(name)) >= 0]
+        return [
+            name
+            for name, server in self.everyone.items()
+            if name in server.voters and spare(server.to_work, self.reached(name)) >= 0
+        ]
 
     @cached_property
     def quorums(self) -> Quorums:
-        """What an election needs, according to the leader or the server that knows most, even if none is up."""
-        views = [self._voter_of(self.leader)] if self.leader else self.everyone.values()
-        best = sorted(views, key=lambda own: (-own.committed, -(own.stored or 0)))
-        return next((own.to_win for own in best if own.to_win), self.timeline.memory or ())
+        """The quorums required to win an election, according to the leader or else the most up-to-date server.
+
+        If all servers are down, these are the last quorums that the timeline recorded.
+        """
+        servers = [self._voter_of(self.leader)] if self.leader else self.everyone.values()
+        for server in sorted(servers, key=lambda server: (-server.committed, -(server.stored or 0))):
+            if server.to_win:
+                return server.to_win
+        return self.timeline.memory or ()
 
     @property
     def memory(self) -> Quorums:
+        """The quorums, which the timeline keeps for times when no server is up."""
         return self.quorums
 
     @property
@@ -146,6 +182,7 @@ class ElectionState(ServiceState):
 
     @property
     def why_leaderless(self) -> str:
+        """A clause naming the missing voters that prevent an election; empty if none do."""
         missing = self.servers.missing(self.voters)
         for group, needed in self.quorums:
             absent = [f"{name} is {self.servers.trouble(name)}" for name in group if name in missing]
@@ -156,25 +193,30 @@ class ElectionState(ServiceState):
 
     @cached_property
     def behind(self) -> tuple[str, ...]:
-        """The voters that the leader reaches, and that lack what was committed a while ago.
+        """The reachable voters that are missing entries committed at least `slow_threshold` ago.
 
-        Some follower always lacks the very latest entry, and all learn of a commit only with the next message.
+        Newer entries are ignored, because followers learn of a commit only with the leader's next message.
         """
         if not self.leader:
             return ()
         timeline = self.timeline
-        goal = min(timeline.progress_before(timeline.slow_threshold).get("", 0), self.everyone[self.leader].committed)
-        found = []
+        committed_earlier = timeline.progress_before(timeline.slow_threshold).get(WHOLE, 0)
+        expected = min(committed_earlier, self.everyone[self.leader].committed)
+
+        lagging = []
         for name in self.reached(self.leader):
-            own = self.everyone[name]
+            server = self.everyone[name]
+            progress = server.committed
             # Having stored the entries is enough, but a voter that was behind must also learn that they are committed.
-            has = own.committed if own.stored is None or name in timeline.behind else max(own.stored, own.committed)
-            if name != self.leader and has < goal:
-                found.append(name)
-        return tuple(found)
+            if server.stored is not None and name not in timeline.behind:
+                progress = max(server.stored, server.committed)
+            if name != self.leader and progress < expected:
+                lagging.append(name)
+        return tuple(lagging)
 
     @property
     def unsettled(self) -> str:
+        """A clause about a missing leader or an unfinished membership change; empty if there is neither."""
         if not self.leaders:
             return f"there is no leader: {self.why_leaderless}" if self.why_leaderless else "there is no leader"
         leader = self.leaders[0].node
@@ -185,33 +227,39 @@ class ElectionState(ServiceState):
 
     @property
     def status(self) -> Status:
+        """The health of the service, with a headline and a sentence that explain it."""
         if self.lack_of_room:
             health = Health.DEGRADED if self.leader else Health.DOWN  # A leader may still answer reads.
             return Status(health, "disk full", f"{self.lack_of_room}, and too few others can commit.")
         if self.leader:
-            return self._led()
+            return self._status_with_leader()
         if self.eligible:
-            return self._election()
+            return self._election_status()
         return Status(Health.DOWN, f"no {self.quorum_noun}", f"{self.missing_quorum}.")
 
     @property
     def electorate(self) -> Servers:
-        """The voters alone, so that one counts as cut off even if it reaches servers that have no vote."""
+        """The voters as `Servers`, so that a voter counts as cut off even if it reaches servers that have no vote."""
         return Servers(self.world, self.service, [name for name in self.world.names if name not in self.voters])
 
     @cached_property
     def lack_of_room(self) -> str:
-        """`n1 has a full disk`, if every quorum in reach needs a server that can save neither an entry nor a vote."""
+        """A clause such as `n1 has a full disk` if full disks prevent a quorum; otherwise empty.
+
+        A server with a full disk can save neither an entry nor a vote.
+        """
         if not any(node.disk.full for node in self.world.nodes.values()):  # Finding the voters costs far more.
             return ""
         full = self.servers.full(self.voters)
         possible_leaders = [self.leader] if self.leader else self.eligible
         if not full or not possible_leaders:
             return ""
+
         for name in possible_leaders:
-            own = self.everyone[name]
-            able = [voter for voter in self.reached(name) if voter not in full]
-            if spare(own.to_commit if self.leader else own.to_win, able) >= 0:
+            server = self.everyone[name]
+            quorums = server.to_commit if self.leader else server.to_win
+            writable = [voter for voter in self.reached(name) if voter not in full]
+            if spare(quorums, writable) >= 0:
                 return ""
         return self.servers.full_disks(full)
 
@@ -221,10 +269,14 @@ class ElectionState(ServiceState):
 
     @classmethod
     def inputs(cls, machine: Any) -> object:
+        """Return the cache key for `why_down`: a server's role, term and `mark`, or None for any other machine."""
         member = cls.member(machine)
-        return member and (member.role, member.term, cls.mark(machine))
+        if member is None:
+            return None
+        return member.role, member.term, cls.mark(machine)
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
+        """Return why the service cannot serve reads (or writes), under the key `WHOLE`; empty if it can."""
         if self.lack_of_room and not (is_read and self.leader):
             full = (Missing(name, NO_SPACE) for name in self.servers.full(self.voters))
             return {WHOLE: Cause(Reason.NO_ROOM, (*full, *self._missing_voters))}
@@ -232,80 +284,90 @@ class ElectionState(ServiceState):
             return {}
         if not self.eligible:
             return {WHOLE: replace(self.lack_of_voters, missing=self._missing_voters)}
-        old = self.timeline.seat.last
+
+        old_leader = self.timeline.seat.last
         timeout = self.timeline.timeout(self.election_timeout)
-        if old in self.voters and old not in self.eligible:
-            missing = missing_among(self.electorate, [old], self.eligible)
+        if old_leader in self.voters and old_leader not in self.eligible:
+            missing = missing_among(self.electorate, [old_leader], self.eligible)
             return {WHOLE: Cause(Reason.LEADER_LOST, missing, timeout=timeout)}
         return {WHOLE: Cause(Reason.ELECTION, timeout=timeout)}
 
     @property
     def _missing_voters(self) -> tuple[Missing, ...]:
         missing = self.electorate.missing(self.voters)
-        return missing_among(self.electorate, missing, [name for name in self.voters if name not in missing])
+        present = [name for name in self.voters if name not in missing]
+        return missing_among(self.electorate, missing, present)
 
     def unavailability_of(self, work: Work, cause: str) -> Unavailability:
+        """Return an `Unavailability` that is missing a majority, or nothing if an election can end it."""
         if self.eligible and not self.lack_of_room:
             return Unavailability(work, MissingResource.NOTHING, cause)
-        quorums = (count for own in self.everyone.values() for _, count in own.to_win)
-        needed = max(quorums, default=len(self.voters) // 2 + 1)
+
+        quorum_sizes: list[int] = []
+        for server in self.everyone.values():
+            quorum_sizes += [size for _, size in server.to_win]
+        needed = max(quorum_sizes, default=len(self.voters) // 2 + 1)
         return Unavailability(work, MissingResource.MAJORITY, cause, replicas=len(self.voters), needed=needed)
 
-    def _led(self) -> Status:
-        """The status while a leader works. Of several troubles, the first one below is told."""
-        own = self.everyone[self.leader]
+    def _status_with_leader(self) -> Status:
+        """Return the status while a leader works. Of several problems, only the first one below is reported."""
+        leader = self.everyone[self.leader]
         present = self.reached(self.leader)
-        missing = [name for name in own.voters if name not in present]
+        missing = [name for name in leader.voters if name not in present]
+
         if full := self.servers.full_disks(present):
-            return Status(Health.DEGRADED, "disk full", f"{self._leads}; {full}.")
+            return Status(Health.DEGRADED, "disk full", f"{self._leader_clause}; {full}.")
         if self.behind:
-            return self._repairing(self.behind, "behind", missing)
-        if astray := self._not_following(present):
-            return self._repairing(astray, "not following", missing)
-        if len(own.to_win) > 1:
+            return self._repair_status(self.behind, "behind", missing)
+        if not_following := self._not_following(present):
+            return self._repair_status(not_following, "not following", missing)
+        if len(leader.to_win) > 1:
             health = Health.DEGRADED if missing else Health.OK
-            return Status(
-                health, "changing members", f"{self._leads} and is changing the membership.", "change of members"
-            )
+            sentence = f"{self._leader_clause} and is changing the membership."
+            return Status(health, "changing members", sentence, "change of members")
         if missing:
-            return self._led_without(missing, present)
+            return self._status_with_missing_voters(missing, present)
+
         oldest = self.leaders[-1].node
         if oldest != self.leader and self.servers.runs(oldest):
-            return Status(Health.DEGRADED, "stale leader", f"{self._leads}; {oldest} still acts as leader.")
+            return Status(Health.DEGRADED, "stale leader", f"{self._leader_clause}; {oldest} still acts as leader.")
         return Status(Health.OK, "healthy", self._healthy_sentence(present), offer=self.vote_offer())
 
     @property
-    def _leads(self) -> str:
-        """`n1 leads term 3`."""
+    def _leader_clause(self) -> str:
+        """The start of most status sentences, such as `n1 leads term 3`."""
         return f"{self.leader} leads {self.term_noun} {self.everyone[self.leader].aim}"
 
     def _not_following(self, present: Sequence[str]) -> list[str]:
-        """The voters among `present` that do not name the leader, although they have had time to hear of it."""
+        """Return the `present` voters that do not recognize the leader, although they have had time to learn of it."""
         if self.world.now - self.timeline.seat.since < self.timeline.slow_threshold:
             return []
         followers = (name for name in present if self.everyone[name].role not in (CANDIDATE, LEADER))
         return [name for name in followers if self.everyone[name].leader != self.leader]
 
-    def _repairing(self, names: Sequence[str], trouble: str, missing: Sequence[str]) -> Status:
-        """The status while the leader reaches the voters `names`, and has yet to end their `trouble`."""
-        clause = f"{they(names, 'is', 'are')} {trouble}"
-        headline = clause if len(clause) <= HEADLINE else f"{len(names)} are {trouble}"
-        absence = f"; {self.electorate.absence(missing)}" if len(missing) == len(names) == 1 else ""
-        return Status(Health.DEGRADED, headline, f"{self._leads}; {clause}{absence}.", "repair")
+    def _repair_status(self, names: Sequence[str], problem: str, missing: Sequence[str]) -> Status:
+        """Return the status while the reachable voters `names` have a `problem`, such as "behind"."""
+        clause = f"{they(names, 'is', 'are')} {problem}"
+        headline = clause if len(clause) <= HEADLINE else f"{len(names)} are {problem}"
+        sentence = f"{self._leader_clause}; {clause}"
+        if len(missing) == len(names) == 1:
+            sentence += f"; {self.electorate.absence(missing)}"
+        return Status(Health.DEGRADED, headline, f"{sentence}.", "repair")
 
-    def _led_without(self, missing: Sequence[str], present: Sequence[str]) -> Status:
-        is_tight = spare(self.everyone[self.leader].to_work, present) <= 0
-        headline = f"just enough {self.voters_noun}" if is_tight else self.electorate.short_absence(missing)
-        deposed = [old.node for old in self.leaders if old.node in missing and self.servers.runs(old.node)]
-        trouble = f"{deposed[0]} still acts as leader" if deposed else self.electorate.absence(missing)
-        return Status(Health.DEGRADED, headline, f"{self._leads}; {trouble}.")
+    def _status_with_missing_voters(self, missing: Sequence[str], present: Sequence[str]) -> Status:
+        """Return the status while the leader reaches a quorum, but not the `missing` voters."""
+        has_no_margin = spare(self.everyone[self.leader].to_work, present) <= 0
+        headline = f"just enough {self.voters_noun}" if has_no_margin else self.electorate.short_absence(missing)
+        deposed = [leader.node for leader in self.leaders if leader.node in missing and self.servers.runs(leader.node)]
+        problem = f"{deposed[0]} still acts as leader" if deposed else self.electorate.absence(missing)
+        return Status(Health.DEGRADED, headline, f"{self._leader_clause}; {problem}.")
 
     @property
     def outsiders(self) -> list[str]:
-        """The servers that take no part, according to the leader."""
-        own = self.everyone[self.leader]
-        inside = (self.leader, *own.voters, *own.learners)
-        return [name for name, member in self.members.items() if name not in inside and member.role != "observing"]
+        """The servers that are not voters, learners or observers, according to the leader."""
+        leader = self.everyone[self.leader]
+        included = (self.leader, *leader.voters, *leader.learners)
+        return [name for name, member in self.members.items() if name not in included and member.role != "observing"]
 
     @property
     def awaiting_vote(self) -> list[str]:
@@ -315,116 +377,147 @@ class ElectionState(ServiceState):
         return [name for name in self.outsiders if name not in self.everyone[name].voters]
 
     def vote_offer(self) -> Offer | None:
-        """The key that gives a vote to the one server that awaits it."""
+        """Return a prompt for the key that makes the only outsider a voter; None unless that server awaits a vote."""
         match self.outsiders:
             case [name] if name in self.awaiting_vote:
-                sentence = f"{self._leads}. To let {name} vote, {{press}}."
+                sentence = f"{self._leader_clause}. To let {name} vote, {{press}}."
                 return Offer("voter", sentence, (f"select {name}, {{key}}: give it a vote",))
             case _:
                 return None
 
     def _healthy_sentence(self, present: Sequence[str]) -> str:
+        """Return the status sentence of a healthy service whose leader reaches the `present` voters."""
         outsiders = self.outsiders
-        if outsiders and all(name in self.everyone[name].voters for name in outsiders):  # They are seen to campaign.
-            mistaken = they(outsiders, "has no vote, but thinks it does", "have no vote, but think they do")
-            return f"{self._leads}; {mistaken}."
+        # Outsiders that consider themselves voters start campaigns, which the user can see.
+        if outsiders and all(name in self.everyone[name].voters for name in outsiders):
+            clause = they(outsiders, "has no vote, but thinks it does", "have no vote, but think they do")
+            return f"{self._leader_clause}; {clause}."
         if outsiders:
-            return f"{self._leads}; {they(outsiders, self.outsider.format(command='members'), 'have no vote')}."
+            clause = they(outsiders, self.outsider.format(command="members"), "have no vote")
+            return f"{self._leader_clause}; {clause}."
         if self.servers.are_hindered(present):
-            return f"{self._leads}; a link or server fault is active."
+            return f"{self._leader_clause}; a link or server fault is active."
         if len(present) > 1:
-            return f"{self._leads} and can reach all {len(present)} {self.voters_noun}."
-        return f"{self._leads} alone."
+            return f"{self._leader_clause} and can reach all {len(present)} {self.voters_noun}."
+        return f"{self._leader_clause} alone."
 
-    def _election(self) -> Status:
-        """The status while no leader works, and one could be elected."""
-        due, first = self.servers.first_timer(self.timer, self.eligible)
+    def _election_status(self) -> Status:
+        """Return the status while no leader works, but one could be elected."""
+        due, first_to_expire = self.servers.first_timer(self.timer, self.eligible)
         if name := self.favourite():
-            own = self.everyone[name]
-            headline = "election, pre-vote" if own.role == ASKING else f"election, {self.term_noun} {own.aim}"
-            return Status(Health.DOWN, headline, self.campaign(name), "election", due=due)
-        old = self.timeline.seat.last
-        thinks_it_leads = old in self.members and self.members[old].leads
-        if thinks_it_leads and first and self.servers.hears(first, old):
-            sentence = f"{old} is still leader but has no working {self.quorum_noun}."
+            candidate = self.everyone[name]
+            stage = "pre-vote" if candidate.role == ASKING else f"{self.term_noun} {candidate.aim}"
+            return Status(Health.DOWN, f"election, {stage}", self.campaign(name), "election", due=due)
+
+        old_leader = self.timeline.seat.last
+        acts_as_leader = old_leader in self.members and self.members[old_leader].leads
+        if acts_as_leader and first_to_expire and self.servers.hears(first_to_expire, old_leader):
+            sentence = f"{old_leader} is still leader but has no working {self.quorum_noun}."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
-        is_lost = old in self.voters and old not in self.eligible
-        still_leads = is_lost and thinks_it_leads  # The picture shows its crown.
-        title = "The leader" if still_leads else "The old leader"
-        cause = f"{title} {self.electorate.absence([old])}" if is_lost else "There is no leader"
-        left = max(0, due - self.world.now)  # No forecast: a heartbeat that is under way may refill the timer.
-        wait = f"; {first} times out in {lasting(left)}" if first and left <= FAR_OFF else ""
-        headline = f"leader is {self.servers.trouble(old)}" if still_leads else "no leader"
-        return Status(Health.DOWN, headline, f"{cause}{wait}.", "election", due=due)
+
+        is_lost = old_leader in self.voters and old_leader not in self.eligible
+        headline = "no leader"
+        if is_lost and acts_as_leader:  # The diagram still marks it as the leader, so the text does too.
+            headline = f"leader is {self.servers.trouble(old_leader)}"
+            sentence = f"The leader {self.electorate.absence([old_leader])}"
+        elif is_lost:
+            sentence = f"The old leader {self.electorate.absence([old_leader])}"
+        else:
+            sentence = "There is no leader"
+
+        # This is the timer's reading and not a forecast: a heartbeat in flight may still reset the timer.
+        remaining = max(0, due - self.world.now)
+        if first_to_expire and remaining <= FAR_OFF:
+            sentence += f"; {first_to_expire} times out in {lasting(remaining)}"
+        return Status(Health.DOWN, headline, f"{sentence}.", "election", due=due)
 
     def favourite(self) -> str:
-        """The candidate that is furthest in its campaign; empty if there is none."""
+        """Return the eligible candidate that is furthest in its campaign; empty if there is none."""
         stages = (ASKING, CANDIDATE, ELECTED)
-        ranks = {
-            name: (stages.index(own.role), own.aim, own.votes)
-            for name, own in self.everyone.items()
-            if own.role in stages and name in self.eligible and (own.votes or own.role != CANDIDATE or own.choice)
-        }
+        ranks = {}
+        for name, server in self.everyone.items():
+            if server.role not in stages or name not in self.eligible:
+                continue
+            if server.role == CANDIDATE and not server.votes and not server.choice:
+                continue
+            ranks[name] = (stages.index(server.role), server.aim, server.votes)
         return max(ranks, key=ranks.__getitem__, default="")
 
     def is_split(self, term: int, name: str) -> bool:
-        """Whether the voters that `name` reaches have divided this term's votes so that no candidate can win.
-
-        `name` may have just gone on to the next term. If another has voted for it, it had voted for itself too.
-        """
-        everyone = self.everyone
-        choices = {
-            voter: everyone[voter].choice if everyone[voter].term == term else None for voter in self.reached(name)
-        }
+        """Return whether the voters that `name` reaches have split their votes in `term` so that no one can win."""
+        choices = {}
+        for voter in self.reached(name):
+            server = self.everyone[voter]
+            choices[voter] = server.choice if server.term == term else None
+        # `name` may have moved on to the next term. If another server voted for it, it had also voted for itself.
         if name in choices.values():
             choices[name] = name
-        rivals = [voter for voter in choices if voter in choices.values()]
-        # At best, a rival gets the votes that it has and all those that are still open.
-        best_cases = ([voter for voter, choice in choices.items() if choice in (rival, None)] for rival in rivals)
-        return len(rivals) > 1 and all(spare(everyone[name].to_win, votes) < 0 for votes in best_cases)
+
+        candidates = [voter for voter in choices if voter in choices.values()]
+        if len(candidates) <= 1:
+            return False
+        for candidate in candidates:
+            possible_votes = [voter for voter, choice in choices.items() if choice in (candidate, None)]
+            if spare(self.everyone[name].to_win, possible_votes) >= 0:
+                return False
+        return True
 
     def campaign(self, name: str) -> str:
-        """A sentence on how far this candidate has come."""
-        own = self.everyone[name]
-        if own.role == ASKING:
+        """Return a sentence about the progress of this candidate's campaign."""
+        candidate = self.everyone[name]
+        if candidate.role == ASKING:
             return f"{name} is checking whether it could win an election (pre-vote)."
-        if own.role == ELECTED:
+        if candidate.role == ELECTED:
             return f"{name} has been elected and is syncing its followers."
-        if len(own.to_win) > 1:
+        if len(candidate.to_win) > 1:
             return f"{name} needs a {self.quorum_noun} of both the old and the new {self.voters_noun}."
-        lacks = own.to_win[0][1] - own.votes
-        if lacks <= 0:
+
+        _, quorum_size = candidate.to_win[0]
+        missing_votes = quorum_size - candidate.votes
+        if missing_votes <= 0:
             return f"{name} has enough {self.vote_noun}s to lead."
-        needs = f"{name} needs {'one' if lacks == 1 else lacks} more {self.vote_noun}{'s' if lacks > 1 else ''}"
+        if missing_votes == 1:
+            sentence = f"{name} needs one more {self.vote_noun}"
+        else:
+            sentence = f"{name} needs {missing_votes} more {self.vote_noun}s"
+
         rivals = [
             other
-            for other, voter in self.everyone.items()
-            if other != name and (voter.role, voter.aim) == (CANDIDATE, own.aim) and voter.votes
+            for other, server in self.everyone.items()
+            if other != name and server.role == CANDIDATE and server.aim == candidate.aim and server.votes
         ]
-        return f"{needs}, and {they(rivals, 'is', 'are', 3)} competing with it." if rivals else f"{needs}."
+        if rivals:
+            sentence += f", and {they(rivals, 'is', 'are', most=3)} competing with it"
+        return f"{sentence}."
 
     @property
     def missing_quorum(self) -> str:
-        """Why nobody is eligible, as a sentence without its full stop."""
+        """Why no server can be elected, as a sentence without its full stop."""
         clause = in_words(self.lack_of_voters)
         return clause[0].upper() + clause[1:]
 
     @property
     def lack_of_voters(self) -> Cause:
-        """The count behind the `missing_quorum`."""
+        """Why no server can be elected, with the counts of the group that is furthest from its quorum."""
         if not any(map(self.servers.runs, self.members)):
             return Cause(Reason.NO_SERVER, subject="server")
-        quorums = next((own.to_work for own in self.everyone.values() if own.to_win == self.quorums), self.quorums)
-        counts = [
-            _Turnout(len(group) - len(self.servers.missing(group)), len(group), needed) for group, needed in quorums
-        ]
-        worst = min(counts, key=lambda turnout: turnout.present - turnout.needed, default=_Turnout(0, 0, 1))
-        count, total, needed = worst
-        which = ""
-        if len(counts) > 1:  # The members are changing, and the new ones come first.
-            which = "new " if counts[0] == worst else "old "
-        if count >= needed:  # Servers disagree on the members, or the old ones are cut off from the new.
+
+        up_to_date = (server for server in self.everyone.values() if server.to_win == self.quorums)
+        reference = next(up_to_date, None)
+        quorums = self.quorums if reference is None else reference.to_work
+        turnouts = []
+        for group, needed in quorums:
+            present = len(group) - len(self.servers.missing(group))
+            turnouts.append(_Turnout(present, len(group), needed))
+
+        worst = min(turnouts, key=lambda turnout: turnout.present - turnout.needed, default=_Turnout(0, 0, 1))
+        if worst.present >= worst.needed:  # Servers disagree on the members, or the old ones are cut off from the new.
             return Cause(Reason.MEMBERS_DIFFER, subject=self.voters_noun)
-        if not count:
-            return Cause(Reason.NO_SERVER, subject=which + self.voters_noun.removesuffix("s"))
-        return Cause(Reason.NO_MAJORITY, present=count, total=total, needed=needed, subject=which + self.voters_noun)
+
+        prefix = ""
+        if len(turnouts) > 1:  # During a membership change, the new group is listed first.
+            prefix = "new " if turnouts[0] == worst else "old "
+        subject = prefix + self.voters_noun
+        if not worst.present:
+            return Cause(Reason.NO_SERVER, subject=subject.removesuffix("s"))
+        return Cause(Reason.NO_MAJORITY, present=worst.present, total=worst.total, needed=worst.needed, subject=subject)

@@ -1,11 +1,12 @@
-"""Describes one service at one moment, as someone who can see inside every node would.
+"""Describes one service at one moment, by reading the internal state of all its nodes.
 
-`ServiceState` answers the questions of tiles, reports and selectors such as `leader(raft)`: who the members are, who
-leads, what is down and why, and how healthy the service is. It is a base class: each system overrides the answers that
-it knows better. The service's `Timeline` makes the states, and remembers what they need to know of the past.
+`ServiceState` gives the dashboard, reports and selectors such as `leader(raft)` a service's members, its leader, what
+is down and why, and its health. It is a base class, and each system overrides the defaults that do not fit it. The
+service's `Timeline` creates the states, and keeps the history that they need.
 
-A *shard* is a part of the data that can fail alone, such as a partition of a topic. An *unavailability* is work that
-the servers cannot do, whoever asks. A *clause* is a piece of a sentence, which the caller builds into a whole one.
+A *shard* is a part of the data that can fail independently, such as a partition of a topic. An *unavailability* is
+work that the servers cannot do for any client. A *clause* is a piece of a sentence, which the caller completes. A
+*turn* is one machine's handling of one event.
 """
 
 from __future__ import annotations
@@ -36,10 +37,14 @@ class Past(Protocol):
     spec: Any
     slow_threshold: int
     seat: Seat
+    """The history of the service's leadership."""
     shards: dict[Any, Seat]
+    """The history of each shard's leadership."""
     elected: list[Any]
     memory: Any
+    """The value of `ServiceState.memory` in an earlier state."""
     behind: tuple[str, ...]
+    """The value of `ServiceState.behind` in an earlier state."""
 
     @property
     def elections(self) -> int:
@@ -49,21 +54,21 @@ class Past(Protocol):
         """Return the newest sample of the progress that is at least this old (us); empty if there is none."""
 
     def timeout(self, setting: str, client: str = "") -> str:
-        """Return a timeout setting in words, by its real name and with its value; empty if it has no real name."""
+        """Format a timeout setting with its value, under its name in the real system; empty if it has no such name."""
 
     def decided_by(self, cause: str, setting: str, client: str = "") -> str:
         """Return the `cause`, followed by the `timeout` that decides how long it lasts."""
 
 
 class Member(NamedTuple):
-    """One server's role and progress, as it sees them itself."""
+    """One server's own view of its role and progress."""
 
     role: str | None = None
-    """The answer to `role(NODE)`."""
+    """The value of `role(NODE)` in scripts."""
     term: int | None = None
-    """The newest term, ballot or epoch that it knows."""
+    """The newest term, ballot or epoch that the server knows."""
     progress: int = 0
-    """A number that grows with what it knows to be committed."""
+    """The server's commit index, or another number that grows as it learns of commits."""
     leads: bool = False
 
 
@@ -73,12 +78,12 @@ class Leader(NamedTuple):
     node: str
     term: int
     title: str
-    """The term in words, such as "epoch 3"."""
+    """The term as text, such as "epoch 3"."""
     works: bool
 
 
 class Heading(NamedTuple):
-    """The heading of a service's tile: what the system is, and the real system that it models."""
+    """The heading of a service's dashboard tile: the kind of system, and the real system that it models."""
 
     title: str
     model: str
@@ -87,29 +92,29 @@ class Heading(NamedTuple):
 class ServiceState:
     """The members, leaders, progress and health of a service at one moment.
 
-    The defaults fit any system whose views have a field `role`. A subclass overrides what it knows better.
+    The defaults fit any system whose machines have a `role` field in their views.
 
-    A state only reads, computes each answer when it is first asked for, and is valid until the world goes on. What it
-    needs to know of the past is in `timeline`.
+    A state is read-only, computes each value on first use, and is valid until the simulation advances. It reads
+    history from `timeline`.
     """
 
     title: ClassVar[str] = ""
-    """What sentences call a service that is named after its system, such as "Raft" or "the ring"."""
+    """The display name of a service that is named after its system, such as "Raft" or "the ring"."""
     term_noun: ClassVar[str] = "term"
     has_leaders: ClassVar[bool] = False
     """Whether a member can lead. Only then does the timeline follow the service's turns."""
     has_shards: ClassVar[bool] = False
     """Whether clients talk to the `shard_leaders`, and not to the service's leader."""
     lists_leaders: ClassVar[bool] = False
-    """Whether a report lists its leaders. Other systems say that in their own section."""
+    """Whether a report lists the service's leaders. Other systems list them in their own section."""
     blocking: ClassVar[tuple[str, ...]] = ()
-    """Operations that may wait for ever in a healthy service, such as taking a lock, as histories name them."""
+    """The history names of operations that may block indefinitely in a healthy service, such as taking a lock."""
     background: ClassVar[tuple[str, ...]] = ()
-    """Operations that are no requests if a client begins them by itself, such as a consumer's polls."""
+    """Operations that do not count as requests when a client starts them itself, such as a consumer's polls."""
     shard_noun: ClassVar[str] = ""
-    """What a part of the data is called that can fail alone, such as "partition"; empty if there are no such parts."""
+    """The system's word for a shard, such as "partition"; empty if the system has no shards."""
     refusals: ClassVar[tuple[str, ...]] = ()
-    """How the reasons of `Failed` begin that are proper answers, such as that a key does not exist."""
+    """Prefixes of the `Failed` reasons that count as valid responses, such as that a key does not exist."""
 
     def __init__(self, timeline: Past) -> None:
         self.timeline = timeline
@@ -120,19 +125,19 @@ class ServiceState:
 
     @classmethod
     def title_with(cls, settings: Any) -> str:
-        """Return the `title` of a service with these settings. One that runs a user's code is named after that."""
+        """Return the `title` of a service with these settings. A service that runs user code is named after it."""
         return cls.title
 
     @classmethod
     def heading_with(cls, settings: Any) -> Heading | None:
-        """Return the heading of the service's tile with these settings; None if the `title` says enough."""
+        """Return the heading of the service's tile with these settings; None if the `title` is enough."""
         return None
 
     # ------------------------------------------------------------ one machine
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
-        """Return the role and term of one of the service's machines; None if it is no server."""
+        """Return the role and term of one of the service's machines; None if it is not a server."""
         view = machine.view()
         role = getattr(view, "role", None)
         term = getattr(view, "term", None)
@@ -148,11 +153,11 @@ class ServiceState:
             return None
         if not member.leads:
             return False
-        return (member.term,)  # In a tuple, so that a leader's term of 0 or None differs from the answers above.
+        return (member.term,)  # In a tuple, so that a leader's term of 0 or None differs from the results above.
 
     @classmethod
     def is_served(cls, outcome: str, reason: str) -> bool:
-        """Return whether a request got a proper answer, given its `outcome` in a history and any failure's `reason`."""
+        """Return whether a request got a valid response, given its `outcome` in a history and any failure `reason`."""
         if outcome == "fail":
             return reason.startswith(cls.refusals)
         return outcome in ("ok", "refused")
@@ -221,7 +226,7 @@ class ServiceState:
 
     @property
     def has_stuck_shards(self) -> bool:
-        """Whether some or all shards take no writes. The `status` says why, and a stray success changes nothing."""
+        """Whether some or all shards cannot take writes, despite an occasional success. The `status` explains why."""
         return False
 
     @property
@@ -239,7 +244,7 @@ class ServiceState:
 
     @classmethod
     def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
-        """Return the `shards` needed by a request that the client has just begun."""
+        """Return the `shards` needed by a request that the client has just started."""
         return ()
 
     @property
@@ -248,7 +253,7 @@ class ServiceState:
         return ()
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
-        """Return the shards that can serve no client's reads (or writes), with causes. `WHOLE` stands for all."""
+        """Return the cause for each shard that cannot serve reads (or writes) to any client. `WHOLE` stands for all."""
         servers = self.servers
         if any(servers.runs(name) for name in servers.names):
             return {}
@@ -260,14 +265,14 @@ class ServiceState:
         return {}
 
     def why_stranded(self, client: str) -> Cause | None:
-        """Return why a client that uses one server at a time has none that works; None if that is not so."""
+        """Return why a client that uses one server at a time has no working server; None if that does not apply."""
         return None
 
     @classmethod
     def held_up(cls, timeline: Past, contacts: Mapping[str, str], down: Collection[str]) -> Mapping[str, Cause]:
-        """Return the shards that are not `down`, but whose writes wait for a reason that only the clients' state shows.
+        """Return the shards that are not `down`, but whose writes wait for a cause visible only in the clients.
 
-        This is called at every routine diagnosis of the servers, so it must be cheap.
+        This is called at every periodic diagnosis of the servers, so it must be cheap.
         """
         return {}
 
@@ -280,7 +285,7 @@ class ServiceState:
 
     @classmethod
     def states_causes(cls) -> bool:
-        """Return whether the subclass words its causes itself, by overriding `down_shards`."""
+        """Return whether the subclass formats its causes itself, by overriding `down_shards`."""
         return cls.down_shards is not ServiceState.down_shards
 
     @cached_property
@@ -289,7 +294,7 @@ class ServiceState:
         return {is_read: self._causes_for(is_read) for is_read in (False, True)}
 
     def _causes_for(self, is_read: bool) -> Mapping[str, Cause]:
-        """Ask `why_down`, or `down_shards` if a plug-in has overridden that instead."""
+        """Return the causes from `why_down`, or from `down_shards` if a plug-in has overridden that instead."""
         if not self.states_causes():
             return self.why_down(is_read)
         clauses = self.down_shards(is_read)
@@ -297,16 +302,15 @@ class ServiceState:
 
     @classmethod
     def inputs(cls, machine: Any) -> object:
-        """Return a cheap cache key that changes whenever this machine's turn can change `why_down` or
-        `unavailabilities`.
+        """Return a cheap key for caching the results of `why_down` and `unavailabilities`.
 
-        The figures cache those answers until a fault comes or one of the keys changes. A subclass that overrides the
-        answers, but not this method, is asked afresh at every diagnosis.
+        The key must change whenever this machine's turn can change those results. The metrics reuse them until a fault
+        occurs or a key changes. If a subclass overrides either method but not this one, nothing is cached.
         """
-        has_own_answers = (
+        has_overrides = (
             cls.why_down is not ServiceState.why_down or cls.unavailabilities is not ServiceState.unavailabilities
         )
-        if has_own_answers or cls.has_leaders:
+        if has_overrides or cls.has_leaders:
             return object()  # It equals no earlier key, so nothing is cached.
         return None
 
@@ -318,7 +322,7 @@ class ServiceState:
         return {}
 
     def unavailabilities(self) -> list[Unavailability]:
-        """Return the work that the servers cannot do now, whoever asks. By default, that of the `down_shards`.
+        """Return the work that the servers cannot do for any client. By default, that of the `down_shards`.
 
         A shard that is down for both writes and reads is listed only under writes.
         """
@@ -345,7 +349,7 @@ class ServiceState:
         return shards
 
     def unavailability_of(self, work: Work, cause: str) -> Unavailability:
-        """Return the `Unavailability` that says what the `down_shards` lack for their reads or their writes."""
+        """Return an `Unavailability` that names the resource that the `down_shards` are missing for this work."""
         return Unavailability(work, MissingResource.REPLICAS, cause)
 
     def servers_of(self, shard: str) -> list[str]:
@@ -361,9 +365,9 @@ class ServiceState:
         return getattr(self.timeline.spec.client, setting, None)
 
     def retried_requests(self) -> int:
-        """Count the open requests that their clients have sent more than once.
+        """Count the pending requests that their clients have sent more than once.
 
-        The settings cannot tell: a client whose deadline is shorter than its `retry_time` never retries.
+        The settings do not determine this: a client whose deadline is shorter than its `retry_time` never retries.
         """
         retried = 0
         for client in self.servers.clients:
@@ -371,6 +375,7 @@ class ServiceState:
         return retried
 
     def _tries_at(self, client: str) -> Iterable[int]:
+        """Return the number of attempts for each pending request of this client; empty if the client is down."""
         machine = self.world.nodes[client].machines.get(self.service)
         if machine is None:
             return ()
@@ -379,7 +384,7 @@ class ServiceState:
 
     @classmethod
     def tries_of(cls, client: Any) -> Iterable[int]:
-        """Return how often a client's machine has sent each of its open requests. By default, its view says so."""
+        """Return the number of attempts for each pending request of a client, by default from its view."""
         outstanding = getattr(client.view(), "outstanding", ())
         if not isinstance(outstanding, tuple):
             return ()
@@ -388,13 +393,13 @@ class ServiceState:
     def why_overloaded(self) -> Cause | None:
         """Return why requests cannot avoid a long queue; None if they can.
 
-        This is for servers that queue work themselves, after the node's processor.
+        This is for servers that queue work themselves, behind the node's CPU.
         """
         return None
 
     @cached_property
     def client_timeout(self) -> str:
-        """The name of the setting that says how long a client waits for a silent server."""
+        """The name of the setting for how long a client waits for an unresponsive server."""
         return "client.try_timeout"
 
     def timeout_of(self, client: str) -> int:
@@ -405,7 +410,7 @@ class ServiceState:
 
     @property
     def clients_take_turns(self) -> bool:
-        """Whether clients spread their requests over the servers, so that a missing one costs only a share."""
+        """Whether clients spread their requests over the servers, so that a missing server affects only a fraction."""
         return False
 
     # ------------------------------------------------------------ progress and health
@@ -417,16 +422,16 @@ class ServiceState:
 
     @property
     def behind(self) -> tuple[str, ...]:
-        """The members, or groups of readers, that lag behind the `progress`."""
+        """The members, or consumer groups, that lag behind the `progress`."""
         return ()
 
     def blocked_moves(self) -> tuple[str, ...]:
-        """Return a clause for each blocked change of members or replicas: whom it waits for, and the way out."""
+        """Return a clause for each blocked change of members or replicas: what it waits for, and how to unblock it."""
         return ()
 
     @property
     def memory(self) -> Any:
-        """What to keep for later states, as `timeline.memory`, since servers forget it while they are down."""
+        """A value to keep for later states as `timeline.memory`, because it cannot be read from crashed servers."""
         return None
 
     @property
@@ -448,6 +453,6 @@ class ServiceState:
 
     @property
     def unsettled(self) -> str:
-        """The first thing that the service still has to work out, as a clause; empty if it is calm."""
+        """The first reason why the service has not converged, as a clause; empty if it has."""
         down = [name for name in self.servers.names if name not in self.members]
         return self.servers.absence(down) if down else ""

@@ -1,6 +1,10 @@
-"""Looks up the brokers' machines: metadata, leaders, groups and transactions.
+"""Read-only queries on the machines of a broker service: metadata, leaders, consumer groups and transactions.
 
-Everything here is read-only. Brokers may have different metadata; the newest image of a running broker counts.
+Checks, faults, reports and the dashboard use these functions to inspect the simulated world without sending messages.
+
+An *image* is one broker's copy of the cluster metadata. Brokers can have different images, and the newest one on a
+running broker is taken as the truth. A *coordinator* is the broker that manages a group or a transactional id. A
+*gateway* is the node through which real Kafka clients connect to the simulation.
 """
 
 from __future__ import annotations
@@ -32,67 +36,82 @@ Log = tuple[TopicPartition, int]
 
 
 def brokers(world: World, service: str) -> dict[str, State]:
-    """The state of each broker and separate controller that is up, in the order of the world's nodes."""
-    nodes = world.nodes.items()
-    return {name: it.state for name, node in nodes if isinstance(it := node.machines.get(service), BrokerMachine)}
+    """Return the state of each broker and separate controller that is up, in the order of the world's nodes."""
+    states = {}
+    for name, node in world.nodes.items():
+        machine = node.machines.get(service)
+        if isinstance(machine, BrokerMachine):
+            states[name] = machine.state
+    return states
 
 
 def clients(world: World, service: str) -> dict[str, BrokerClient]:
-    """Each client machine that is up."""
-    return {name: it for name in world.nodes if isinstance(it := calls.client_of(world, name, service), BrokerClient)}
+    """Return each client machine that is up, by node."""
+    machines = {}
+    for name in world.nodes:
+        client = calls.client_of(world, name, service)
+        if isinstance(client, BrokerClient):
+            machines[name] = client
+    return machines
 
 
 def client_views(world: World, service: str) -> dict[str, BrokerClientView]:
-    """The view of each client that is up, and of each gateway of real clients."""
-    machines = {name: client_of(world, name, service) or world.machine(name, service) for name in world.names}
-    views = (
-        (name, machine.view())
-        for name, machine in machines.items()
-        if machine and not isinstance(machine, BrokerMachine)
-    )
-    return {name: view for name, view in views if isinstance(view, BrokerClientView)}
+    """Return the view of each client and each gateway that is up, by node."""
+    views = {}
+    for name in world.names:
+        machine = client_of(world, name, service) or world.machine(name, service)
+        if not machine or isinstance(machine, BrokerMachine):
+            continue
+        view = machine.view()
+        if isinstance(view, BrokerClientView):
+            views[name] = view
+    return views
 
 
 def client_of(world: World, name: str, service: str) -> BrokerClient | None:
-    """The running client on this node, with or without a workload; None if there is none."""
+    """Return the client on this node, unwrapped from any workload that drives it; None if no client is up there."""
     client = calls.client_of(world, name, service)
     return client if isinstance(client, BrokerClient) else None
 
 
 def broker_services(world: World) -> tuple[str, ...]:
-    """The services that have at least one running broker."""
+    """Return the names of the services that have at least one running broker."""
     return calls.services_with(world, BrokerMachine)
 
 
 def newest_image(world: World, service: str) -> Image | None:
-    """The image with the highest offset; None if no broker is up."""
+    """Return the metadata image with the highest offset; None if no broker is up."""
     states = brokers(world, service).values()
     return max((state.image for state in states), key=lambda image: image.offset, default=None)
 
 
 def record_of(world: World, service: str, partition: TopicPartition) -> PartitionRecord | None:
-    """The partition's record in the newest metadata; None if there is none."""
+    """Return the partition's record in the newest metadata; None if there is none."""
     image = newest_image(world, service)
     return image.partitions.get(partition) if image is not None else None
 
 
 def changed_partitions(before: Image, after: Image) -> list[tuple[PartitionRecord, PartitionRecord]]:
-    """The old and the new record of each partition that is in both images, and differs."""
-    pairs = ((before.partitions.get(partition), record) for partition, record in after.partitions.items())
-    return [(old, new) for old, new in pairs if old is not None and old != new]
+    """Return the old and the new record of each partition that is in both images and has changed."""
+    changes = []
+    for partition, new in after.partitions.items():
+        old = before.partitions.get(partition)
+        if old is not None and old != new:
+            changes.append((old, new))
+    return changes
 
 
 def has_restarted(state: State, image: Image) -> bool:
-    """Whether these metadata know only an earlier incarnation of the broker."""
+    """Return whether the broker has restarted since the registration that this image holds."""
     return state.incarnation != image.brokers[state.name].incarnation
 
 
 def leading_replica(
     world: World, service: str, partition: TopicPartition, image: Image | None = None
 ) -> Replica | None:
-    """The replica of the leader that the newest metadata name; None if that broker is down or does not lead.
+    """Return the replica on the partition's leader; None if that broker is down or is not acting as leader.
 
-    A caller that asks about many partitions passes the `newest_image`.
+    The leader is taken from `image`, by default the `newest_image`. Pass it to save time when querying many partitions.
     """
     record = record_of(world, service, partition) if image is None else image.partitions.get(partition)
     if record is None or record.leader not in world.nodes:
@@ -102,48 +121,58 @@ def leading_replica(
 
 
 def leading_replicas(world: World, service: str, topic: str) -> dict[TopicPartition, Replica] | None:
-    """The leader's replica of each partition; None if the topic does not exist or a partition has no running leader."""
+    """Return the leader's replica of each partition; None if the topic is unknown or a partition has no leader up."""
     image = newest_image(world, service)
     if image is None or topic not in image.topics:
         return None
-    found: dict[TopicPartition, Replica] = {}
+    replicas: dict[TopicPartition, Replica] = {}
     for record in image.of_topic(topic):
         replica = leading_replica(world, service, record.partition, image)
         if replica is None:
             return None
-        found[record.partition] = replica
-    return found
+        replicas[record.partition] = replica
+    return replicas
 
 
 def saved_batches(world: World, service: str, name: str, partition: TopicPartition) -> list[RecordBatch]:
-    """The partition's log as the node would find it on its disk."""
-    journals = world.node(name).disk.saved(service).journals if name in world.nodes else ()
-    records = next((journal.records for journal in journals if journal.name == f"{LOG}{partition}"), ())
-    return [record for record in records if isinstance(record, RecordBatch)]
+    """Return the partition's log as saved on the disk of the node `name`; empty if there is none."""
+    if name not in world.nodes:
+        return []
+    for journal in world.node(name).disk.saved(service).journals:
+        if journal.name == f"{LOG}{partition}":
+            return [record for record in journal.records if isinstance(record, RecordBatch)]
+    return []
 
 
 def saved_start(world: World, service: str, name: str, partition: TopicPartition) -> int:
-    """Where that log starts."""
-    saved = (cell.value for cell in world.node(name).disk.saved(service).cells) if name in world.nodes else ()
-    return next((it.log_start_offset for it in saved if isinstance(it, Checkpoint) and it.partition == partition), 0)
+    """Return the partition's log start offset as saved on the disk of the node `name`; 0 if there is none."""
+    if name not in world.nodes:
+        return 0
+    for cell in world.node(name).disk.saved(service).cells:
+        if isinstance(cell.value, Checkpoint) and cell.value.partition == partition:
+            return cell.value.log_start_offset
+    return 0
 
 
 def has_diverging_follower(world: World, service: str) -> bool:
-    """Whether a running follower knows its leader's epoch, and still has to truncate its log."""
+    """Return whether a running follower knows its leader's epoch, but still has to truncate its log."""
     states = brokers(world, service)
-    for replica in (
-        candidate for state in states.values() if not state.is_shut_down for candidate in state.replicas.values()
-    ):
-        leader = states[replica.leader].leading(replica.partition) if replica.leader in states else None
-        if leader is None or (leader.topic_id, leader.leader_epoch) != (replica.topic_id, replica.leader_epoch):
+    for state in states.values():
+        if state.is_shut_down:
             continue
-        if leader.log.diverging(replica.log.epochs.latest, replica.log.end_offset) is not None:
-            return True
+        for replica in state.replicas.values():
+            if replica.leader not in states:
+                continue
+            leader = states[replica.leader].leading(replica.partition)
+            if leader is None or (leader.topic_id, leader.leader_epoch) != (replica.topic_id, replica.leader_epoch):
+                continue
+            if leader.log.diverging(replica.log.epochs.latest, replica.log.end_offset) is not None:
+                return True
     return False
 
 
 def cleanup_policies(world: World, service: str) -> dict[str, str]:
-    """By topic, according to the broker with the newest metadata; may be empty just after all brokers restart."""
+    """Return each topic's cleanup policy in the newest metadata. This may be empty just after all brokers restart."""
     state = max(brokers(world, service).values(), key=lambda broker: broker.image.offset, default=None)
     if state is None:
         return {}
@@ -151,25 +180,28 @@ def cleanup_policies(world: World, service: str) -> dict[str, str]:
 
 
 def controllers(world: World, service: str) -> tuple[str, ...]:
-    """Brokers that consider themselves the active controller, newest epoch first."""
-    active = {name: state.active.epoch for name, state in brokers(world, service).items() if state.active.epoch}
-    return tuple(sorted(active, key=lambda name: -active[name]))
+    """Return the nodes that consider themselves the active controller, newest epoch first."""
+    epochs = {name: state.active.epoch for name, state in brokers(world, service).items() if state.active.epoch}
+    return tuple(sorted(epochs, key=lambda name: -epochs[name]))
 
 
 def separate_controllers(world: World, service: str) -> tuple[str, ...]:
-    """The controllers that are no brokers, also those that are down, as long as any server is up."""
+    """Return the controllers that are not also brokers, including those that are down; empty if no server is up."""
     state = next(iter(brokers(world, service).values()), None)
-    return state.settings.voters(state.nodes) if state is not None and state.settings.separate_controllers else ()
+    if state is None or not state.settings.separate_controllers:
+        return ()
+    return state.settings.voters(state.nodes)
 
 
 def _at_newest_coordinators(
     world: World, service: str, coordinated: Callable[[State], Mapping[TopicPartition, Mapping[str, T]]]
 ) -> dict[str, tuple[T, str]]:
-    """By name: a group or a transaction, and its coordinator.
+    """Return each group or transaction with its coordinator, by name.
 
-    A deposed coordinator may not know that it is, so of several the one with the newest leader epoch counts.
+    `coordinated` returns what one broker manages, by internal partition. A deposed coordinator may not know that it was
+    replaced, so among several the one with the newest leader epoch counts.
     """
-    found: dict[str, tuple[T, str]] = {}
+    newest: dict[str, tuple[T, str]] = {}
     epochs: dict[str, int] = {}
     for broker, state in brokers(world, service).items():
         for partition, by_name in coordinated(state).items():
@@ -177,9 +209,9 @@ def _at_newest_coordinators(
                 continue
             for name, item in by_name.items():
                 if replica.leader_epoch > epochs.get(name, -1):
-                    found[name] = (item, broker)
+                    newest[name] = (item, broker)
                     epochs[name] = replica.leader_epoch
-    return found
+    return newest
 
 
 def _coordinated_groups(world: World, service: str) -> dict[str, tuple[Group, str]]:
@@ -187,27 +219,30 @@ def _coordinated_groups(world: World, service: str) -> dict[str, tuple[Group, st
 
 
 def group_and_coordinator(world: World, service: str, name: str) -> tuple[Group, str] | None:
-    """The group's state at its newest coordinator, and that coordinator."""
+    """Return the group's state at its newest coordinator, and that broker's name; None if it has no coordinator."""
     return _coordinated_groups(world, service).get(name)
 
 
 def groups(world: World, service: str) -> dict[str, Group]:
-    """Every group by name, in the state that its newest coordinator has."""
-    found = _coordinated_groups(world, service)
-    return {name: found[name][0] for name in sorted(found)}
+    """Return the state of every group at its newest coordinator, sorted by name."""
+    coordinated = _coordinated_groups(world, service)
+    return {name: group for name, (group, _) in sorted(coordinated.items())}
 
 
 def client_in_step(world: World, service: str, group: Group, member: Member) -> BrokerClient | None:
-    """The simulated client that is this member of the consumer protocol, if it runs and knows its member epoch."""
+    """Return the simulated client behind a member of the consumer protocol (KIP-848).
+
+    The result is None unless the client is up, and agrees with the coordinator on its group, member id and epoch.
+    """
     client = client_of(world, member.client, service)
     if client is None or member.consumer is None:
         return None
-    known = client.consumer.group, client.consumer.member_id, client.consumer.generation
-    return client if known == (group.name, member.member_id, member.consumer.epoch) else None
+    identity = client.consumer.group, client.consumer.member_id, client.consumer.generation
+    return client if identity == (group.name, member.member_id, member.consumer.epoch) else None
 
 
 def transactions(world: World, service: str) -> dict[str, tuple[Transaction, str]]:
-    """For every transactional id: the transaction at its newest coordinator, and that coordinator."""
+    """Return each transactional id's transaction at its newest coordinator, with that broker's name."""
 
     def coordinated(state: State) -> dict[TopicPartition, dict[str, Transaction]]:
         return {partition: shard.transactions for partition, shard in state.transactions.coordinated.items()}
@@ -234,30 +269,51 @@ class HangingTransaction(NamedTuple):
 
 
 def hanging(world: World, service: str) -> tuple[HangingTransaction, ...]:
-    """Hanging transactions (KIP-664); none while a coordinator is unavailable."""
+    """Return the open transactions that no coordinator will end (KIP-664); none while a coordinator is unavailable."""
     image = newest_image(world, service)
     if image is None:
         return ()
     if TRANSACTIONS_TOPIC in image.topics and leading_replicas(world, service, TRANSACTIONS_TOPIC) is None:
         return ()
-    known = {transaction.now.producer_id: transaction.now for transaction, _ in transactions(world, service).values()}
-    found: list[HangingTransaction] = []
+
+    coordinated = transactions(world, service).values()
+    by_producer = {transaction.now.producer_id: transaction.now for transaction, _ in coordinated}
+    stuck = []
     for record in image.partitions.values():
         replica = leading_replica(world, service, record.partition)
-        for transaction in replica.producers.open_transactions() if replica is not None else ():
-            now = known.get(transaction.producer_id)
-            if now is None or not now.is_open_in(record.partition):
-                who = (now.transactional_id, now.state) if now is not None else ("", "")
-                ids = transaction.producer_id, transaction.producer_epoch
-                found.append(HangingTransaction(record.partition, transaction.start_offset, record.leader, *ids, *who))
-    return tuple(found)
+        if replica is None:
+            continue
+        for transaction in replica.producers.open_transactions():
+            at_coordinator = by_producer.get(transaction.producer_id)
+            if at_coordinator is None:
+                transactional_id = state = ""
+            elif at_coordinator.is_open_in(record.partition):
+                continue
+            else:
+                transactional_id = at_coordinator.transactional_id
+                state = at_coordinator.state
+            stuck.append(
+                HangingTransaction(
+                    partition=record.partition,
+                    offset=transaction.start_offset,
+                    leader=record.leader,
+                    producer_id=transaction.producer_id,
+                    producer_epoch=transaction.producer_epoch,
+                    transactional_id=transactional_id,
+                    state=state,
+                )
+            )
+    return tuple(stuck)
 
 
 def topics(world: World, service: str) -> tuple[str, ...]:
-    """All topics except internal ones."""
+    """Return the names of all topics except the internal ones; empty if no broker is up."""
     image = newest_image(world, service)
-    return tuple(topic for topic in image.topics if topic not in INTERNAL) if image is not None else ()
+    if image is None:
+        return ()
+    return tuple(topic for topic in image.topics if topic not in INTERNAL)
 
 
 def carried(message: Record) -> Record:
+    """Return the Raft message inside a `MetadataQuorum` envelope, or any other message unchanged."""
     return message.message if isinstance(message, MetadataQuorum) else message

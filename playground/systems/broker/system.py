@@ -1,4 +1,17 @@
-"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs the brokers."""
+"""Registers the broker service (modelled on Kafka) with the playground, as the plug-in `SYSTEM`.
+
+The algorithm is in `algorithms.broker`. This module connects it to the simulator with one class for each part of the
+plug-in interface. Their base classes in `playground.session.plugin` document the attributes.
+
+- `BrokerMachines` creates the brokers and clients.
+- `BrokerRequests` turns the user's commands into client requests.
+- `BrokerMessaging` describes the messages for the event log.
+- `BrokerInspection` reads the state for the dashboard, reports and scripts.
+- `BrokerChecking` creates the correctness checks.
+- `BrokerFaultModel` defines the faults and the *variations* of settings that random testing draws from.
+
+Attributes that hold a dotted path name a module that is imported only when it is needed.
+"""
 
 from __future__ import annotations
 
@@ -72,6 +85,7 @@ if TYPE_CHECKING:
 
 
 MESSAGES = (*Request.__subclasses__(), *Response.__subclasses__(), MetadataQuorum, Disconnected, *get_args(Message))
+"""Every message type of the service, including those of the controllers' Raft group."""
 
 GLOSSARY = {
     "record": "What a producer writes to a partition.",
@@ -92,6 +106,8 @@ GLOSSARY = {
 
 
 class BrokerMachines(Machines):
+    """Creates the state machines of brokers and clients, and declares their settings."""
+
     settings = BrokerSettings
     ranges = RANGES
     client_settings = BrokerClientSettings
@@ -103,31 +119,40 @@ class BrokerMachines(Machines):
     implied = staticmethod(implied)
 
     def server(self, name: str, nodes: tuple[str, ...], settings: BrokerSettings) -> Factory:
-        """A factory of brokers. A node that is not in `nodes` registers as a broker when it boots."""
+        """Return a factory for a broker. A node that is not in `nodes` registers as a broker when it boots."""
         return partial(BrokerMachine, name, nodes, settings)
 
     def client(self, name: str, nodes: tuple[str, ...], settings: BrokerClientSettings) -> Factory:
+        """Return a factory for a client, which can both produce and consume."""
         return partial(BrokerClient, name, nodes, settings)
 
     def contacts(self, nodes: tuple[str, ...], settings: BrokerSettings) -> tuple[str, ...]:
+        """Return the clients' bootstrap servers if some nodes are only controllers. Empty means all nodes."""
         return settings.brokers(nodes) if settings.separate_controllers else ()
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-        """Choose the machines that have connections, if the cluster has any. The first screen does not load them."""
-        if not spec.has_tcp and not any(settings.keep_connections for settings in client_settings(service)):
+        """Return a factory for machines that model connections if the cluster uses them, and otherwise `factory`."""
+        uses_connections = spec.has_tcp or any(settings.keep_connections for settings in client_settings(service))
+        if not uses_connections:
             return factory
+
+        # Imported here so that the dashboard's first screen does not have to load it.
         from playground.systems.broker.connected import with_connections
 
         return with_connections(factory, spec, seed)
 
     def own_zones(self, settings: BrokerSettings, nodes: tuple[str, ...]) -> tuple[str, ...]:
+        """Return the zone of each node according to the `racks` setting."""
         return settings.racks
 
     def in_zones(self, settings: BrokerSettings, zoning: Zoning) -> BrokerSettings:
+        """Return the settings with the cluster's zones as the brokers' racks."""
         return replace(settings, racks=zoning)
 
 
 class BrokerRequests(Requests):
+    """Validates the user's commands, and turns them into requests to a broker client."""
+
     verbs = VERBS
     tolerates_resizing = True
     reading = BrokerTranslator()
@@ -138,18 +163,23 @@ class BrokerRequests(Requests):
 
 
 class BrokerMessaging(Messaging):
+    """Describes the brokers' messages for the event log, statistics and message faults."""
+
     sayings = "playground.systems.broker.narration.messages"
     types = MESSAGES
     log = BrokerLog
     payload = staticmethod(carried)
 
     def term_of(self, message: Record) -> int | None:
-        """The term of a controller's `AppendEntries`; None for other messages."""
-        inner = message.message if isinstance(message, MetadataQuorum) else None
-        return inner.term if isinstance(inner, AppendEntries) else None
+        """Return the term of a controller's `AppendEntries`; None for other messages."""
+        if isinstance(message, MetadataQuorum) and isinstance(message.message, AppendEntries):
+            return message.message.term
+        return None
 
 
 class BrokerInspection(Inspection):
+    """Reads the state of a broker service. The selector `leader` means the active controller."""
+
     stand_ins = {"leader": controllers}
     selectors = PLACES
     recovery = ("rebalances", "reassignments")
@@ -167,6 +197,7 @@ class BrokerInspection(Inspection):
     section = staticmethod(section_of)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
+        """Return one line for each broker and separate controller that is up."""
         lines = []
         for name, state in brokers(world, service).items():
             if state.is_broker:
@@ -179,14 +210,12 @@ class BrokerInspection(Inspection):
         return tuple(lines)
 
     def completions(self, world: World, service: str, what: str) -> Iterable[str]:
+        """Return the existing names that the console offers for the placeholder `what`, such as `TOPIC`."""
         if what == "GROUP":
             return groups(world, service)
         image = newest_image(world, service)
-        partitions = (
-            [partition for partition in image.partitions if partition.topic not in INTERNAL]
-            if image is not None
-            else []
-        )
+        all_partitions = image.partitions if image is not None else ()
+        partitions = [partition for partition in all_partitions if partition.topic not in INTERNAL]
         match what:
             case "TOPIC":
                 return sorted({partition.topic for partition in partitions})
@@ -196,18 +225,24 @@ class BrokerInspection(Inspection):
                 return ()
 
     def declared(self, service: ServiceSpec, workload: BrokerWorkload | None, what: str) -> Iterable[str] | None:
+        """Return the groups or topics that can exist without a command creating them; None for other placeholders."""
         assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
         clients = client_settings(service)
         if what == "GROUP":
-            return (*(client.group_id for client in clients if client.group_id), USUAL_GROUP)
+            configured = [client.group_id for client in clients if client.group_id]
+            return (*configured, USUAL_GROUP)
         if what == "TOPIC":
-            subscribed = (topic for client in clients for topic in client.subscribe)
-            work = workload or BrokerWorkload()
-            return (*service.settings.initial_topics, *subscribed, work.topic, *work.further_topics, *INTERNAL)
+            topics = list(service.settings.initial_topics)
+            for client in clients:
+                topics += client.subscribe
+            workload = workload or BrokerWorkload()
+            return (*topics, workload.topic, *workload.further_topics, *INTERNAL)
         return None
 
 
 class BrokerChecking(Checking):
+    """Creates the checks of a broker service, and decides when it has recovered from faults."""
+
     names = (*checks.NAMES, INVARIANTS)
     planted_bugs = "playground.systems.broker.checks.planted_bugs"
     watcher = staticmethod(BrokerWatcher)
@@ -219,6 +254,8 @@ class BrokerChecking(Checking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        """Create the checkers of one run, in the order of the report."""
+        # Imported here because the dashboard needs only the watcher, and starts faster without this module.
         from playground.systems.broker.checks.coordination import ServiceInvariants
 
         assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
@@ -226,16 +263,37 @@ class BrokerChecking(Checking):
         return (*checks.checkers(world, service.name, service.settings, clients), invariants)
 
     def lost_writes(self, checkers: Sequence[Checker], results: Sequence[CheckResult]) -> int | None:
-        """No check misses a record that was sent with acks=0, although its producer has reported a success."""
-        is_blind = any(isinstance(own, BrokerChecker) and own.collector.has_unconfirmed_sends for own in checkers)
-        return super().lost_writes(checkers, results) or (None if is_blind else 0)
+        """Count the acknowledged writes that were lost; None if that is unknown.
+
+        No check detects the loss of a record sent with acks=0, although its producer reports success. After such a
+        send, finding no losses does not prove that there were none.
+        """
+        if lost := super().lost_writes(checkers, results):
+            return lost
+        for checker in checkers:
+            if isinstance(checker, BrokerChecker) and checker.collector.has_unconfirmed_sends:
+                return None
+        return 0
 
 
+# Settings that make retention and compaction happen within a short run.
 OFTEN_CLEANED = "log_retention_check_interval=200ms"
 EAGER_CLEANING = f"segment_bytes=128 {OFTEN_CLEANED}"
 
 
+def _longest_failover(service: ServiceSpec) -> int:
+    """Return the longest controller election timeout plus the broker session timeout (us)."""
+    settings: Any = service.settings
+    return int(settings.controller_election_timeout_longest + settings.broker_session_timeout)
+
+
 class BrokerFaultModel(FaultModel):
+    """The faults that brokers must survive, their recovery times, and the settings that random testing varies.
+
+    Each tuple in the variations lists alternatives, of which a run draws at most one. Repeating an alternative makes it
+    more likely, and an empty string keeps the scenario's value.
+    """
+
     variations = (
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),
@@ -283,50 +341,63 @@ class BrokerFaultModel(FaultModel):
     commit_requests = (OffsetCommitRequest, EndTxnRequest)
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> FaultsWithSequences:
+        """Return the broker-specific faults for a scenario whose steps make the requests `asked`."""
         return FaultsWithSequences(faults_for(service, asked, clients))
 
     def live_faults(self, service: ServiceSpec, spec: Spec) -> LiveBrokerFaults | None:
+        """Return the faults for a cluster that real clients use; None if no node can act as the operator."""
         operator = operator_of(spec)
         return LiveBrokerFaults(service.name, operator) if operator else None
 
     def reaction_time(self, service: ServiceSpec) -> int:
-        """A new controller begins every session anew, and a client may then still wait for a silent broker."""
-        settings: Any = service.settings
+        """Return the time by which every timeout started by one fault has expired (us).
+
+        A new controller restarts every broker's session, and a client may then still wait for an unresponsive broker.
+        """
         clients: list[Any] = [service.client, *(client.settings for client in service.special)]
-        fail_over = settings.controller_election_timeout_longest + settings.broker_session_timeout
-        return int(2 * fail_over + max(client.request_timeout for client in clients))
+        request_timeout: int = max(client.request_timeout for client in clients)
+        return 2 * _longest_failover(service) + request_timeout
 
     def adjustment_time(self, service: ServiceSpec, is_announced: bool) -> int:
-        settings: Any = service.settings
-        fail_over = settings.controller_election_timeout_longest + settings.broker_session_timeout
-        return 0 if is_announced else int(fail_over)
+        """Return how long after a broker's loss a timeout can still change what the others can do (us)."""
+        return 0 if is_announced else _longest_failover(service)
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
+        """Propose changes with which the service should survive the loss of any one failure domain, if any exist."""
         return cure(service, exposure)
 
     def caveats(self, service: ServiceSpec, members: tuple[str, ...], stopped: Collection[Work]) -> Iterator[str]:
+        """Yield sentences about the risks of this configuration that single faults do not reveal."""
         return caveats(service, members, stopped)
 
     def failover_time(self, settings: BrokerSettings) -> int:
+        """Return how long the controller needs to detect a failed broker (us)."""
         return settings.broker_session_timeout
 
     def has_recovered(self, world: World, service: str) -> bool:
-        """A follower that cannot truncate is stuck until an election or a move frees it. To wait for full ISRs and
-        stable groups as well would take longer than most rounds."""
+        """Return whether no follower still has to truncate its log.
+
+        A follower that cannot truncate is stuck until an election or a reassignment frees it. Waiting for full ISRs and
+        stable groups as well would take longer than most rounds of faults.
+        """
         return not has_diverging_follower(world, service)
 
     def workload_variations(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
+        """Yield changes to the workload that exercise more of the system, in the syntax of `--set`."""
         table = f"workload.{service}"
-        others = [client for client in workload.clients or clients if client not in workload.transactors]
-        if workload.transactors and len(others) > 1:
-            transactors = write_list((*workload.transactors, others[-1]))
-            yield f"{table}.transactors={transactors} {service}.client.{others[-1]}.transactional_id=rival"
+        plain_clients = [client for client in workload.clients or clients if client not in workload.transactors]
+        if workload.transactors and len(plain_clients) > 1:
+            rival = plain_clients[-1]
+            transactors = write_list((*workload.transactors, rival))
+            yield f"{table}.transactors={transactors} {service}.client.{rival}.transactional_id=rival"
         if workload.transactors or workload.transact:
             yield f"{table}.aborted=50"
         yield from group_variations.of_workload(service, workload, clients)
-        # Several batches of one producer are under way to one partition, and a transaction spans several.
+
+        # One producer has several batches in flight to one partition, and a transaction spans several batches.
         yield f"{table}.records=6 {table}.batch=4 {service}.client.batch_size=64"
-        yield from (f"{table}.drills={percent}" for percent in (40, 55, 70, 80, 90, 100))
+        for percent in (40, 55, 70, 80, 90, 100):
+            yield f"{table}.drills={percent}"
 
 
 SYSTEM = System(

@@ -1,4 +1,17 @@
-"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs the keeper."""
+"""Registers the keeper service (modelled on ZooKeeper) with the playground, as the plug-in `SYSTEM`.
+
+The algorithm is in `algorithms.keeper`. This module connects it to the simulator with one class for each part of the
+plug-in interface. Their base classes in `playground.session.plugin` document the attributes.
+
+- `KeeperMachines` creates the servers and clients.
+- `KeeperRequests` turns the user's commands into client requests.
+- `KeeperMessaging` describes the messages for the event log.
+- `KeeperInspection` reads the state for the dashboard, reports and scripts.
+- `KeeperChecking` creates the correctness checks.
+- `KeeperFaultModel` defines the faults, extra requests and *variations* of settings that random testing draws from.
+
+Attributes that hold a dotted path name a module that is imported only when it is needed.
+"""
 
 from __future__ import annotations
 
@@ -70,6 +83,7 @@ MESSAGES = (
     *get_args(messages.ConnectRequest | messages.FromClient | messages.ToClient),
     Disconnected,
 )
+"""Every message type of the service: Zab, request forwarding between servers, and the client protocol."""
 
 GLOSSARY = {
     "znode": "A named piece of data in the tree.",
@@ -83,9 +97,12 @@ GLOSSARY = {
 
 
 DEMO = KeeperWorkload(keys=2, get=5, delete=0, create=1, set=3, ephemeral=30, watched=20, careful=True, start=1_000_000)
+"""The workload of the demo cluster."""
 
 READ_ONLY = "read_only_mode=true client.can_be_read_only=true"
+"""The settings that enable read-only mode on both servers and clients."""
 
+# Command sequences that provoke races. `KeeperFaultModel.rare_requests` combines them.
 UNDONE = (
     "multi set /k1 undone; delete /missing", "set /k1 next",
     "multi create /gone; delete /missing", "create /gone", "delete /gone",
@@ -93,13 +110,14 @@ UNDONE = (
 )  # fmt: skip
 """Multis that fail after their first operation, and requests that depend on outstanding transactions."""
 MOVED = ("multi create /moved; delete /moved", "get /k1", "ls /", "reconnect", "set /k1 moved")
-"""Writes and reads that are still under way when their client changes servers."""
+"""Writes and reads that are still in flight when their client changes servers."""
 ENDING = (
     "lock /ending --timeout 1s", "create /early --ephemeral after 100ms", "close session", "create /late --ephemeral",
     "sync /", "watch / --recursive after 100ms",
 )  # fmt: skip
 """A session ends while it holds a lock, between requests whose transactions are outstanding."""
 PAUSE = "sync / after 50ms"
+"""A command that separates two sequences."""
 INTERRUPTED = (
     "auth digest bob:secret", 'create /private --acl "auth::cdrwa"', "enqueue /items first", "barrier enter /alone 1",
     "enqueue /items second after 200ms", "barrier leave /alone", "reconnect", "get /private",
@@ -107,7 +125,15 @@ INTERRUPTED = (
 """A client that has logged in changes servers while two recipes wait for their replies."""
 
 
+def _combine_sequences(first: tuple[str, ...], second: tuple[str, ...]) -> str:
+    """Chain `INTERRUPTED` and two more sequences into one command, with a `{service}` placeholder in each step."""
+    steps = (*INTERRUPTED, PAUSE, *first, PAUSE, *second)
+    return " then ".join(f"{{service}}: {step}" for step in steps)
+
+
 class KeeperMachines(Machines):
+    """Creates the state machines of keeper servers and clients, and declares their settings."""
+
     settings = KeeperSettings
     ranges = RANGES
     client_settings = KeeperClientSettings
@@ -116,25 +142,33 @@ class KeeperMachines(Machines):
     validate = staticmethod(check)
 
     def server(self, name: str, nodes: tuple[str, ...], settings: KeeperSettings) -> Factory:
-        """A factory of servers. The voters are fixed, so a node that is not in `nodes` is an observer."""
+        """Return a factory for a server. The voters are fixed, so a node that is not in `nodes` is an observer."""
         return partial(KeeperMachine, name, nodes, settings)
 
     def client(self, name: str, nodes: tuple[str, ...], settings: KeeperClientSettings) -> Factory:
+        """Return a factory for a client of the servers in `nodes`."""
         return partial(KeeperClient, name, nodes, settings, settings.resource_node)
 
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-        """Choose the machines for TCP. They have no random numbers, so what is left to chance is drawn here."""
+        """Return a factory for the machines that model ZooKeeper over TCP if the cluster uses them, else `factory`.
+
+        Those machines cannot draw random numbers, so their random parameters are drawn here.
+        """
         if not spec.rules.has_zookeeper or not isinstance(factory, partial):
             return factory
         name, nodes, settings, *_ = factory.args
         rng = RandomStream(seed, "zookeeper", name)
+
         if factory.func is KeeperMachine:
-            return partial(ZooKeeperMachine, name, nodes, settings, int(rng.random() * settings.tick_time))
-        shuffled = tuple(sorted(nodes, key=lambda _: rng.random()))
-        return partial(JavaClient, name, shuffled, settings, settings.resource_node or nodes[0])
+            expiry_phase = int(rng.random() * settings.tick_time)
+            return partial(ZooKeeperMachine, name, nodes, settings, expiry_phase)
+        shuffled_servers = tuple(sorted(nodes, key=lambda _: rng.random()))
+        return partial(JavaClient, name, shuffled_servers, settings, settings.resource_node or nodes[0])
 
 
 class KeeperRequests(Requests):
+    """Validates the user's commands, and turns them into requests to a keeper client."""
+
     reading = KeeperTranslator()
     refusal = staticmethod(refusal)
     resolve = staticmethod(resolve)
@@ -142,18 +176,24 @@ class KeeperRequests(Requests):
 
 
 class KeeperMessaging(Messaging):
+    """Describes the keeper's messages for the event log, statistics and message faults."""
+
     sayings = "playground.systems.keeper.narration.messages"
     types = MESSAGES
     log = KeeperLog
     payload = staticmethod(carried)
 
     def term_of(self, message: Record) -> int | None:
-        """The epoch in a leader's `NewLeader`; None for other messages."""
-        inner = message.segment.carried if isinstance(message, PeerSegment) else None
-        return inner.epoch if isinstance(inner, NewLeader) else None
+        """Return the epoch in a leader's `NewLeader`; None for other messages."""
+        if not isinstance(message, PeerSegment):
+            return None
+        payload = message.segment.carried
+        return payload.epoch if isinstance(payload, NewLeader) else None
 
 
 class KeeperInspection(Inspection):
+    """Reads the state of a keeper service without changing it."""
+
     role_aliases = ("leader", "follower")
     roles = (*role_aliases, *FORMS.roles)
     selectors = PLACES
@@ -164,10 +204,14 @@ class KeeperInspection(Inspection):
     section = staticmethod(section_of)
 
     def term(self, world: World, service: str, node: str) -> int | None:
-        """`term(NODE)` means the first service with terms, which a keeper beside it must not hide."""
+        """Return None, although Zab has epochs.
+
+        In scripts, `term(NODE)` refers to the first service that has terms. A keeper on the same node must not hide it.
+        """
         return None
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
+        """Return one line for each server that is up, with its role, epoch and last zxids."""
         return tuple(
             f"{name}: {lookup.role_of(state)}, epoch {state.zab.state.current_epoch}, "
             f"applied {state.tree.last_zxid}, logged {state.zab.state.last_logged}"
@@ -175,14 +219,22 @@ class KeeperInspection(Inspection):
         )
 
     def completions(self, world: World, service: str, what: str) -> Iterable[str]:
-        state = lookup.furthest(world, service) if what == "PATH" else None
-        return (znode.path for znode in state.tree.walk()) if state is not None else ()
+        """Return the znode paths that the console offers for the placeholder `PATH`; nothing for other placeholders."""
+        if what != "PATH":
+            return ()
+        state = lookup.furthest(world, service)
+        if state is None:
+            return ()
+        return (znode.path for znode in state.tree.walk())
 
     def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> KeeperLedger:
+        """Create the object that records the service's history for reports."""
         return KeeperLedger(world, service)
 
 
 class KeeperChecking(Checking):
+    """Creates the checks of a keeper service, and decides when it has recovered from faults."""
+
     names = (*checks.NAMES, INVARIANTS)
     models = "playground.systems.keeper.checks.models"
     durability = checks.NAMES
@@ -193,10 +245,17 @@ class KeeperChecking(Checking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        """Create the checkers of one run, in the order of the report."""
         return checks.checkers(world, service.name, clients)
 
 
 class KeeperFaultModel(FaultModel):
+    """The faults that a keeper must survive, and the settings and requests that random testing varies.
+
+    Each tuple in the variations lists alternatives, of which a run draws at most one. Repeating an alternative makes it
+    more likely, and an empty string keeps the scenario's value.
+    """
+
     variations = (
         ("snap_count=20 keep_transactions=5",),
         ("", "sync_is_quorum=true"),
@@ -214,7 +273,12 @@ class KeeperFaultModel(FaultModel):
         ("client.connect_on_demand=true",),
     )
     small_variations = (
-        ("", *(f"snap_count={count} keep_transactions={kept}" for count, kept in ((2, 0), (5, 1), (20, 5)))),
+        (
+            "",
+            "snap_count=2 keep_transactions=0",
+            "snap_count=5 keep_transactions=1",
+            "snap_count=20 keep_transactions=5",
+        ),
         ("", "container_interval=10ms"),
         ("", "", READ_ONLY),
     )
@@ -224,50 +288,67 @@ class KeeperFaultModel(FaultModel):
     )
     # A run makes only a few extra requests, so each one stages several races.
     rare_requests = tuple(
-        " then ".join(f"{{service}}: {step}" for step in (*INTERRUPTED, PAUSE, *one, PAUSE, *other))
-        for one, other in combinations((UNDONE, MOVED, ENDING), 2)
+        _combine_sequences(first, second) for first, second in combinations((UNDONE, MOVED, ENDING), 2)
     )
     races = "playground.systems.keeper.faults.races"
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
+        """Return the keeper-specific faults; None if the cluster has no clients."""
         return KeeperFaults(service.name) if clients else None
 
     def live_faults(self, service: ServiceSpec, spec: Spec) -> KeeperFaults | None:
+        """Return the faults for a cluster that real clients use; None if it has no gateway for them."""
         return KeeperFaults(service.name, spec.gateways) if spec.gateways else None
 
     def failover_time(self, settings: KeeperSettings) -> int:
+        """Return how long the servers need to detect that one of them has failed (us)."""
         return settings.sync_limit * settings.tick_time
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
-        """No setting makes up for a majority."""
+        """Return an empty `Cure` if a majority of the voters survives the loss of any one failure domain.
+
+        Otherwise return None, because no setting makes up for a lost majority.
+        """
         settings: Any = service.settings
         voters = [name for name in exposure.members if name not in settings.observers]
         return Cure() if exposure.keeps_majority(voters) else None
 
     def workload_variations(self, service: str, workload: KeeperWorkload, clients: tuple[str, ...]) -> Iterator[str]:
+        """Yield changes to the workload that exercise more of the system, in the syntax of `--set`."""
         table = f"workload.{service}"
-        others = [client for client in workload.clients or clients if client not in workload.lockers]
-        if workload.lockers and len(others) > 1:
-            yield f"{table}.lockers={write_list((*workload.lockers, others[-1]))}"
+        non_lockers = [client for client in workload.clients or clients if client not in workload.lockers]
+        if workload.lockers and len(non_lockers) > 1:
+            lockers = write_list((*workload.lockers, non_lockers[-1]))
+            yield f"{table}.lockers={lockers}"
         yield f"{table}.ephemeral=100 {table}.create={4 * workload.create}"
         yield f"{table}.watched=100"
-        usual = sum(getattr(workload, operation) for operation in workload.MIX)
-        # Steps that set the scene should be answered before clients begin to change servers and close sessions.
-        later = f"{table}.start={write_duration(workload.start + SECOND)}"
-        logins = write_list(others[1:2] if len(others) > 3 else ())
-        yield f"{later} {table}.unusual={2 * usual} {table}.logins={logins}"
-        if not (workload.lock or workload.elect or workload.queue or workload.join):  # Their steps must not overlap.
-            two_loops = f"{later} {table}.kind=closed {table}.concurrency=2"
-            for think, factor in ("250ms", 2), ("120ms", 8):
-                yield f"{two_loops} {table}.think={think} {table}.recipes={factor * usual}"
+
+        # Start later, so that the scenario's setup steps finish before clients change servers and close sessions.
+        late_start = f"{table}.start={write_duration(workload.start + SECOND)}"
+        total_weight = sum(getattr(workload, operation) for operation in workload.MIX)
+        logins = write_list(non_lockers[1:2] if len(non_lockers) > 3 else ())
+        yield f"{late_start} {table}.unusual={2 * total_weight} {table}.logins={logins}"
+
+        # The steps of these recipes must not overlap, which rules out two request loops per client.
+        if workload.lock or workload.elect or workload.queue or workload.join:
+            return
+        two_loops = f"{late_start} {table}.kind=closed {table}.concurrency=2"
+        for think_time, factor in (("250ms", 2), ("120ms", 8)):
+            yield f"{two_loops} {table}.think={think_time} {table}.recipes={factor * total_weight}"
 
     def has_recovered(self, world: World, service: str) -> bool:
-        """Every server that is up serves clients, and all have the same leader."""
+        """Return whether every server that is up serves clients, and all have the same leader."""
         states = lookup.servers(world, service).values()
-        return all(state.zab.serves for state in states) and len({state.zab.state.leader for state in states}) <= 1
+        if not all(state.zab.serves for state in states):
+            return False
+        leaders = {state.zab.state.leader for state in states}
+        return len(leaders) <= 1
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
-        return (Reconnect(server), GetData(str(key))) if f in ("create", "set", "delete") else ()
+        """Return the requests that read, through `server`, what the history operation named `f` wrote to `key`."""
+        if f not in ("create", "set", "delete"):
+            return ()
+        return Reconnect(server), GetData(str(key))
 
 
 SYSTEM = System(

@@ -1,4 +1,13 @@
-"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs Multi-Paxos."""
+"""Registers Multi-Paxos with the playground, as the plug-in `SYSTEM`.
+
+The algorithm is in `algorithms.paxos`. This module connects it to the simulator with one class for each part of the
+plug-in interface: creating servers, describing messages, reading state, checking correctness, and varying settings in
+random tests. What all key-value stores on a replicated log share comes from `playground.systems.replicated`, and the
+base classes in `playground.session.plugin` document the attributes.
+
+A *slot* is a position in the log. A *configuration* is a set of acceptors: one that is chosen in slot i takes effect
+in slot i + `alpha`. Attributes that hold a dotted path name a module that is imported only when it is needed.
+"""
 
 from __future__ import annotations
 
@@ -51,35 +60,44 @@ if TYPE_CHECKING:
     from playground.session.spec import PresetSpec, ServiceSpec
 
 
-def _last_change(saved: Saved, alpha: int) -> int:
-    """The last slot on a disk for which acceptors count that were replaced; 0 if there is none."""
+def _last_slot_of_old_acceptors(saved: Saved, alpha: int) -> int:
+    """Return the last slot on one disk that belongs to a configuration that was later replaced; 0 if there is none."""
     snapshot = saved.cell("snapshot")
     log = saved.journal("log")
-    proposals = [record for record in (log.records if log is not None else ()) if isinstance(record, Proposal)]
-    slots = [proposal.slot + alpha - 1 for proposal in proposals if isinstance(proposal.value, Configuration)]
+    records = log.records if log is not None else ()
+    proposals = [record for record in records if isinstance(record, Proposal)]
+
+    # Each configuration ends in the slot before its successor takes effect.
+    end_slots = [proposal.slot + alpha - 1 for proposal in proposals if isinstance(proposal.value, Configuration)]
+    last_saved_slot = max((proposal.slot for proposal in proposals), default=0)
     if isinstance(snapshot, Snapshot):
-        slots += [config.slot - 1 for config in snapshot.configurations]
-    known = max((proposal.slot for proposal in proposals), default=0)
-    return min(max(slots, default=0), max(known, snapshot.last_included_slot if isinstance(snapshot, Snapshot) else 0))
+        end_slots += [configuration.slot - 1 for configuration in snapshot.configurations]
+        last_saved_slot = max(last_saved_slot, snapshot.last_included_slot)
+    return min(max(end_slots, default=0), last_saved_slot)
 
 
 class PaxosMachines(LogMachines):
+    """Creates the state machines of Paxos servers, and validates their settings."""
+
     settings = PaxosSettings
     ranges = {
         **RANGES,
         "alpha": Range(1, 1_000),
-        **dict.fromkeys(("phase_1_quorum", "phase_2_quorum"), Range(0, NODES.most)),
+        "phase_1_quorum": Range(0, NODES.most),
+        "phase_2_quorum": Range(0, NODES.most),
     }
 
     def server(self, name: str, nodes: tuple[str, ...], settings: PaxosSettings) -> Factory:
-        """A node that is not in `nodes` is outside the configuration until it is added."""
+        """Return a factory for a server. A node that is not in `nodes` is no acceptor until it is added."""
         return partial(PaxosMachine, name, Configuration(tuple(sorted(nodes))), settings)
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
+        """Raise an error from `table.wrong` for invalid election timeouts, or unsafe quorums that were not allowed."""
         super().validate(table, settings, nodes)
         if not isinstance(settings, PaxosSettings):
             return
         check_election_timeout(table, settings.election_timeout_shortest, settings.election_timeout_longest)
+
         quorums = quorums_of(len(nodes), settings.phase_1_quorum, settings.phase_2_quorum)
         reason = why_broken(len(nodes), quorums)
         if reason and not settings.allow_broken_quorums:
@@ -87,28 +105,42 @@ class PaxosMachines(LogMachines):
             raise table.wrong(key, f"{reason}; allow_broken_quorums = true permits this for a lesson")
 
     def preset(self, preset: PresetSpec) -> tuple[Save, Append]:
-        """An acceptor that has accepted these values. Terms are the rounds of ballots, of a proposer that is gone."""
+        """Return the disk writes that give an acceptor the preset's entries, as accepted proposals, before it boots.
+
+        Each term becomes the round of a ballot whose proposer, "preset", is not in the cluster.
+        """
         proposals = tuple(Proposal(slot, Ballot(term, "preset"), value) for slot, term, value in preset_entries(preset))
-        return Save("acceptor", AcceptorState(Ballot(preset.current_term, "preset"))), Append("log", 1, proposals)
+        acceptor = AcceptorState(Ballot(preset.current_term, "preset"))
+        return Save("acceptor", acceptor), Append("log", 1, proposals)
 
     def after_wipe(self, world: World, service: str, node: str) -> Factory:
-        """Tell the server which slots it must learn to know the acceptors, by what the other disks hold."""
+        """Return the factory for a server whose disk was wiped.
+
+        The server no longer knows the current acceptors. `joins_at` is the slot up to which it must learn the log to
+        know them, according to the other servers' disks.
+        """
         factory: Any = world.node(node).factories[service]
+        alpha = factory().state.settings.alpha
         disks = (world.node(name).disk.saved(service) for name in world.names)
-        return partial(factory, joins_at=max(_last_change(saved, factory().state.settings.alpha) for saved in disks))
+        joins_at = max(_last_slot_of_old_acceptors(saved, alpha) for saved in disks)
+        return partial(factory, joins_at=joins_at)
 
 
 class PaxosMessaging(Messaging):
+    """Describes the Paxos messages for the event log, statistics and message faults."""
+
     sayings = "playground.systems.paxos.narration.messages"
     types = get_args(Message)
     log = PaxosLog
 
     def term_of(self, message: Record) -> int | None:
-        """The round of the leader's ballot."""
+        """Return the round of the ballot in a leader's `Heartbeat` or `Accept`; None for other messages."""
         return message.ballot.round if isinstance(message, Heartbeat | Accept) else None
 
 
 class PaxosInspection(LogInspection):
+    """Reads the state of a Paxos service for the dashboard, reports and scripts."""
+
     roles = ("leader", "follower", "preparing", "outsider")
     state = PaxosState
     narrator = PaxosNarrator
@@ -116,6 +148,7 @@ class PaxosInspection(LogInspection):
     section = staticmethod(section_of)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
+        """Return one line for each server that is up, with its role, promised ballot and last chosen slot."""
         views = log_views(world, service).items()
         return tuple(
             f"{node}: {view.role}, promised {view.promised}, chosen up to {view.commit_index}"
@@ -124,10 +157,13 @@ class PaxosInspection(LogInspection):
         )
 
     def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> PaxosLedger:
+        """Create the object that records the service's history for reports."""
         return PaxosLedger(world, service)
 
 
 class PaxosChecking(LogChecking):
+    """Creates the correctness checks of a Paxos service."""
+
     names = (*NAMES, SAME_STORE, LINEARIZABLE, INVARIANTS)
     durability = NAMES
     planted_bugs = "playground.systems.paxos.checks.planted_bugs"
@@ -136,6 +172,8 @@ class PaxosChecking(LogChecking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        """Create the checkers of one run: Paxos safety, equal stores, linearizability and internal invariants."""
+        # Imported here because the dashboard needs only the watcher, and starts faster without this module.
         from playground.systems.paxos.checks.invariants import PaxosInvariants
 
         return (
@@ -147,6 +185,12 @@ class PaxosChecking(LogChecking):
 
 
 class PaxosFaultModel(LogFaultModel):
+    """The settings that random testing varies for Paxos, and the conditions under which it must stay available.
+
+    Each tuple in the variations lists alternatives, of which a run draws at most one. Repeating an alternative makes it
+    more likely, and an empty string keeps the scenario's value.
+    """
+
     races = "playground.systems.paxos.faults.races"
     variations = (
         ("", "reads=log", "reads=lease lease_drift_bound=50ms", "pre_prepare=false leader_stickiness=false"),
@@ -173,10 +217,14 @@ class PaxosFaultModel(LogFaultModel):
     )
 
     def election_timeout(self, settings: PaxosSettings) -> int | None:
-        """A majority is enough if quorums are majorities, and if a deaf server can neither lead on nor disturb."""
-        is_live = settings.pre_prepare and settings.check_quorum and settings.leader_stickiness
-        is_flexible = settings.phase_1_quorum or settings.phase_2_quorum
-        return settings.election_timeout_longest if is_live and not is_flexible else None
+        """Return the longest election timeout (us) if any healthy majority can serve clients; otherwise None.
+
+        That requires majority quorums, and that a server which receives no messages can neither stay leader nor disrupt
+        the others.
+        """
+        tolerates_deaf_servers = settings.pre_prepare and settings.check_quorum and settings.leader_stickiness
+        has_flexible_quorums = settings.phase_1_quorum or settings.phase_2_quorum
+        return settings.election_timeout_longest if tolerates_deaf_servers and not has_flexible_quorums else None
 
 
 SYSTEM = store_on_a_log(

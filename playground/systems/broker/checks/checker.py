@@ -1,6 +1,12 @@
-"""The checker of brokers: it checks replication and groups during a run, and the clients' history at the end.
+"""Combines all correctness checks of a broker service (modelled on Kafka) into one checker.
 
-It only reads the world, and it is not pickled with it.
+During a run, `BrokerChecker.observe` passes each observation to the checks that need it, and `look` periodically
+compares the replicas' logs and the consumer groups. At the end, `results` compares the clients' history of sends and
+polls with the leaders' logs, and returns one verdict per check.
+
+A *turn* is one machine's handling of one event. A *finding* is one violation of a check, and its *excuse* is a fault
+outside the system's guarantees, such as a power loss, that explains it. The checker only reads the world, and is not
+pickled with it.
 """
 
 from __future__ import annotations
@@ -30,10 +36,9 @@ from playground.systems.broker.checks.written import WrittenValues
 from playground.systems.broker.lookup import hanging
 
 HANGING = "hanging-transaction"
-NAMES = (
-    *log_anomalies.NAMES, *groups.NAMES, *replication.NAMES, *isr_joins.NAMES, *stalled_readers.NAMES, HANGING,
-    processing.PROCESSED_ONCE,
-)  # fmt: skip
+_CONTINUOUS_CHECKS = (*groups.NAMES, *replication.NAMES, *isr_joins.NAMES, *stalled_readers.NAMES)
+"""The checks that record their findings during the run, and not at its end."""
+NAMES = (*log_anomalies.NAMES, *_CONTINUOUS_CHECKS, HANGING, processing.PROCESSED_ONCE)
 """The checks, in the order in which a report lists them."""
 LOOK = 100_000
 """The minimum virtual time between two comparisons of logs and groups (us)."""
@@ -46,10 +51,11 @@ GUARANTEES = {
     processing.PROCESSED_ONCE: processing.GUARANTEE,
     HANGING: "every open transaction has a coordinator that will end it",
 }
+"""The property that each check verifies, by the check's name."""
 
 
 class BrokerChecker:
-    """All checks of one broker service; `world.add_observer(checker.observe)`."""
+    """All checks of one broker service. Attach it with `world.add_observer(checker.observe)`."""
 
     names = NAMES
 
@@ -66,9 +72,10 @@ class BrokerChecker:
         self.real = RealConsumers(service, clients)
         self.readers = Readers(world, service, self.findings, self.real)
         self._written = WrittenValues()
-        self._looked_at = -LOOK
+        self._last_compared_at = -LOOK
 
     def observe(self, observation: Observation) -> None:
+        """Pass an observation to the checks that need it: a node event, a client's turn or a broker's turn."""
         if type(observation) is not Turn:
             self.replication.observe(observation)
             self.groups.observe(observation)
@@ -89,44 +96,55 @@ class BrokerChecker:
                 self.groups.broker_turn(observation, machine.state)
 
     def look(self, world: World) -> None:
-        """Compare logs and groups, at most every `LOOK`."""
-        if world.now >= self._looked_at + LOOK:
-            self._looked_at = world.now
+        """Compare logs and groups, unless that was done within the last `LOOK` microseconds."""
+        if world.now >= self._last_compared_at + LOOK:
+            self._last_compared_at = world.now
             self.replication.look()
             self.groups.look()
             self.joiners.look()
             self.readers.look()
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
-        self._looked_at = -LOOK
+        """Return each check's verdict so far, in the order of `NAMES`. No check here uses the deadline `expired`."""
+        self._last_compared_at = -LOOK  # Force a final comparison.
         self.look(world)
+
+        # Compare what the clients sent and polled with what the leaders' logs hold.
         reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
         history = reader.with_uncommitted(self.collector.history)
         logs = reader.logs(history)
-        known = reader.known(self.real.reached, self._written.never)
-        found = record_names.find(with_cleaned(history, logs, known), logs, known, self.collector.retried)
-        self._add_skipped(world, found)
-        processed = self.collector.processing.result(logs, known, self._settings, self.replication.why_lost)
-        size = f"; {len(history):,} sends and polls"
-        of_history = [found.result(name, GUARANTEES[name]) for name in log_anomalies.NAMES]
-        of_history[0] = found.result(NAMES[0], GUARANTEES[NAMES[0]] + size)
-        of_brokers = (self.findings.result(name, GUARANTEES[name]) for name in NAMES[len(of_history) : -2])
-        return with_guarantees((*of_history, *of_brokers, self._hanging(world, reader), processed), GUARANTEES)
+        known_gaps = reader.known(self.real.reached, self._written.never)
+        full_history = with_cleaned(history, logs, known_gaps)
+        anomalies = record_names.find(full_history, logs, known_gaps, self.collector.retried)
+        self._add_skipped_batches(world, anomalies)
+        processed_once = self.collector.processing.result(logs, known_gaps, self._settings, self.replication.why_lost)
 
-    def _add_skipped(self, world: World, found: Findings) -> None:
+        results = []
+        for name in log_anomalies.NAMES:
+            summary = GUARANTEES[name]
+            if name == NAMES[0]:  # The size of the history is reported once, with the first check.
+                summary += f"; {len(history):,} sends and polls"
+            results.append(anomalies.result(name, summary))
+        results += [self.findings.result(name, GUARANTEES[name]) for name in _CONTINUOUS_CHECKS]
+        return with_guarantees((*results, self._check_hanging_transactions(world, reader), processed_once), GUARANTEES)
+
+    def _add_skipped_batches(self, world: World, findings: Findings) -> None:
+        """Add a lost write for each real producer whose first batch in a log was not the first that it sent."""
         for client in self._clients:
             gateway = world.machine(client, self._service)
             if isinstance(gateway, WithFirstBatches):
                 for batch in gateway.first_batches:
-                    found.add(log_anomalies.LOST_WRITE, str(batch), (client,), CAUSE, batch.at)
+                    findings.add(log_anomalies.LOST_WRITE, str(batch), (client,), CAUSE, batch.at)
 
-    def _hanging(self, world: World, reader: LastReader) -> CheckResult:
-        found = Findings(world)
+    def _check_hanging_transactions(self, world: World, reader: LastReader) -> CheckResult:
+        """Return a verdict with one finding for each open transaction that no coordinator will end."""
+        findings = Findings(world)
         for transaction in hanging(world, self._service):
             cause = "no coordinator knows this producer"
             if transaction.transactional_id:
                 name = transaction.transactional_id
                 cause = f"its coordinator has {name} in state {transaction.state}, without this partition"
             sentence = f"{transaction}; consumers of committed records are stuck there"
-            found.add(HANGING, sentence, (transaction.leader,), cause, excuse=reader.excuse_for_hanging(transaction))
-        return found.result(HANGING, GUARANTEES[HANGING])
+            excuse = reader.excuse_for_hanging(transaction)
+            findings.add(HANGING, sentence, (transaction.leader,), cause, excuse=excuse)
+        return findings.result(HANGING, GUARANTEES[HANGING])

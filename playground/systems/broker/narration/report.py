@@ -1,7 +1,12 @@
-"""The brokers' section of a report, and what a session records for it: acknowledged records and rebalances.
+"""Builds the brokers' section of a run's report, and records the history that the section needs.
 
-A record is acknowledged when its client gets `Produced`, or when its transaction is committed. The leaders' logs say
-whether it still exists; while a partition has no running leader, the answer is unknown.
+A session attaches a `BrokerLedger` to the simulation. The ledger observes the clients' *turns* (a turn is one machine's
+handling of one event), and records which records were acknowledged and how long rebalances interrupted consumption.
+`section_of` combines that with the brokers' current state into `BrokerFacts`, and formats them as text.
+
+A record is acknowledged when its client receives `Produced`, or when its transaction commits. The leaders' logs
+determine whether it still exists, so that is unknown while a partition has no running leader. Times are simulated
+microseconds, unaffected by the nodes' clock errors.
 """
 
 from __future__ import annotations
@@ -20,10 +25,10 @@ from algorithms.broker.commands import (
     Transact,
 )
 from algorithms.broker.groups.group import Group
-from algorithms.broker.records import batch_size
+from algorithms.broker.records import RecordBatch, batch_size
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Note, Record, counted
-from algorithms.units import MS
+from algorithms.units import MS, SECOND
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.io.amounts import write_bytes, write_duration
@@ -37,53 +42,62 @@ from playground.systems.broker.lookup import cleanup_policies, client_of, leadin
 from playground.systems.broker.state.service import BrokerState
 
 Place = tuple[str, TopicPartition]
-"""A group and a partition."""
+"""A group's name and a partition."""
 
 
 class UnreadTimes:
-    """For how long each partition had no reader in a group, in true time (us).
+    """Measures how long each partition had no active consumer in a group.
 
-    A partition counts from the moment that it first had one. A reader is a simulated member that runs, is not paused,
-    has the partition and knows where to continue in it. Whether records were waiting makes no difference.
+    An active consumer is a simulated member that is up and not paused, owns the partition, and has a position in it.
+    A partition is measured from when it first had one, whether or not records were waiting.
     """
 
     def __init__(self) -> None:
         self._reading: dict[str, tuple[str, list[TopicPartition]]] = {}
         """By client: its group and the partitions that it reads."""
-        self._readers: dict[Place, int] = {}
-        self._since: dict[Place, int] = {}
-        """When each partition that has no reader now lost its last one."""
+        self._consumer_counts: dict[Place, int] = {}
+        self._gap_starts: dict[Place, int] = {}
+        """When each partition that has no active consumer lost its last one."""
         self._gaps: dict[Place, list[tuple[int, int]]] = {}
-        """The beginning and the end of each earlier time without a reader."""
+        """The start and the end of each earlier period without an active consumer."""
 
     def look(self, client: str, consumer: Consumer | None, now: int) -> None:
-        """Take what a client reads now; None if it is down or paused."""
+        """Record which partitions a client is reading now. `consumer` is None if the client is down or paused."""
         reading = (consumer.group, consumer.reading()) if consumer is not None and consumer.group else ("", [])
-        before = self._reading.get(client, ("", []))
-        if reading == before:
+        previous = self._reading.get(client, ("", []))
+        if reading == previous:
             return
         self._reading[client] = reading
-        for place in ((reading[0], partition) for partition in reading[1]):
-            self._readers[place] = self._readers.get(place, 0) + 1
+
+        # Add before removing, so that a partition that the client keeps has no gap.
+        group, partitions = reading
+        for partition in partitions:
+            place = group, partition
+            self._consumer_counts[place] = self._consumer_counts.get(place, 0) + 1
             gaps = self._gaps.setdefault(place, [])
-            if place in self._since:
-                gaps.append((self._since.pop(place), now))
-        for place in ((before[0], partition) for partition in before[1]):
-            self._readers[place] -= 1
-            if not self._readers[place]:
-                self._since[place] = now
+            if place in self._gap_starts:
+                gaps.append((self._gap_starts.pop(place), now))
+
+        previous_group, previous_partitions = previous
+        for partition in previous_partitions:
+            place = previous_group, partition
+            self._consumer_counts[place] -= 1
+            if not self._consumer_counts[place]:
+                self._gap_starts[place] = now
 
     def of(self, group: str, start: int, now: int) -> dict[TopicPartition, int]:
-        """The time from `start` on, for each partition that the group has ever read, in order."""
-        return {place[1]: self._time(place, start, now) for place in sorted(self._gaps) if place[0] == group}
+        """Return the time without a consumer since `start`, for each partition that the group has ever read, sorted."""
+        partitions = sorted(partition for name, partition in self._gaps if name == group)
+        return {partition: self._total_gap((group, partition), start, now) for partition in partitions}
 
-    def _time(self, place: Place, start: int, now: int) -> int:
-        gaps = (*self._gaps[place], (self._since.get(place, now), now))
+    def _total_gap(self, place: Place, start: int, now: int) -> int:
+        open_gap = self._gap_starts.get(place, now), now
+        gaps = (*self._gaps[place], open_gap)
         return sum(end - max(begin, start) for begin, end in gaps if end > start)
 
 
 class AcknowledgedRecord(NamedTuple):
-    """An acknowledged record; `at` is true time (us). The offset is -1 if the client did not learn it."""
+    """A record that was acknowledged to `client` at the time `at`. `offset` is -1 if the client did not learn it."""
 
     partition: TopicPartition
     offset: int
@@ -96,192 +110,224 @@ class AcknowledgedRecord(NamedTuple):
 
 
 class BrokerLedger:
-    """The ledger of one service. Its `observe` must be an observer of the world."""
+    """The history of one broker service: acknowledged records, and interruptions of its consumer groups.
+
+    Register `observe` as an observer of the world.
+    """
 
     def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
         self._world = world
         self._service = service
         self._clients = dict.fromkeys(clients)
-        self._asked: dict[tuple[str, int], Record] = {}
+        self._pending_commands: dict[tuple[str, int], Record] = {}
+        """By client and request id: each produce or transaction command that has no result yet."""
         self._sent: PackedList[tuple[str, str, int]] = PackedList()
-        """Topic, value and 1 for each record that was produced; -1 takes back one that was only a retry."""
+        """A (topic, value, 1) for each produced record. An entry with -1 cancels one that was only a retry."""
         self.acknowledged: PackedList[AcknowledgedRecord] = PackedList()
-        self._without: dict[str, int] = {}
-        """Clients that have lost all partitions of their group, with the time since then (true us)."""
-        self._had: dict[str, str] = {}
+        self._idle_since: dict[str, int] = {}
+        """By client that has lost all its partitions in a rebalance: when it lost them."""
+        self._group_of: dict[str, str] = {}
         """The group of each client that has had partitions since it joined."""
-        self._stopped: dict[str, int] = {}
+        self._idle_time: dict[str, int] = {}
         """By group: the total time that members were without partitions (us)."""
         self._unread = UnreadTimes()
         self._fault_at: int | None = None
-        """When the last fault was announced (true us). It takes effect only after that."""
+        """When the last fault was announced. The fault takes effect only after that."""
 
     def observe(self, observation: Observation) -> None:
+        """Record a client's turn. After a fault, update the clients' state at the next observation."""
         if self._fault_at is not None:
             self._forget_crashed(self._fault_at)
             self._fault_at = None
         if type(observation) is Turn:
             if observation.service == self._service and observation.node in self._clients:
-                self._turn(observation)
+                self._record_turn(observation)
         elif isinstance(observation, Injected | Crashed):
             self._fault_at = observation.at
 
     def _forget_crashed(self, at: int) -> None:
-        """A client that is down does not wait for partitions, and its open requests will never end."""
+        """Update the clients after a fault: a crashed one waits for no partitions, and its requests never end."""
         for client in self._clients:
             machine = client_of(self._world, client, self._service)
-            is_running = machine is not None and not self._world.node(client).paused
-            self._unread.look(client, machine.consumer if machine and is_running else None, at)
-            if self._world.machine(client, self._service) is None:
-                self._leave(client, at)
-                self._asked = {key: command for key, command in self._asked.items() if key[0] != client}
+            consumer = None
+            if machine is not None and not self._world.node(client).paused:
+                consumer = machine.consumer
+            self._unread.look(client, consumer, at)
 
-    def _turn(self, turn: Turn) -> None:
+            if self._world.machine(client, self._service) is None:
+                self._forget_member(client, at)
+                self._pending_commands = {
+                    (node, request_id): command
+                    for (node, request_id), command in self._pending_commands.items()
+                    if node != client
+                }
+
+    def _record_turn(self, turn: Turn) -> None:
         if type(turn.event) is Asked:
-            self._begin(turn.node, turn.event.request_id, turn.event.command)
+            self._record_request(turn.node, turn.event.request_id, turn.event.command)
         for effect in turn.effects:
             if type(effect) is Invoke:
-                self._begin(turn.node, effect.request_id, effect.command)
+                self._record_request(turn.node, effect.request_id, effect.command)
             elif type(effect) is Answer:
-                self._end(turn, effect.request_id, effect.result)
-        self._watch_group(turn)
+                self._record_result(turn, effect.request_id, effect.result)
+        self._track_idle_time(turn)
 
-    def _begin(self, client: str, request_id: int, command: Record) -> None:
+    def _record_request(self, client: str, request_id: int, command: Record) -> None:
+        """Count the records that a command produces, and keep the command until its result arrives."""
         if isinstance(command, ProduceRecord | ProduceRecords | Transact):
-            self._asked[client, request_id] = command
-            for record in (command,) if isinstance(command, ProduceRecord) else command.records:
+            self._pending_commands[client, request_id] = command
+            records = (command,) if isinstance(command, ProduceRecord) else command.records
+            for record in records:
                 self._sent.append((record.topic, record.value or "", 1))
         if isinstance(command, ExternalProduce):
-            for record in (command.records[index] for index in command.retries):
-                self._sent.append((record.topic, record.value or "", -1))
+            for index in command.retries:
+                retry = command.records[index]
+                self._sent.append((retry.topic, retry.value or "", -1))
 
-    def _end(self, turn: Turn, request_id: int, result: Record) -> None:
-        if (command := self._asked.pop((turn.node, request_id), None)) is None:
+    def _record_result(self, turn: Turn, request_id: int, result: Record) -> None:
+        command = self._pending_commands.pop((turn.node, request_id), None)
+        if command is None:
             return
-        for record, place in acknowledged_by(command, result):
-            self._acknowledge(turn, record, place)
+        for record, produced in acknowledged_by(command, result):
+            self._acknowledge(turn, record, produced)
 
-    def _acknowledge(self, turn: Turn, command: ProduceRecord, place: Produced) -> None:
+    def _acknowledge(self, turn: Turn, command: ProduceRecord, produced: Produced) -> None:
+        """Add a record to `acknowledged`, unless it was sent with acks=0, which no broker acknowledges."""
         machine = client_of(self._world, turn.node, self._service)
-        usual = machine.session.settings.acks if machine is not None else "all"
-        acks = command.acks or usual
-        if acks != "0":
-            self.acknowledged.append(
-                AcknowledgedRecord(
-                    place.partition,
-                    place.offset,
-                    command.key,
-                    command.value,
-                    acks,
-                    turn.at,
-                    turn.node,
-                    place.topic_id,
-                )
-            )
+        default_acks = machine.session.settings.acks if machine is not None else "all"
+        acks = command.acks or default_acks
+        if acks == "0":
+            return
+        record = AcknowledgedRecord(
+            partition=produced.partition,
+            offset=produced.offset,
+            key=command.key,
+            value=command.value,
+            acks=acks,
+            at=turn.at,
+            client=turn.node,
+            topic_id=produced.topic_id,
+        )
+        self.acknowledged.append(record)
 
     # ------------------------------------------------------------ time without partitions
 
-    def _watch_group(self, turn: Turn) -> None:
-        """A member that had partitions and has none while its group rebalances is stopped."""
+    def _track_idle_time(self, turn: Turn) -> None:
+        """Start or end a client's idle period, in which a rebalance has taken all the partitions that it had."""
         machine = client_of(self._world, turn.node, self._service)
-        if machine is None or not (turn.node in self._had or machine.consumer.group):
+        if machine is None or not (turn.node in self._group_of or machine.consumer.group):
             return
         consumer = machine.consumer
         client = turn.node
         self._unread.look(client, consumer, turn.at)
+
         group = consumer.group
         has_partitions = consumer.partition_count > 0
-        if self._had.get(client, group) != group:
-            self._leave(client, turn.at)
+        if self._group_of.get(client, group) != group:  # The client has left its group.
+            self._forget_member(client, turn.at)
         if group and has_partitions:
-            self._had[client] = group
-            self._stopped.setdefault(group, 0)
+            self._group_of[client] = group
+            self._idle_time.setdefault(group, 0)
         if has_partitions or consumer.state_word == "stable":
-            self._resume(client, turn.at)
-        elif client in self._had:
-            self._without.setdefault(client, turn.at)
+            self._end_idle_period(client, turn.at)
+        elif client in self._group_of:
+            self._idle_since.setdefault(client, turn.at)
 
-    def _leave(self, client: str, at: int) -> None:
-        self._resume(client, at)
-        self._had.pop(client, None)
+    def _forget_member(self, client: str, at: int) -> None:
+        self._end_idle_period(client, at)
+        self._group_of.pop(client, None)
 
-    def _resume(self, client: str, at: int) -> None:
-        since = self._without.pop(client, None)
+    def _end_idle_period(self, client: str, at: int) -> None:
+        since = self._idle_since.pop(client, None)
         if since is not None:
-            group = self._had[client]
-            self._stopped[group] += at - since
+            group = self._group_of[client]
+            self._idle_time[group] += at - since
 
     def stopped(self, group: str) -> int | None:
-        """The total time that members of the group were without partitions, up to now (us).
+        """Return the total time so far that rebalances left the group's members without partitions (us).
 
-        None if no member has ever had any.
+        The result is None if no member has ever had a partition.
         """
-        if group not in self._stopped:
+        if group not in self._idle_time:
             return None
-        running = sum(self._world.now - since for client, since in self._without.items() if self._had[client] == group)
-        return self._stopped[group] + running
+        ongoing = sum(
+            self._world.now - since for client, since in self._idle_since.items() if self._group_of[client] == group
+        )
+        return self._idle_time[group] + ongoing
 
     def unread(self, group: str, start: int = 0) -> dict[TopicPartition, int]:
-        """For how long each partition had no reader in the group, from `start` up to now (us)."""
+        """Return how long each partition has had no active consumer in the group since `start` (us)."""
         return self._unread.of(group, start, self._world.now)
 
-    # ------------------------------------------------------------ lost and doubled records
+    # ------------------------------------------------------------ lost and duplicated records
 
-    def _held(self, topic: str) -> dict[str, int] | None:
-        """How many times the topic's leaders hold each value; None while a partition has no running leader."""
+    def _count_stored_values(self, topic: str) -> Counter[str] | None:
+        """Count each value in the logs of the topic's leaders; None while a partition has no running leader."""
         replicas = leading_replicas(self._world, self._service, topic)
         if replicas is None:
             return None
-        found: dict[str, int] = {}
-        batches = (batch for replica in replicas.values() for batch in replica.log.batches if not batch.control)
-        for message in (record for batch in batches for record in batch.records):
-            if isinstance(message.value, str):
-                found[message.value] = found.get(message.value, 0) + 1
-        return found
+        counts: Counter[str] = Counter()
+        for replica in replicas.values():
+            for batch in replica.log.batches:
+                if batch.control:
+                    continue
+                for record in batch.records:
+                    if isinstance(record.value, str):
+                        counts[record.value] += 1
+        return counts
 
     def lost(self, topic: str) -> tuple[AcknowledgedRecord, ...] | None:
-        """Acknowledged records that the topic's leaders lack and that were not deleted on purpose."""
-        held = self._held(topic)
-        lost = []
-        if held is None:
+        """Return the acknowledged records that are missing from the topic and were not deleted on purpose.
+
+        The result is None while a partition has no running leader.
+        """
+        unmatched = self._count_stored_values(topic)
+        if unmatched is None:
             return None
-        for record in self._due(topic):
-            if held.get(record.value or "", 0):
-                held[record.value or ""] -= 1
+        lost = []
+        for record in self._records_to_retain(topic):
+            value = record.value or ""
+            if unmatched[value]:
+                unmatched[value] -= 1
             else:
                 lost.append(record)
         return tuple(lost)
 
-    def _due(self, topic: str) -> Iterator[AcknowledgedRecord]:
-        """Acknowledged records that must still exist.
+    def _records_to_retain(self, topic: str) -> Iterator[AcknowledgedRecord]:
+        """Yield the topic's acknowledged records that must still exist.
 
-        Records of a deleted topic with the same name, records below the start of a log, and in a compacted topic
-        records that a later one replaced may be gone.
+        This excludes tombstones, records of a deleted topic with the same name, records below the start of a log, and
+        in a compacted topic records that a later one has replaced.
         """
         replicas = leading_replicas(self._world, self._service, topic) or {}
         starts = {partition: replica.log.start_offset for partition, replica in replicas.items()}
         image = newest_image(self._world, self._service)
         topic_id = image.topic_id(topic) if image is not None else NO_TOPIC_ID
-        compacted = "compact" in cleanup_policies(self._world, self._service).get(topic, "")
-        records = enumerate(self.acknowledged if compacted else ())
-        last = {(record.partition, record.key): number for number, record in records}
-        for number, record in enumerate(self.acknowledged):
-            deleted = record.topic_id not in (NO_TOPIC_ID, topic_id)
-            dropped = deleted or 0 <= record.offset < starts.get(record.partition, 0)
-            replaced = record.value is None or (compacted and last[record.partition, record.key] != number)
-            if record.partition.topic == topic and not dropped and not replaced:
+
+        is_compacted = "compact" in cleanup_policies(self._world, self._service).get(topic, "")
+        last_index = {}
+        if is_compacted:
+            last_index = {(record.partition, record.key): index for index, record in enumerate(self.acknowledged)}
+
+        for index, record in enumerate(self.acknowledged):
+            if record.partition.topic != topic or record.value is None:
+                continue
+            is_in_deleted_topic = record.topic_id not in (NO_TOPIC_ID, topic_id)
+            is_below_start = 0 <= record.offset < starts.get(record.partition, 0)
+            is_replaced = is_compacted and last_index[record.partition, record.key] != index
+            if not (is_in_deleted_topic or is_below_start or is_replaced):
                 yield record
 
     def doubled(self, topic: str) -> int | None:
-        """The number of copies that the topic's leaders hold in excess of the records sent; None if unknown."""
-        held = self._held(topic)
-        if held is None:
+        """Count the duplicates in the topic: the records stored in excess of those sent. None if that is unknown."""
+        stored = self._count_stored_values(topic)
+        if stored is None:
             return None
         sent = self.times_sent()
-        return sum(max(0, count - sent[topic, value]) for value, count in held.items())
+        return sum(max(0, count - sent[topic, value]) for value, count in stored.items())
 
     def times_sent(self) -> Counter[tuple[str, str]]:
-        """By topic and value: how many such records the applications have produced, without retries."""
+        """Count the records that applications have produced, by topic and value, excluding retries."""
         sent: Counter[tuple[str, str]] = Counter()
         for topic, value, count in self._sent:
             sent[topic, value] += count
@@ -293,23 +339,27 @@ RECOVERY = {
     rules.TARGET.id: "rebalances",
     rules.FINISH_REASSIGNMENT.id: "reassignments",
 }
+"""The kind of recovery work that each of these algorithm rules completes, by the rule's id."""
 
 
 def recovery_in(turn: Turn) -> list[str]:
-    """The new assignments of consumer groups, under either protocol, and the completed moves of partitions."""
+    """Return "rebalances" for each new group assignment in this turn, and "reassignments" for each finished move."""
     return [RECOVERY[effect.rule] for effect in turn.effects if type(effect) is Note and effect.rule in RECOVERY]
 
 
 MOST = 6
 """The maximum number of topics, and of groups, that get a line."""
 FEW = 2
-"""Topics in a report without -v."""
+"""The number of topics in a report without -v."""
 FEW_GROUPS = 3
-"""Groups in such a report: enough for the three kinds of rebalance side by side."""
+"""The number of groups in a report without -v: enough to compare the three kinds of rebalance."""
 
 
 class TopicFacts(Record, frozen=True):
-    """One topic. `records` and `bytes` count its leaders' logs, or an in-sync replica's during a hand-over."""
+    """The statistics of one topic in a report.
+
+    `records` and `bytes` measure the leaders' logs, or an in-sync replica's log while a partition has no acting leader.
+    """
 
     topic: str
     partitions: int
@@ -327,7 +377,7 @@ class TopicFacts(Record, frozen=True):
 
 
 class GroupFacts(Record, frozen=True):
-    """One group."""
+    """The statistics of one consumer group in a report."""
 
     group: str
     state: str
@@ -343,7 +393,7 @@ class GroupFacts(Record, frozen=True):
 
 
 class BrokerFacts(Record, frozen=True):
-    """The brokers of one service."""
+    """The statistics of one broker service in a report, with those of its topics and groups."""
 
     controller: str
     controller_epoch: int
@@ -358,112 +408,144 @@ class BrokerFacts(Record, frozen=True):
 
 
 def section_of(world: World, service: str, ledger: BrokerLedger) -> Section | None:
-    """The section of `service`; None if no broker is up."""
+    """Build the service's section of a report; None if no broker is up."""
     image = lookup.newest_image(world, service)
     if image is None:
         return None
-    states = {name: state for name, state in lookup.brokers(world, service).items() if state.is_broker}
-    now = BrokerState(Timeline.of(world, service))
-    active = now.leaders
-    controller = active[0].node if active else ""
-    epoch = active[0].term if active else 0
-    fenced = sum(broker.is_fenced for broker in image.brokers.values())
-    consumed = sum(client.consumed_records for client in lookup.client_views(world, service).values())
-    topics = tuple(_topic(now, topic, ledger) for topic in lookup.topics(world, service))
-    groups = tuple(_group(now, group, ledger) for group in lookup.groups(world, service).values() if group.exists)
-    leading = []
-    for state in states.values():
-        leading.append(sum(replica.leading is not None for replica in state.replicas.values()))
-    facts = BrokerFacts(controller, epoch, len(image.brokers), fenced, consumed, topics, groups, tuple(leading))
-    brief = (*map(_topic_in_brief, facts.topics[:FEW]), *map(_of_group, facts.groups[:FEW_GROUPS]))
-    return Section(service, _lines(facts, world.now), facts, brief)
+    state = BrokerState(Timeline.of(world, service))
+    controller = ""
+    controller_epoch = 0
+    if state.leaders:
+        controller = state.leaders[0].node
+        controller_epoch = state.leaders[0].term
+
+    consumed = sum(view.consumed_records for view in lookup.client_views(world, service).values())
+    topics = [_topic_facts(state, topic, ledger) for topic in lookup.topics(world, service)]
+    groups = [_group_facts(state, group, ledger) for group in lookup.groups(world, service).values() if group.exists]
+    partitions_led = []
+    for broker in lookup.brokers(world, service).values():
+        if broker.is_broker:
+            partitions_led.append(sum(replica.leading is not None for replica in broker.replicas.values()))
+
+    facts = BrokerFacts(
+        controller=controller,
+        controller_epoch=controller_epoch,
+        brokers=len(image.brokers),
+        fenced=sum(registration.is_fenced for registration in image.brokers.values()),
+        consumed=consumed,
+        topics=tuple(topics),
+        groups=tuple(groups),
+        leading=tuple(partitions_led),
+    )
+    brief = (*map(_format_topic_briefly, topics[:FEW]), *map(_format_group, groups[:FEW_GROUPS]))
+    return Section(service, _format_section(facts, world.now), facts, brief)
 
 
-def _group(state: BrokerState, group: Group, ledger: BrokerLedger) -> GroupFacts:
-    lag = sum((state.committed_lags(group.name) or {}).values())
-    stopped = ledger.stopped(group.name) or 0
-    protocol = "classic" if group.consumer is None else "consumer"
-    unread = tuple((write_partition(key), time) for key, time in ledger.unread(group.name).items())
-    return GroupFacts(group.name, group.state, group.generation, len(group.members), lag, stopped, protocol, unread)
+def _group_facts(state: BrokerState, group: Group, ledger: BrokerLedger) -> GroupFacts:
+    lags = state.committed_lags(group.name) or {}
+    unread_times = tuple((write_partition(partition), time) for partition, time in ledger.unread(group.name).items())
+    return GroupFacts(
+        group=group.name,
+        state=group.state,
+        generation=group.generation,
+        members=len(group.members),
+        lag=sum(lags.values()),
+        stopped_time=ledger.stopped(group.name) or 0,
+        protocol="classic" if group.consumer is None else "consumer",
+        unread_times=unread_times,
+    )
 
 
-def _topic(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
+def _topic_facts(state: BrokerState, topic: str, ledger: BrokerLedger) -> TopicFacts:
     world = state.world
-    service = state.service
-    image = lookup.newest_image(world, service)
+    image = lookup.newest_image(world, state.service)
     assert image is not None, "the topic comes from an image"
-    records = image.of_topic(topic)
-    batches = [batch for record in records for batch in state.batches(record.partition, state.keeper_of(record))]
-    seats = [shard for key, shard in Timeline.of(world, service).shards.items() if key.topic == topic]
-    replicas = max(len(record.replicas) for record in records)
-    offline = sum(not record.leader for record in records)
-    under_replicated = sum(len(record.in_sync_replicas) < len(record.replicas) for record in records)
-    highest_epoch = max(record.leader_epoch for record in records)
+    partitions = image.of_topic(topic)
+    replicas = max(len(record.replicas) for record in partitions)
+    offline = sum(not record.leader for record in partitions)
+    under_replicated = sum(len(record.in_sync_replicas) < len(record.replicas) for record in partitions)
+    highest_epoch = max(record.leader_epoch for record in partitions)
+
+    batches: list[RecordBatch] = []
+    for record in partitions:
+        batches += state.batches(record.partition, state.keeper_of(record))
     stored = sum(len(batch.records) for batch in batches if not batch.control)
-    size = sum(map(batch_size, batches))
     acknowledged = sum(write.partition.topic == topic for write in ledger.acknowledged)
-    leader_changes = sum(seat.changes for seat in seats)
-    offline_time = sum(seat.time_vacant(world.now) for seat in seats)
+
+    timeline = Timeline.of(world, state.service)
+    leaderships = [seat for partition, seat in timeline.shards.items() if partition.topic == topic]
+    leader_changes = sum(seat.changes for seat in leaderships)
+    offline_time = sum(seat.time_vacant(world.now) for seat in leaderships)
+
     return TopicFacts(
-        topic,
-        len(records),
-        replicas,
-        offline,
-        under_replicated,
-        highest_epoch,
-        stored,
-        size,
-        acknowledged,
-        leader_changes,
-        offline_time,
+        topic=topic,
+        partitions=len(partitions),
+        replicas=replicas,
+        offline=offline,
+        under_replicated=under_replicated,
+        highest_leader_epoch=highest_epoch,
+        records=stored,
+        bytes=sum(map(batch_size, batches)),
+        acknowledged=acknowledged,
+        leader_changes=leader_changes,
+        offline_time=offline_time,
     )
 
 
-def _lines(facts: BrokerFacts, now: int) -> tuple[str, ...]:
-    who = f"controller {facts.controller} (epoch {facts.controller_epoch})" if facts.controller else "no controller"
-    return (
-        f"{facts.brokers} brokers ({facts.fenced} fenced) and {who} after all faults were cleared; "
-        f"{facts.consumed:,} records consumed",
-        *(_of_topic(topic, now) for topic in facts.topics[:MOST]),
-        *(_of_group(group) for group in facts.groups[:MOST]),
+def _format_section(facts: BrokerFacts, now: int) -> tuple[str, ...]:
+    """Format the full section: a summary, followed by one line per topic and per group."""
+    controller = "no controller"
+    if facts.controller:
+        controller = f"controller {facts.controller} (epoch {facts.controller_epoch})"
+    summary = (
+        f"{facts.brokers} brokers ({facts.fenced} fenced) and {controller} after all faults were cleared; "
+        f"{facts.consumed:,} records consumed"
     )
+    topics = [_format_topic(topic, now) for topic in facts.topics[:MOST]]
+    groups = [_format_group(group) for group in facts.groups[:MOST]]
+    return (summary, *topics, *groups)
 
 
-def _topic_in_brief(topic: TopicFacts) -> str:
+def _format_topic_briefly(topic: TopicFacts) -> str:
     offline = f", {topic.offline:,} offline" if topic.offline else ""
     changes = counted(topic.leader_changes, "leader change") if topic.leader_changes else "no leader changes"
+    verb = "was" if topic.acknowledged == 1 else "were"
     return (
-        f"{counted(topic.acknowledged, 'record')} {'was' if topic.acknowledged == 1 else 'were'} acknowledged, and "
+        f"{counted(topic.acknowledged, 'record')} {verb} acknowledged, and "
         f'the topic "{topic.topic}" holds {counted(topic.records, "record")} at the end '
         f"({counted(topic.partitions, 'partition')}{offline}, {changes})"
     )
 
 
-def _of_topic(topic: TopicFacts, now: int) -> str:
-    rate = topic.acknowledged * 1_000_000 / max(1, now)
+def _format_topic(topic: TopicFacts, now: int) -> str:
+    rate = topic.acknowledged * SECOND / max(1, now)
     return (
         f"{topic.topic}: {counted(topic.partitions, 'partition')}, replication factor {topic.replicas}; "
         f"{counted(topic.leader_changes, 'leader change')}, "
         f"highest leader epoch {topic.highest_leader_epoch}, "
-        f"leaderless for {write_duration(topic.offline_time // 1000 * 1000)} (summed over partitions); "
+        f"leaderless for {_format_whole_ms(topic.offline_time)} (summed over partitions); "
         f"{counted(topic.records, 'record')}, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
         f"{rate:,.1f} per second"
     )
 
 
-def _of_group(group: GroupFacts) -> str:
+def _format_group(group: GroupFacts) -> str:
     lag = f"a lag of {counted(group.lag, 'uncommitted record')}"
-    count = "generation" if group.protocol == "classic" else "epoch"
+    noun = "generation" if group.protocol == "classic" else "epoch"
     clauses = [
-        f'the consumer group "{group.group}" ends in {count} {group.generation} ({group.state}), with '
+        f'the consumer group "{group.group}" ends in {noun} {group.generation} ({group.state}), with '
         f"{counted(group.members, 'member')} and {lag}"
     ]
-    # Only simulated members are timed, so a zero would say nothing of real ones.
+
+    # Zero times are omitted. Only simulated members are timed, so a zero would be misleading for real ones.
     if group.stopped_time >= MS:
-        clauses.append(
-            f"rebalances left members without partitions for {write_duration(group.stopped_time // MS * MS)}"
-        )
-    partition, longest = max(group.unread_times, key=lambda pair: pair[1], default=("", 0))
-    if longest >= MS:
-        clauses.append(f"{partition} had the longest gap in consumption, at {write_duration(longest // MS * MS)}")
+        clauses.append(f"rebalances left members without partitions for {_format_whole_ms(group.stopped_time)}")
+    partition, longest_gap = max(group.unread_times, key=lambda pair: pair[1], default=("", 0))
+    if longest_gap >= MS:
+        clauses.append(f"{partition} had the longest gap in consumption, at {_format_whole_ms(longest_gap)}")
     return "; ".join(clauses)
+
+
+def _format_whole_ms(microseconds: int) -> str:
+    """Format a duration, rounded down to whole milliseconds."""
+    return write_duration(microseconds // MS * MS)

@@ -1,4 +1,13 @@
-"""Tells the way of one record: its partition, the leader, the followers' fetches, the high watermark, its consumers."""
+"""Traces one request through a broker service (modelled on Kafka), for the dashboard's step-by-step walkthrough.
+
+A *tracer* receives each *turn* (one machine's handling of one event), and adds a sentence to a `Trail` whenever the
+turn advances its request. `FOLLOWING`, which the broker's `System` names, picks the tracer for a command:
+
+- `ProduceTracer` follows a record from its producer to its consumers. It reports the producer's steps itself, and
+  delegates replication and the high watermark to `Copies`, and consumption to `Readers`.
+- `ReadTracer` follows one fetch outside any consumer group.
+- `BrokerReaction` follows the reaction to a fault, or to a consumer that joins or leaves a group.
+"""
 
 from __future__ import annotations
 
@@ -31,61 +40,82 @@ from playground.systems.broker.narration.record_copies import ALL, Copies, named
 from playground.systems.broker.state.brokers import Brokers
 
 SAMPLE_KEY = "x"
+"""The key of the records that the dashboard's sample requests write and read."""
+_SAMPLE_RECORDS = 3
+"""How far below the high watermark a sample read starts."""
 
 
-def _leader(trail: Trail, name: str, partition: TopicPartition) -> str:
-    """`n3, the leader of orders/2`. A client's metadata can be out of date."""
+def _describe_leader(trail: Trail, name: str, partition: TopicPartition) -> str:
+    """Describe a request's target as `n3, the leader of orders/2`, noting if the client's metadata is out of date."""
     replica = leading_replica(trail.world, trail.service, partition)
-    leads = replica is not None and replica.leader == name
-    return f"{name}, {'' if leads else 'which it considers '}the leader of {named(partition)}"
+    if replica is not None and replica.leader == name:
+        return f"{name}, the leader of {named(partition)}"
+    return f"{name}, which it considers the leader of {named(partition)}"
 
 
 class Readers:
-    """Tells which consumers get the record, and when their groups commit an offset after it."""
+    """Reports which consumers receive the traced record, and when their groups commit an offset after it."""
 
     def __init__(self, trail: Trail, command: ProduceRecord) -> None:
         self._trail = trail
         self._command = command
         self.groups: dict[str, str] = {}
-        """By consumer that has got the record: its group."""
+        """The group of each consumer that has received the record; empty for a consumer outside any group."""
         self.committed: dict[str, str] = {}
-        """By group that is past the record: the consumer that has committed that."""
-        self._first = self._subscribers()
-        """The readers of the topic when the record was sent. They are still expected while they are down."""
+        """For each group that has committed an offset after the record: the consumer that committed it."""
+        self._initial_subscribers = self._subscribers()
+        """The topic's subscribers when the record was sent. They are still expected while they are down."""
         self._commits: dict[tuple[str, int], tuple[str, int]] = {}
         """By client and correlation id: the group and the offset of each commit that covers the record."""
 
     def take(self, turn: Turn, partition: TopicPartition, offset: int, last: int) -> None:
-        """Take a turn of any client. `last` is the offset of the record's last duplicate, or else its own."""
-        node = turn.node
-        event = turn.event
-        wanted = (partition, offset, self._command.key, self._command.value)
-        polls = [
-            effect.result for effect in turn.effects if type(effect) is Answer and isinstance(effect.result, Polled)
-        ]
-        if any(
-            (record.partition, record.offset, record.key, record.value) == wanted
-            for poll in polls
-            for record in poll.records
-        ):
-            self._delivered(node)
-        for _, request in sends(turn, OffsetCommitRequest):
-            for offset_commit in request.offsets:
-                if offset_commit.partition == partition and offset_commit.offset > offset:
-                    self._commits[node, request.correlation_id] = request.group, offset_commit.offset
-        if type(event) is Received and isinstance(event.message, OffsetCommitResponse):
-            commit = self._commits.pop((node, event.message.correlation_id), None)
-            if commit is not None and event.message.error is Error.NONE and commit[0] not in self.committed:
-                self.committed[commit[0]] = node
-                group = shown(commit[0])
-                position = commit[1]
-                was_read = commit[0] in self.groups.values()
-                effect = "is done with this record" if was_read else "skips this record"
-                effect = "has not yet passed the duplicate" if position <= last else effect
-                text = f"{node} commits offset {position}, the next to read, so {group} {effect}."
-                self._trail.tell(text, node, event.source, tone="good" if was_read else "plain")
+        """Report a delivery or a commit of the record in a client's turn.
 
-    def _delivered(self, node: str) -> None:
+        The record is at `offset` in `partition`. `last` is the offset of its last duplicate, or else its own.
+        """
+        if self._delivers_record(turn, partition, offset):
+            self._report_delivery(turn.node)
+
+        for _, request in sends(turn, OffsetCommitRequest):
+            for entry in request.offsets:
+                if entry.partition == partition and entry.offset > offset:
+                    self._commits[turn.node, request.correlation_id] = request.group, entry.offset
+
+        event = turn.event
+        if type(event) is Received and isinstance(event.message, OffsetCommitResponse):
+            self._report_commit(turn.node, event.source, event.message, last)
+
+    def _delivers_record(self, turn: Turn, partition: TopicPartition, offset: int) -> bool:
+        """Return whether a poll returns the traced record to the application in this turn."""
+        traced = (partition, offset, self._command.key, self._command.value)
+        for effect in turn.effects:
+            if type(effect) is Answer and isinstance(effect.result, Polled):
+                for record in effect.result.records:
+                    if (record.partition, record.offset, record.key, record.value) == traced:
+                        return True
+        return False
+
+    def _report_commit(self, node: str, coordinator: str, response: OffsetCommitResponse, last_offset: int) -> None:
+        """Report a group's first successful commit of an offset after the record, and ignore any other response."""
+        commit = self._commits.pop((node, response.correlation_id), None)
+        if commit is None or response.error is not Error.NONE:
+            return
+        group, position = commit
+        if group in self.committed:
+            return
+        self.committed[group] = node
+
+        was_read = group in self.groups.values()
+        if position <= last_offset:
+            consequence = "has not yet passed the duplicate"
+        elif was_read:
+            consequence = "is done with this record"
+        else:
+            consequence = "skips this record"
+        text = f"{node} commits offset {position}, the next to read, so {shown(group)} {consequence}."
+        self._trail.tell(text, node, coordinator, tone="good" if was_read else "plain")
+
+    def _report_delivery(self, node: str) -> None:
         group = self._trail.machine(node).consumer.group
         if group and group in self.groups.values():
             self._trail.tell(f"{node} gets the record a second time for {shown(group)}.", node, tone="waiting")
@@ -95,56 +125,75 @@ class Readers:
         self.groups[node] = group
 
     def is_commit(self, source: str, message: Record) -> bool:
-        """Whether this is the first commit of an offset after the record."""
+        """Return whether the message is a group's first commit of an offset after the record."""
         if not isinstance(message, OffsetCommitRequest):
             return False
         return (source, message.correlation_id) in self._commits and message.group not in self.committed
 
     def expected(self) -> list[str]:
-        """The groups, and the consumers outside any, that read the topic and have yet to get the record."""
+        """Return the groups, and the consumers outside any group, that read the topic and still await the record."""
         served = {*self.groups, *self.committed, *filter(None, self.groups.values())}
-        return [name for name in dict.fromkeys((*self._first, *self._subscribers())) if name not in served]
+        return [
+            name for name in dict.fromkeys((*self._initial_subscribers, *self._subscribers())) if name not in served
+        ]
 
     def _subscribers(self) -> list[str]:
-        """In a rebalance a consumer has no partition, and will read the record all the same."""
-        consumers = ((name, self._trail.machine(name).consumer) for name in self._trail.running(BrokerClient))
-        return [it.group or name for name, it in consumers if it.state_word and self._command.topic in it.topics]
+        """Return the group, or else the node, of each consumer that is subscribed to the topic.
+
+        Subscriptions count, and not assignments, because a consumer has no partitions during a rebalance.
+        """
+        subscribers = []
+        for name in self._trail.running(BrokerClient):
+            consumer = self._trail.machine(name).consumer
+            if consumer.state_word and self._command.topic in consumer.topics:
+                subscribers.append(consumer.group or name)
+        return subscribers
 
     def why_blocked(self, reader: str, partition: TopicPartition, offset: int) -> str:
-        """A sentence on what keeps one of the `expected` from the record; empty if nothing seems to."""
+        """Return a sentence about why an `expected` group or consumer has not read the record; empty if unknown."""
         trail = self._trail
-        where = named(partition)
+        partition_name = named(partition)
         nodes = Brokers(trail.world, trail.service, ())
         replica = leading_replica(trail.world, trail.service, partition)
-        if replica is None or not nodes.runs(leader := replica.leader):
-            return f"{where} has no working leader."
-        for name in filter(nodes.runs, trail.running(BrokerClient)):
-            client = trail.machine(name)
-            if reader not in (name, client.consumer.group) or partition not in client.consumer.reading():
-                continue
-            if not nodes.talk(name, leader):
-                return f"{nodes.gap(name, leader)}, the leader of {where}."
-            if (asked := client.session.leader(partition)) not in ("", leader):
-                return f"{name} still considers {asked} the leader of {where}."
-            position = next(
-                progress.position for progress in client.consumer.consumed_view() if progress.partition == partition
-            )
-            if position > offset:
-                return f"{name} has skipped it."
-            if client.session.settings.isolation_level == "read_committed" and replica.last_stable_offset <= offset:
-                return f"An open transaction holds {name} back."
-            if 0 <= position < offset:
-                return f"{name} has older records to read first."
-            return ""
-        return f"No running consumer reads {where} for {shown(reader)}."
+        if replica is None or not nodes.runs(replica.leader):
+            return f"{partition_name} has no working leader."
+        leader = replica.leader
+
+        name = self._find_consumer(reader, partition, nodes)
+        if name is None:
+            return f"No running consumer reads {partition_name} for {shown(reader)}."
+        if not nodes.talk(name, leader):
+            return f"{nodes.gap(name, leader)}, the leader of {partition_name}."
+
+        client = trail.machine(name)
+        assumed_leader = client.session.leader(partition)
+        if assumed_leader not in ("", leader):
+            return f"{name} still considers {assumed_leader} the leader of {partition_name}."
+
+        position = next(entry.position for entry in client.consumer.consumed_view() if entry.partition == partition)
+        if position > offset:
+            return f"{name} has skipped it."
+        if client.session.settings.isolation_level == "read_committed" and replica.last_stable_offset <= offset:
+            return f"An open transaction holds {name} back."
+        if 0 <= position < offset:
+            return f"{name} has older records to read first."
+        return ""
+
+    def _find_consumer(self, reader: str, partition: TopicPartition, nodes: Brokers) -> str | None:
+        """Return the running client that reads the partition for `reader`, which is a group or a client."""
+        for name in filter(nodes.runs, self._trail.running(BrokerClient)):
+            consumer = self._trail.machine(name).consumer
+            if reader in (name, consumer.group) and partition in consumer.reading():
+                return name
+        return None
 
     def uncommitted(self) -> list[str]:
-        """The groups that have got the record, and are not past it."""
+        """Return the groups that have received the record, but have not committed an offset after it."""
         return [group for group in dict.fromkeys(self.groups.values()) if group and group not in self.committed]
 
 
 class ProduceTracer(Tracer):
-    """One record, from its producer to its consumers."""
+    """Traces one record from its producer, through replication, to its consumers."""
 
     def __init__(self, trail: Trail, command: ProduceRecord) -> None:
         super().__init__(trail)
@@ -154,181 +203,230 @@ class ProduceTracer(Tracer):
         self.key = command.key or ""
         self.label = f"{shown(command.key)}={shown(command.value)}" if command.key else shown(command.value)
         self._copies: Copies | None = None
-        self._tries: set[int] = set()
-        """The correlation ids of the requests with the record."""
+        """Tracks the record's replicas. None until the producer has sent the record."""
+        self._attempt_ids: set[int] = set()
+        """The correlation ids of the requests that carried the record."""
         self._target = ""
+        """The broker to which the record was last sent."""
         self._acks: str = command.acks or trail.machine(trail.client).session.settings.acks
 
     def take(self, turn: Turn) -> None:
+        """Report what a turn of the producer, a broker or a consumer does with the record."""
         machine = self.trail.machine(turn.node)
         copies = self._copies
         if turn.node == self.trail.client:
-            self._at_producer(turn)
+            self._trace_producer(turn)
         if copies is None:
             return
+
         copies.look_at_disks()
         if isinstance(machine, BrokerMachine):
             copies.take(turn)
             self.index = copies.offset
             self.places = copies.offsets
-            known = machine.state.image.partitions.get(copies.partition)
-            if known is not None and turn.node == copies.leader:
-                self.replicas = tuple(sorted(known.replicas, key=lambda name: name != known.leader))
+            metadata = machine.state.image.partitions.get(copies.partition)
+            if metadata is not None and turn.node == copies.leader:
+                leader_first = sorted(metadata.replicas, key=lambda name: name != metadata.leader)
+                self.replicas = tuple(leader_first)
         elif isinstance(machine, BrokerClient) and copies.offset is not None and copies.leader:
-            self._readers.take(turn, copies.partition, copies.offset, copies.offsets.get(copies.leader, (0,))[-1])
+            offsets_at_leader = copies.offsets.get(copies.leader, (0,))
+            self._readers.take(turn, copies.partition, copies.offset, last=offsets_at_leader[-1])
 
-    def _at_producer(self, turn: Turn) -> None:
+    def _trace_producer(self, turn: Turn) -> None:
+        """Report the producer's steps: buffering the record, sending it, and receiving errors."""
         client = turn.node
         event = turn.event
         if type(event) is Received and self._is_response(client, event.message):
-            self._look_for_refusal(event.source, event.message)
+            self._report_any_error(event.source, event.message)
         for target, request in sends(turn, ProduceRequest):
-            self._look_for_record(target, request)
-        if type(event) is Asked and self._copies is None and not any(type(effect) is Answer for effect in turn.effects):
+            self._trace_produce_request(target, request)
+
+        is_new_and_unsent = type(event) is Asked and self._copies is None
+        if is_new_and_unsent and not any(type(effect) is Answer for effect in turn.effects):
             text = f"{client} holds the record until it can send a batch of {shown(self.topic)} to its leader."
             self.trail.tell_once("holds", text, client)
 
-    def _look_for_record(self, target: str, request: ProduceRequest) -> None:
-        client = self.trail.client
-        command = self._command
+    def _trace_produce_request(self, target: str, request: ProduceRequest) -> None:
+        """Report the request as the first attempt or as a retry, if it carries the traced record."""
         if self._copies is not None:
             if self._copies.is_in([entry.batch for entry in request.batches]):
-                self._tries.add(request.correlation_id)
-                whom = (
-                    f"{target} again" if target == self._target else _leader(self.trail, target, self._copies.partition)
-                )
-                text = f"{client} has no acknowledgement, so it sends the record to {whom}."
-                self.trail.tell_once(("retry", target), text, client, target, tone="waiting")
-                self._target = target
+                self._report_retry(target, request, self._copies.partition)
             return
+
+        command = self._command
         for entry in request.batches:
-            for record in reversed(entry.batch.records):
+            for record in reversed(entry.batch.records):  # Of several equal records, trace the newest.
                 if (entry.partition.topic, record.key, record.value) == (command.topic, command.key, command.value):
-                    self._copies = Copies(
-                        self.trail, entry.partition, record, request.acks, entry.batch.is_transactional
-                    )
-                    self._first_try(target, request, entry.partition)
+                    in_transaction = entry.batch.is_transactional
+                    self._copies = Copies(self.trail, entry.partition, record, request.acks, in_transaction)
+                    self._report_first_attempt(target, request, entry.partition)
                     return
 
-    def _first_try(self, target: str, request: ProduceRequest, partition: TopicPartition) -> None:
+    def _report_retry(self, target: str, request: ProduceRequest, partition: TopicPartition) -> None:
+        client = self.trail.client
+        self._attempt_ids.add(request.correlation_id)
+        recipient = f"{target} again" if target == self._target else _describe_leader(self.trail, target, partition)
+        text = f"{client} has no acknowledgement, so it sends the record to {recipient}."
+        self.trail.tell_once(("retry", target), text, client, target, tone="waiting")
+        self._target = target
+
+    def _report_first_attempt(self, target: str, request: ProduceRequest, partition: TopicPartition) -> None:
+        """Report how the producer chose the partition, and to which broker it sends the record."""
         client = self.trail.client
         command = self._command
         self.partition = partition.partition
         self._target = target
-        self._tries.add(request.correlation_id)
+        self._attempt_ids.add(request.correlation_id)
+
         session = self.trail.machine(client).session
-        known = session.known(partition)
-        self.replicas = tuple(dict.fromkeys((target, *(known.replicas if known is not None else ()))))
+        metadata = session.known(partition)
+        replicas = metadata.replicas if metadata is not None else ()
+        self.replicas = tuple(dict.fromkeys((target, *replicas)))
+
         if command.partition is None and command.key is not None:
             count = len(session.partitions(command.topic))
             where = f"partition {partition.partition} of the {count} in {shown(command.topic)}"
             text = f"{client} has hashed the key {shown(command.key)}, which puts the record into {where}."
             self.trail.tell(text, client, target)
         self._acks = "all" if request.acks == ALL else str(request.acks)
-        text = f"{client} sends it to {_leader(self.trail, target, partition)}, with acks={self._acks}."
+        text = f"{client} sends it to {_describe_leader(self.trail, target, partition)}, with acks={self._acks}."
         self.trail.tell(text, client, target)
 
     def _is_response(self, target: str, message: Record) -> bool:
-        is_ours = isinstance(message, ProduceResponse) and message.correlation_id in self._tries
+        """Return whether a message to `target` is the response to one of the producer's attempts."""
+        is_ours = isinstance(message, ProduceResponse) and message.correlation_id in self._attempt_ids
         return is_ours and target == self.trail.client
 
     def _error_in(self, message: Record) -> Error:
+        """Return a response's error for the record's partition, or else the error of the whole response."""
         assert isinstance(message, ProduceResponse), f"{message} answers no record."
         assert self._copies is not None, "The record has not been sent."
-        own = (entry.error for entry in message.partitions if entry.partition == self._copies.partition)
-        return next(own, message.error)
+        errors = (entry.error for entry in message.partitions if entry.partition == self._copies.partition)
+        return next(errors, message.error)
 
-    def _look_for_refusal(self, source: str, message: Record) -> None:
+    def _report_any_error(self, source: str, message: Record) -> None:
         if (error := self._error_in(message)) is not Error.NONE:
             text = f"{source} answers: {in_all(error.value)}."
             self.trail.tell_once(("error", error), text, source, tone="waiting")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
+        """Return the diagram's label for a message that concerns the record; None for any other message."""
         copies = self._copies
         if copies is None:
             return None
         match message:
-            case ProduceRequest() if source == self.trail.client and message.correlation_id in self._tries:
+            case ProduceRequest() if source == self.trail.client and message.correlation_id in self._attempt_ids:
                 return self.label
             case ProduceResponse() if self._is_response(target, message):
                 return "ack" if self._error_in(message) is Error.NONE else "error"
             case FetchResponse(partitions=fetched) if any(copies.is_in(partition.batches) for partition in fetched):
                 return self.label
             case FetchRequest(partitions=wanted) if source in copies.offsets and not copies.is_committed:
-                return "has it" if any(entry.partition == copies.partition for entry in wanted) else None
+                fetches_partition = any(entry.partition == copies.partition for entry in wanted)
+                return "has it" if fetches_partition else None
             case _:
                 return "commit" if self._readers.is_commit(source, message) else None
 
     def success(self, outcome: Record) -> tuple[str, str]:
+        """Return a short form of the producer's result, and a sentence about how durable the record is."""
         copies = self._copies
         if not isinstance(outcome, Produced) or copies is None or outcome.offset < 0:
             return ONLY_SENT, "With acks=0 it waits for no answer, and cannot notice a loss."
+        return f"offset {outcome.offset}", self._describe_durability(copies)
+
+    def _describe_durability(self, copies: Copies) -> str:
         if copies.in_transaction:
-            return f"offset {outcome.offset}", "It counts only if its transaction commits."
-        record = record_of(self.trail.world, self.trail.service, copies.partition)  # It may have changed since.
-        having = [it for it in (record.in_sync_replicas if record else ()) if it in copies.offsets]
-        if copies.is_safe and having[1:]:
-            synced = sum(copies.synced[name] for name in having)
+            return "It counts only if its transaction commits."
+
+        # Read the newest metadata, because the in-sync replicas may have changed since the append.
+        metadata = record_of(self.trail.world, self.trail.service, copies.partition)
+        in_sync = metadata.in_sync_replicas if metadata else ()
+        in_sync_holders = [name for name in in_sync if name in copies.offsets]
+        if copies.is_safe and len(in_sync_holders) > 1:
+            synced = sum(copies.synced[name] for name in in_sync_holders)
             disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
-            return f"offset {outcome.offset}", f"It is on {len(having)} in-sync replicas, {disks}."
-        lacks_copies = any(name not in copies.offsets for name in self.replicas)
-        risk = " A new leader without it would lose it." if lacks_copies else ""
-        return f"offset {outcome.offset}", f"It is on {listed(self.holders(), 5)}.{risk}" if copies.offsets else ""
+            return f"It is on {len(in_sync_holders)} in-sync replicas, {disks}."
+
+        if not copies.offsets:
+            return ""
+        text = f"It is on {listed(self.holders(), 5)}."
+        if any(name not in copies.offsets for name in self.replicas):
+            text += " A new leader without it would lose it."
+        return text
 
     def assurance(self) -> Tone:
+        """Return "good" if the record would survive the loss of any one broker, and otherwise "waiting"."""
         return "good" if self._copies is not None and self._copies.is_safe else "waiting"
 
     def loss(self) -> str:
+        """Return a clause about why the record is lost; empty unless it is."""
         copies = self._copies
         if copies is None or copies.offset is None or copies.is_deleted:
             return ""
         copies.look_at_disks()
-        # Only a leader's log decides. Without one, a copy may be on its way, or on the disk of the next.
+
+        # Only a leader's log is conclusive. Without one, the record may be in flight or on the next leader's disk.
         replica = leading_replica(self.trail.world, self.trail.service, copies.partition)
         if replica is None or replica.leader != copies.newest or copies.newest in copies.offsets:
             return ""
-        why = f"the leader {copies.newest} does not have it, and only another leader could bring it back"
-        return why if copies.offsets else "no broker has it"
+        if not copies.offsets:
+            return "no broker has it"
+        return f"the leader {copies.newest} does not have it, and only another leader could bring it back"
 
     def holders(self) -> tuple[str, ...]:
+        """Return the brokers that store the record."""
         return tuple(self._copies.offsets) if self._copies is not None else ()
 
     def remarks(self) -> Sequence[Remark]:
+        """Return the labels to show beside the partition's replicas and the record's consumers."""
         copies = self._copies
-        readers = self._readers
         if copies is None or copies.offset is None or copies.is_deleted:
             return ()
-        found = []
-        for name in filter(copies.replica, self.trail.world.names):
-            if copies.offset in (held := copies.held_by(name)):
-                found.append(Remark(name, f"has {self.label}", "good"))
+
+        remarks = []
+        for broker in filter(copies.replica, self.trail.world.names):
+            offsets = copies.held_by(broker)
+            if copies.offset in offsets:
+                remarks.append(Remark(broker, f"has {self.label}", "good"))
             else:
-                found.append(Remark(name, "earlier try" if held else "lacks it"))
-        done = readers.committed.values()
-        found += [Remark(it, "committed" if it in done else f"read {self.label}", "good") for it in readers.groups]
-        return found
+                remarks.append(Remark(broker, "earlier try" if offsets else "lacks it"))
+        for consumer in self._readers.groups:
+            has_committed = consumer in self._readers.committed.values()
+            remarks.append(Remark(consumer, "committed" if has_committed else f"read {self.label}", "good"))
+        return remarks
 
     def ahead(self) -> Sequence[str]:
-        copies = self._copies
-        is_read = bool(self._readers.expected())
+        """Return the remaining steps, in the order in which they happen if nothing fails."""
         if self._acks == "0" and not (self.holders() or self.trail.machine(self._target)):
-            return []  # Nobody sends it again.
-        answer = self.trail.outcome is None and self._acks != "0", "The client gets its acknowledgement."
-        watermark = (
-            copies is None or not copies.is_committed,
-            "The high watermark moves once all in-sync replicas have it.",
-        )
-        is_orphaned = copies and not copies.is_committed and not self.trail.machine(copies.newest or self._target)
-        stages = (
-            (is_orphaned, "The partition needs a new leader."),
-            (copies is None or copies.offset is None, "The leader appends the record to the partition's log."),
-            *((watermark, answer) if self._acks == "all" else (answer, watermark)),
-            (is_read, "A consumer fetches the record."),
-            (is_read or bool(self._readers.uncommitted()), "The consumer commits its group's position."),
-        )
-        return [text for is_open, text in stages if is_open]
+            return []  # With acks=0, the producer does not retry.
+
+        copies = self._copies
+        steps = []
+        if copies is not None and not copies.is_committed and not self.trail.machine(copies.newest or self._target):
+            steps.append("The partition needs a new leader.")
+        if copies is None or copies.offset is None:
+            steps.append("The leader appends the record to the partition's log.")
+
+        acknowledgement = []
+        if self.trail.outcome is None and self._acks != "0":
+            acknowledgement.append("The client gets its acknowledgement.")
+        replication = []
+        if copies is None or not copies.is_committed:
+            replication.append("The high watermark moves once all in-sync replicas have it.")
+        if self._acks == "all":
+            steps += replication + acknowledgement
+        else:
+            steps += acknowledgement + replication
+
+        awaits_consumer = bool(self._readers.expected())
+        if awaits_consumer:
+            steps.append("A consumer fetches the record.")
+        if awaits_consumer or self._readers.uncommitted():
+            steps.append("The consumer commits its group's position.")
+        return steps
 
     def unfinished(self) -> str:
+        """Return a sentence about what is still pending after the producer's result; empty if nothing is."""
         copies = self._copies
         if copies is None or copies.is_deleted:
             return ""
@@ -338,18 +436,19 @@ class ProduceTracer(Tracer):
             return f"Only {they(self.holders(), 'has', 'have')} the record, and must drop it to follow the new leader."
         if not copies.is_committed:
             return f"The record is above the high watermark. It is on {listed(self.holders(), 5)}."
+
         if readers := self._readers.expected():
-            who = they([shown(consumer) for consumer in readers], "has", "have")
-            why = self._readers.why_blocked(readers[0], copies.partition, copies.offset)
-            return f"The record is below the high watermark, but {who} not read it. {why}".rstrip()
+            subject = they([shown(consumer) for consumer in readers], "has", "have")
+            reason = self._readers.why_blocked(readers[0], copies.partition, copies.offset)
+            return f"The record is below the high watermark, but {subject} not read it. {reason}".rstrip()
         groups = [shown(group) for group in self._readers.uncommitted()]
-        return (
-            f"{they(groups, 'has', 'have')} not committed the offset, and may read the record again." if groups else ""
-        )
+        if groups:
+            return f"{they(groups, 'has', 'have')} not committed the offset, and may read the record again."
+        return ""
 
 
 class ReadTracer(Tracer):
-    """One read of a partition, outside any group."""
+    """Traces one read of a partition outside any consumer group."""
 
     is_write = False
     label = "fetch"
@@ -359,78 +458,100 @@ class ReadTracer(Tracer):
         self._command = command
         self.topic = command.partition.topic
         self.partition = command.partition.partition
-        self._fetches: set[int] = set()
+        self._fetch_ids: set[int] = set()
+        """The correlation ids of the read's fetch requests."""
 
     def take(self, turn: Turn) -> None:
-        client = self.trail.client
-        partition = self._command.partition
+        """Report the read's fetch request or its response, if this turn sends one."""
         if self.trail.outcome is not None:
             return
+        client = self.trail.client
+        partition = self._command.partition
+
         for target, request in sends(turn, FetchRequest):
             # A consumer's own fetches wait for records; a single read does not.
             if turn.node == client and not request.max_wait and request.partitions[0].partition == partition:
-                self._fetches.add(request.correlation_id)
+                self._fetch_ids.add(request.correlation_id)
                 self.index = request.partitions[0].fetch_offset
-                text = f"{client} asks {_leader(self.trail, target, partition)}, for offset {self.index} onward."
+                leader = _describe_leader(self.trail, target, partition)
+                text = f"{client} asks {leader}, for offset {self.index} onward."
                 self.trail.tell_once(("asks", target), text, client, target)
+
         for target, response in sends(turn, FetchResponse):
             if self.carried(turn.node, target, response):
-                self._answers(turn.node, response)
-        if turn.node == client and not self._fetches:
-            self.trail.tell_once(
-                "looks", f"{client} first finds the leader of {named(partition)}, and where to begin.", client
-            )
+                self._report_response(turn.node, response)
 
-    def _answers(self, node: str, response: FetchResponse) -> None:
+        if turn.node == client and not self._fetch_ids:
+            text = f"{client} first finds the leader of {named(partition)}, and where to begin."
+            self.trail.tell_once("looks", text, client)
+
+    def _report_response(self, node: str, response: FetchResponse) -> None:
         for partition in response.partitions:
             if partition.error is not Error.NONE:
                 self.trail.tell_once(partition.error, f"{node} answers: {partition.error.value}.", node, tone="waiting")
                 continue
-            offsets = (offset for batch in partition.batches if not batch.control for offset in batch.offsets())
-            records = counted(sum(offset >= (self.index or 0) for offset in offsets), "record")
+
+            fetch_offset = self.index or 0
+            count = 0
+            for batch in partition.batches:
+                if not batch.control:
+                    count += sum(offset >= fetch_offset for offset in batch.offsets())
+            records = counted(count, "record")
             text = f"{node} returns {records}, and none from the high watermark ({partition.high_watermark}) on."
             self.trail.tell_once(("returns", node), f"{text} The log keeps them.", node)
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
-        if not isinstance(message, FetchRequest | FetchResponse) or message.correlation_id not in self._fetches:
+        """Return the diagram's label for the read's request or response; None for any other message."""
+        if not isinstance(message, FetchRequest | FetchResponse) or message.correlation_id not in self._fetch_ids:
             return None
         if self.trail.client not in (source, target):
             return None
         return self.label if isinstance(message, FetchRequest) else "records"
 
     def success(self, outcome: Record) -> tuple[str, str]:
+        """Return the number of records read, as text, and a sentence about the last one."""
         records = outcome.records if isinstance(outcome, Polled) else ()
-        last = [
-            f"The last is {shown(record.key)}={shown(record.value)}, at offset {record.offset}."
-            for record in records[-1:]
-        ]
-        return counted(len(records), "record"), "".join(last)
+        sentence = ""
+        if records:
+            last = records[-1]
+            sentence = f"The last is {shown(last.key)}={shown(last.value)}, at offset {last.offset}."
+        return counted(len(records), "record"), sentence
 
 
 class BrokerFollowing(Following):
+    """Creates the tracers of a broker service, and the sample requests that the dashboard traces."""
+
     def tracer(self, trail: Trail) -> Tracer | None:
-        if isinstance(trail.command, ProduceRecord):
-            return ProduceTracer(trail, trail.command)
-        if isinstance(trail.command, StopConsuming) or (isinstance(trail.command, Consume) and trail.command.group):
+        """Return the tracer for `trail.command`; None if that command has no tracer of its own."""
+        command = trail.command
+        if isinstance(command, ProduceRecord):
+            return ProduceTracer(trail, command)
+        if isinstance(command, StopConsuming) or (isinstance(command, Consume) and command.group):
             return BrokerReaction(trail)
-        return ReadTracer(trail, trail.command) if isinstance(trail.command, ReadPartition) else None
+        if isinstance(command, ReadPartition):
+            return ReadTracer(trail, command)
+        return None
 
     def reaction(self, trail: Trail) -> Reaction:
+        """Return the tracer for the reaction to faults and other actions."""
         return BrokerReaction(trail)
 
     def sample(self, world: World, service: str, is_write: bool, number: int) -> str:
-        """A record with the key x in the first topic, or the last records of that key's partition."""
+        """Return a command that writes `SAMPLE_KEY` to the first topic, or reads the end of that key's partition."""
         machines = (world.machine(name, service) for name in world.names)
         states = [machine.state for machine in machines if isinstance(machine, BrokerMachine)]
         image = max((state.image for state in states), key=lambda image: image.offset, default=None)
-        topic = next((name for name in image.topics if name not in INTERNAL), "") if image is not None else ""
+        topics = image.topics if image is not None else ()
+        topic = next((name for name in topics if name not in INTERNAL), "")
         if image is None or not topic:
             return f"produce orders {SAMPLE_KEY} {number}" if is_write else "consume orders/0"
         if is_write:
             return f'produce "{topic}" {SAMPLE_KEY} {number}'
+
         partition = TopicPartition(topic, partition_of_key(SAMPLE_KEY, len(image.of_topic(topic))))
         replicas = [state.replicas[partition] for state in states if partition in state.replicas]
-        offset = max((max(replica.log.start_offset, replica.high_watermark - 3) for replica in replicas), default=0)
+        starts = [max(replica.log.start_offset, replica.high_watermark - _SAMPLE_RECORDS) for replica in replicas]
+        offset = max(starts, default=0)
         return f"consume {topic}/{partition.partition} --offset {offset}"
 
 

@@ -1,10 +1,19 @@
-"""What a consumer group looks like now."""
+"""Describes one consumer group at one moment: its members, its lag, and what keeps it from reading.
+
+`PartitionState.groups` creates a `GroupState` for each group. The status of the broker service and the event log are
+built from them. A `GroupState` combines the coordinator's record of the group with the state of the simulated
+consumers and of the network, so it knows of a failed member before the coordinator does.
+
+The *consumer protocol* is the rebalance protocol of KIP-848, which `Group.consumer` is set for. The other one is the
+*classic* protocol. Times are simulated microseconds.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import cached_property
 
+from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.groups.group import ASSIGNING, COMPLETING, REBALANCING, Group, Member
 from algorithms.broker.messages.consumer_group import ConsumerMember
 from algorithms.broker.state import State
@@ -20,16 +29,17 @@ from playground.systems.broker.state.brokers import Brokers
 LAG = 1_500_000
 """A group falls behind if it has not read what was written this long ago (us)."""
 CAUGHT_UP = 500_000
-"""It stays behind until it has read what was written this long ago (us). With one limit, the health would flicker."""
+"""A group stays behind until it has read what was written this long ago (us). A single limit would make it flap."""
 FEW = 5
-"""So many unread records are no backlog. An open transaction alone holds back a few."""
+"""A lag of up to this many records is ignored, because an open transaction alone causes a small lag."""
 CANNOT_REBALANCE = 'The group "{}" cannot rebalance: too few in-sync replicas.'
 
 
 class GroupState:
-    """`coordinator` leads `home`, the internal partition that stores the group.
+    """A consumer group at one moment, valid until the simulation advances.
 
-    `ends` has each partition's first and readable end offset.
+    `coordinator` is the broker that leads `home`, the internal partition that stores the group. `ends` has the start
+    offset and the end of the readable records of each partition.
     """
 
     def __init__(
@@ -45,145 +55,192 @@ class GroupState:
         self.name = group.name
         self.coordinator = coordinator.name
         self.members = sorted(member.client for member in group.members.values())
-        """The clients that the coordinator counts on, whether they run or not."""
+        """The client node of each member that the coordinator lists, whether it is running or not."""
 
     @cached_property
     def absent(self) -> list[str]:
-        """The members that a working coordinator does not hear."""
+        """The members whose messages do not reach the coordinator; empty if the coordinator is not running."""
         if not self._servers.runs(self.coordinator):
             return []
         return [name for name in dict.fromkeys(self.members) if not self._servers.hears(self.coordinator, name)]
 
     @property
     def former(self) -> list[str]:
-        """The members whose clients have restarted, as they are `called`."""
-        return sorted({*map(self.called, self.group.members.values())} - {*self.members})
+        """The members whose clients have restarted since they joined, each named like `the old c1`."""
+        names = {self.called(member) for member in self.group.members.values()}
+        return sorted(names.difference(self.members))
 
     @property
     def restarted(self) -> list[str]:
-        """The clients of the `former` members."""
+        """The client nodes of the `former` members."""
         return sorted({member.client for member in self.group.members.values() if self.called(member) != member.client})
 
     @property
     def cannot_rebalance(self) -> bool:
-        """Whether a rebalance cannot end, because the `home` refuses writes."""
+        """Whether a rebalance cannot finish, because the `home` partition has too few in-sync replicas."""
         return self.group.state in REBALANCING and not self._coordinator.enough_in_sync(self.home)
 
     @property
     def is_telling(self) -> bool:
-        """Whether a member is about to hear of partitions that it was just given."""
-        servers = self._servers
-        group = self.group
-        for member in group.members.values():
-            client = client_of(servers.world, member.client, servers.service)
+        """Whether a reachable member has not yet received the partitions that it was just assigned."""
+        for member in self.group.members.values():
+            client = self._client(member.client)
             if client is None or client.consumer.member_id != member.member_id or member.client in self.absent:
                 continue
-            is_short = group.consumer is not None and client.consumer.partition_count < len(member.assignment)
-            if is_short or client.consumer.state_word == "syncing":
+            consumer = client.consumer
+            awaits_partitions = self.group.consumer is not None and consumer.partition_count < len(member.assignment)
+            if awaits_partitions or consumer.state_word == "syncing":
                 return True
         return False
 
+    def _client(self, node: str) -> BrokerClient | None:
+        """Return the simulated client on this node; None if there is none that is up."""
+        return client_of(self._servers.world, node, self._servers.service)
+
     @property
     def is_finding_offsets(self) -> bool:
-        """Whether a member that reaches all brokers has yet to learn where to read one of its partitions."""
-        servers = self._servers
-        running = list(filter(servers.runs, servers))
-        in_reach = (name for name in self.members if all(servers.talk(name, broker) for broker in running))
-        clients = filter(None, (client_of(servers.world, name, servers.service) for name in in_reach))
-        return any(len(client.consumer.reading()) < client.consumer.partition_count for client in clients)
+        """Whether a member that reaches all running brokers has no position yet in one of its partitions."""
+        running = [broker for broker in self._servers if self._servers.runs(broker)]
+        for name in self.members:
+            if not all(self._servers.talk(name, broker) for broker in running):
+                continue
+            client = self._client(name)
+            if client and len(client.consumer.reading()) < client.consumer.partition_count:
+                return True
+        return False
 
     @cached_property
     def positions(self) -> dict[TopicPartition, int]:
-        """Where the group reads on: at the position of the owner, or else at the committed offset or the start."""
+        """The next offset to read in each partition: the owner's position, or the committed offset, or the start."""
+        topics = self._topics()
+        positions = {partition: start for partition, (start, _) in self._ends.items() if partition.topic in topics}
+
+        # Later entries override earlier ones.
+        offsets = [(partition, commit.offset) for partition, commit in self.group.offsets.items()]
+        for name in self.members:
+            if (client := self._client(name)) is not None:
+                offsets += [(entry.partition, entry.position) for entry in client.consumer.consumed_view()]
+        for partition, offset in offsets:
+            if partition in positions and offset >= 0:
+                positions[partition] = offset
+        return positions
+
+    def _topics(self) -> set[str]:
+        """Return the group's topics: those assigned or committed, or else subscribed to, or else configured."""
         group = self.group
-        servers = self._servers
         topics = {partition.topic for partition in (*group.assigned(), *group.offsets)}
-        offers = (offer for member in group.members.values() for offer in member.protocols)
-        wanted = (topic for offer in offers for topic in offer.subscription.topics)
-        topics = topics or set(wanted) or set(subscribed_topics(self._timeline.spec, self.name))
-        found = {key: start for key, (start, _) in self._ends.items() if key.topic in topics}
-        known = [(key, commit.offset) for key, commit in group.offsets.items()]
-        for client in (client_of(servers.world, name, servers.service) for name in self.members):
-            if client is not None:
-                known += [(entry.partition, entry.position) for entry in client.consumer.consumed_view()]
-        return found | {key: position for key, position in known if key in found and position >= 0}
+        if topics:
+            return topics
+        for member in group.members.values():
+            for protocol in member.protocols:
+                topics.update(protocol.subscription.topics)
+        return topics or set(subscribed_topics(self._timeline.spec, self.name))
 
     @cached_property
     def lag(self) -> int:
-        """How many readable records the group has yet to read. Those of a dead member count again unless committed."""
+        """The number of readable records not yet read. A failed member's uncommitted records count as unread again."""
         return sum(map(self._lag_in, self.positions))
 
-    def _lag_in(self, key: TopicPartition) -> int:
-        return max(0, self._ends[key][1] - self._first_unread(key)) if key in self.positions else 0
+    def _lag_in(self, partition: TopicPartition) -> int:
+        if partition not in self.positions:
+            return 0
+        _, end = self._ends[partition]
+        return max(0, end - self._first_unread(partition))
 
-    def _first_unread(self, key: TopicPartition) -> int:
-        return max(self._ends[key][0], self.positions[key])
+    def _first_unread(self, partition: TopicPartition) -> int:
+        """Return the group's position, or the start of the log if the records at that position were deleted."""
+        start, _ = self._ends[partition]
+        return max(start, self.positions[partition])
 
     @property
     def is_behind(self) -> bool:
-        """Whether it reads more slowly than others write."""
-        timeline = self._timeline
-        old = timeline.progress_before(CAUGHT_UP if self.name in timeline.behind else LAG)
-        return self.lag > FEW and any(self._first_unread(key) < old.get(key, 0) for key in self.positions)
+        """Whether the group is not keeping up with the producers, as defined by `LAG`, `CAUGHT_UP` and `FEW`."""
+        max_age = CAUGHT_UP if self.name in self._timeline.behind else LAG
+        earlier_ends = self._timeline.progress_before(max_age)
+        if self.lag <= FEW:
+            return False
+        return any(self._first_unread(partition) < earlier_ends.get(partition, 0) for partition in self.positions)
 
     def rebalance(self) -> Status | None:
-        """What keeps the group from reading; None if nothing does."""
-        servers = self._servers
+        """Return the status while the group is rebalancing or has a failed member; otherwise None."""
         if self.cannot_rebalance:
             return Status(Health.DEGRADED, "rebalance is stuck", CANNOT_REBALANCE.format(self.name))
-        # The session of a member that waits for the rebalance does not run out.
+
+        # The session of a member that is waiting for the rebalance does not expire.
         latest = {member.client: member for member in self.group.members.values()}
         expiring = [member for member in latest.values() if member.client in self.absent and not member.is_waiting]
-        if absent := sorted(member.client for member in expiring):
-            first = min(expiring, key=lambda member: member.deadline)
-            session = first.client, first.deadline, first.session_timeout
-            sentence, due = servers.wait("Coordinator", self.coordinator, *session)
-            episode = "rebalance" if self.group.state in REBALANCING else DETECTING
-            return Status(Health.DEGRADED, servers.short_absence(absent), sentence, episode, due=due)
+        if expiring:
+            return self._session_timeout_status(expiring)
+
         if self.group.state in REBALANCING:
-            sentence = _phase(self.group, self.called)
-            return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance", due=self._next_step())
+            sentence = _describe_rebalance(self.group, self.called)
+            due = self._next_heartbeat_due()
+            return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance", due=due)
         if self.former:
             sentence = f'The group "{self.name}" still includes {listed(self.former, 2)}.'
             return Status(Health.DEGRADED, "a member is gone", sentence, "rebalance")
         return None
 
-    def called(self, member: ConsumerMember | Member) -> str:
-        """A consumer that has restarted is a member twice, until the session of its earlier life ends."""
-        client = client_of(self._servers.world, member.client, self._servers.service)
-        is_simulated = member.client_id.startswith(f"{member.client}.")
-        is_old = is_simulated and client is not None and client.session.client_id != member.client_id
-        return f"the old {member.client}" if is_old else member.client
+    def _session_timeout_status(self, expiring: list[Member]) -> Status:
+        """Return a status that counts down to the first session expiry among these unreachable members."""
+        first = min(expiring, key=lambda member: member.deadline)
+        sentence, due = self._servers.wait(
+            "Coordinator", self.coordinator, first.client, first.deadline, first.session_timeout
+        )
+        headline = self._servers.short_absence(sorted(member.client for member in expiring))
+        episode = "rebalance" if self.group.state in REBALANCING else DETECTING
+        return Status(Health.DEGRADED, headline, sentence, episode, due=due)
 
-    def _next_step(self) -> int:
-        """With the consumer protocol, a rebalance goes on when a member sends its next heartbeat (true us)."""
-        world = self._servers.world
-        service = self._servers.service
-        members = self.group.consumer.members if self.group.consumer is not None else ()
-        behind = (member for member in members if not member.has_reached(self.group.generation))
-        timers = (world.timer(member.client, service, "consumer heartbeat") for member in behind)
-        return min((timer.due for timer in timers if timer is not None), default=0)
+    def called(self, member: ConsumerMember | Member) -> str:
+        """Return a member's display name: its node, or `the old c1` if that client has restarted since it joined.
+
+        A restarted consumer is a member twice, until the session of its previous incarnation expires.
+        """
+        client = self._client(member.client)
+        is_simulated = member.client_id.startswith(f"{member.client}.")
+        has_restarted = is_simulated and client is not None and client.session.client_id != member.client_id
+        return f"the old {member.client}" if has_restarted else member.client
+
+    def _next_heartbeat_due(self) -> int:
+        """Return the time of the next heartbeat that advances a rebalance of the consumer protocol, or else 0."""
+        if self.group.consumer is None:
+            return 0
+        times = []
+        for member in self.group.consumer.members:
+            if member.has_reached(self.group.generation):
+                continue
+            timer = self._servers.world.timer(member.client, self._servers.service, "consumer heartbeat")
+            if timer is not None:
+                times.append(timer.due)
+        return min(times, default=0)
 
     def why_blocked(self, leaders: Mapping[TopicPartition, str], names: Callable[[list[TopicPartition]], str]) -> str:
-        """A sentence on a member that cannot fetch unread records from their leader; empty if all can."""
+        """Return a sentence about a member that cannot fetch its unread records; empty if all members can.
+
+        `leaders` has the working leader of each partition, and `names` formats a list of partitions.
+        """
         servers = self._servers
         for member in self.group.members.values():
-            name = member.client
-            client = client_of(servers.world, member.client, servers.service)
-            if client is None or not servers.runs(name):
+            node = member.client
+            client = self._client(node)
+            if client is None or not servers.runs(node):
                 continue
-            for key in sorted(filter(self._lag_in, member.assignment), key=self._lag_in, reverse=True):
-                leader = leaders.get(key, "")
-                asked = client.session.leader(key)
-                redirects = self._coordinator.image.is_active(asked) and servers.talk(asked, leader)
-                if leader and asked not in ("", leader) and not redirects:
-                    return f"{name} still treats {asked} as the leader of {names([key])}."
-                if leader and not servers.talk(name, leader):
-                    return f"{servers.gap(name, leader)}, the leader of {names([key])}."
+
+            lagging = [partition for partition in member.assignment if self._lag_in(partition)]
+            for partition in sorted(lagging, key=self._lag_in, reverse=True):
+                leader = leaders.get(partition, "")
+                assumed_leader = client.session.leader(partition)
+                can_redirect = self._coordinator.image.is_active(assumed_leader) and servers.talk(
+                    assumed_leader, leader
+                )
+                if leader and assumed_leader not in ("", leader) and not can_redirect:
+                    return f"{node} still treats {assumed_leader} as the leader of {names([partition])}."
+                if leader and not servers.talk(node, leader):
+                    return f"{servers.gap(node, leader)}, the leader of {names([partition])}."
         return ""
 
     def backlog(self) -> Status | None:
-        """None unless the group is behind, or has records to read while it has no members."""
+        """Return the status while the group is behind, or has unread records but no members; otherwise None."""
         behind = f"is {counted(self.lag, 'record')} behind."
         if not self.members and self.lag:
             return Status(Health.DEGRADED, "no consumers", f'The group "{self.name}" has no consumers and {behind}')
@@ -192,22 +249,27 @@ class GroupState:
         return None
 
 
-def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> str:
+def _describe_rebalance(group: Group, name_of: Callable[[ConsumerMember | Member], str]) -> str:
+    """Return a sentence about what the group's rebalance is waiting for."""
     if group.state == ASSIGNING:
         return f'The group "{group.name}" needs a heartbeat to get a new target.'
+
     if group.consumer is not None:
         members = group.consumer.members
         epoch = group.consumer.assignment_epoch
-        if revoking := sorted({called(member): None for member in members if member.revoking}):
+        revoking = sorted({name_of(member) for member in members if member.revoking})
+        if revoking:
             return f'The group "{group.name}" needs {listed(revoking, 3)} to revoke partitions.'
-        behind = sorted({called(member): None for member in members if not member.has_reached(epoch)})
+        behind = sorted({name_of(member) for member in members if not member.has_reached(epoch)})
         return f'The group "{group.name}" needs a heartbeat from {listed(behind, 3)}.'
+
+    # The classic protocol: all members rejoin, and then the group's leader assigns the partitions.
     if group.state == COMPLETING and group.is_writing:
         return f'The group "{group.name}" is replicating its new assignment.'
     if group.state == COMPLETING:
-        leader = called(group.members[group.leader]) if group.leader in group.members else "a member"
+        leader = name_of(group.members[group.leader]) if group.leader in group.members else "a member"
         return f'The group "{group.name}" is waiting for {leader} to assign partitions.'
-    late = sorted({called(member): None for member in group.members.values() if member.joining is None})
-    if late:
-        return f'The group "{group.name}" is waiting for {listed(late, 3)} to rejoin.'
+    not_rejoined = sorted({name_of(member) for member in group.members.values() if member.joining is None})
+    if not_rejoined:
+        return f'The group "{group.name}" is waiting for {listed(not_rejoined, 3)} to rejoin.'
     return f'The group "{group.name}" is waiting briefly for more members.'

@@ -1,4 +1,12 @@
-"""The health of the brokers, and which of their partitions are down."""
+"""Reports the health of a broker service (modelled on Kafka), and which of its partitions are unavailable.
+
+`BrokerState` is the brokers' `ServiceState`, which the dashboard, the metrics and reports query. Its base class
+`PartitionState` derives the facts from the brokers' metadata and logs, and this module turns them into one `Status`.
+
+The service's `leader` is the active controller, and its *shards* are the partitions. A broker is *gone* if it is really
+down or unreachable, and *unfenced* while the metadata do not reflect that yet. A partition is *stuck* if no write with
+acks=all can commit in it.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +16,7 @@ from typing import Any
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.metadata import PartitionRecord
 from algorithms.machine import Record, counted
 from playground.status.causes import Cause
 from playground.status.state import WHOLE, Past
@@ -24,19 +33,25 @@ from playground.systems.broker.state.unavailability import AllPartitions
 
 
 class BrokerState(PartitionState):
-    """The service is degraded while a partition lacks its leader or a replica, or a group does not read it."""
+    """The state of a broker service at one moment.
+
+    The service is degraded while a partition is missing its leader or a replica, or a consumer group is not reading it.
+    """
 
     # ------------------------------------------------------------ shards, and why they are down
 
     @classmethod
     def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
+        """Return the names of the partitions needed by a request that the client has just started."""
         return partitions_of(timeline, client, request_id, command)
 
     @property
     def shards(self) -> Collection[str]:
+        """The names of all partitions, except those of internal topics."""
         return [write_partition(record.partition) for record in self.partitions]
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
+        """Return the cause for each partition that cannot serve reads (or writes)."""
         return down_partitions(self, is_read)
 
     @classmethod
@@ -45,7 +60,11 @@ class BrokerState(PartitionState):
 
     @classmethod
     def inputs(cls, machine: Any) -> object:
-        """Leaders and in-sync replicas change with the metadata. Commits are down only for a group that has members."""
+        """Return the cache key for `why_down` and `unavailabilities`.
+
+        Leaders and in-sync replicas change with a broker's metadata. A client's group is in the key because commits
+        count as unavailable only for a group that has members.
+        """
         if isinstance(machine, BrokerMachine):
             state = machine.state
             return state.active.epoch, state.image.offset, state.incarnation, state.is_shut_down
@@ -56,16 +75,19 @@ class BrokerState(PartitionState):
 
     @property
     def contacts(self) -> Mapping[str, str]:
+        """The leader of each partition that has one, by the partition's name."""
         return {write_partition(record.partition): record.leader for record in self.partitions if record.leader}
 
     def unavailabilities(self) -> list[Unavailability]:
         return AllPartitions(self.timeline).unavailabilities()
 
     def servers_of(self, shard: str) -> list[str]:
-        """A write waits for the leader, and with acks=all for each in-sync replica."""
-        records = (record for record in self.partitions if shard in (WHOLE, write_partition(record.partition)))
-        needs_all = self.timeline.spec.client.acks == "all"
-        needed = {name for record in records for name in (record.in_sync_replicas if needs_all else (record.leader,))}
+        """Return the brokers that a write waits for: the leader, and with acks=all every in-sync replica."""
+        waits_for_all = self.timeline.spec.client.acks == "all"
+        needed: set[str] = set()
+        for record in self.partitions:
+            if shard in (WHOLE, write_partition(record.partition)):
+                needed.update(record.in_sync_replicas if waits_for_all else (record.leader,))
         return [name for name in self.servers.names if name in needed] or self.servers.names
 
     @property
@@ -74,6 +96,7 @@ class BrokerState(PartitionState):
 
     @classmethod
     def tries_of(cls, client: Any) -> Iterable[int]:
+        """Return the number of attempts for each batch that the client's producer has not finished."""
         if not isinstance(client, BrokerClient):
             return ()
         return [batch.tries for batch in client.producer.accumulator.unfinished if not batch.is_done]
@@ -82,103 +105,135 @@ class BrokerState(PartitionState):
 
     @property
     def status(self) -> Status:
+        """The health of the service. Of several problems, only the first one below is reported."""
         if not any(map(self.servers.runs, self.states)):
             if full := list(filter(self.servers.is_out_of_space, self.states)):
                 return Status(Health.DOWN, "no broker can write", f"{self.servers.absence(full)}.")
             return Status(Health.DOWN, "no brokers running", "No broker is running.")
-        if not self.image.active_brokers() and not self.partitions and any(map(self.reaches_majority, self.states)):
+
+        has_no_metadata = not self.image.active_brokers() and not self.partitions
+        if has_no_metadata and any(map(self.reaches_majority, self.states)):
             verb = "waiting for" if self.settings.separate_controllers else "electing"
-            return Status(
-                Health.DOWN, "starting", f"The brokers are {verb} a controller and will register with it.", "start"
-            )
+            sentence = f"The brokers are {verb} a controller and will register with it."
+            return Status(Health.DOWN, "starting", sentence, "start")
         if self.diverged:
             sentence = f"{they(self.diverged, 'has', 'have', 3)} metadata that the controller {self.leader} has lost."
             return Status(Health.DEGRADED, "metadata differ", sentence)
+
+        # Each of these returns None if its problem is absent.
         return (
-            self._fail_over()
-            or self._unavailable()
-            or self._stranded_producer()
-            or self._rebalance()
-            or self._reassignment()
+            self._failover_status()
+            or self._unavailability_status()
+            or self._producer_status()
+            or self._rebalance_status()
+            or self._reassignment_status()
             or self.hindered_consumers()
-            or self._at_risk()
-            or self._missing_controller()
-            or next(filter(None, (group.backlog() for group in self.groups.values())), None)
-            or Status(Health.OK, "healthy", self._calm())
+            or self._under_replication_status()
+            or self._controller_quorum_status()
+            or self._consumer_lag_status()
+            or Status(Health.OK, "healthy", self._healthy_sentence())
         )
 
     @property
     def _stuck_headline(self) -> str:
-        """It counts all partitions that are stuck, and names their trouble if they share it."""
-        why = "blocked" if self.blocked() else "below minimum"
+        """A headline that counts the stuck partitions and names their problem, such as `2 of 6 leaderless`."""
+        problem = "blocked" if self.blocked() else "below minimum"
         if self.leader and not self.unfenced and len(self.leaderless()) == len(self.stuck):
-            why = "leaderless"
+            problem = "leaderless"
         running = list(filter(self.servers.runs, self.servers.names))
         if self.blocked() and len(self.stuck) < len(self.partitions) and self.servers.are_hindered(running):
-            return "some writes blocked"  # A slow link or disk may hold up more than those that can be counted.
-        return f"{len(self.stuck)} of {len(self.partitions)} {why}"
+            return "some writes blocked"  # A slow link or disk may block more partitions than are counted.
+        return f"{len(self.stuck)} of {len(self.partitions)} {problem}"
 
     @property
-    def _health(self) -> Health:
-        """Of a service in trouble. Unless producers wait for all replicas, any leader goes on acknowledging."""
-        refusing = self.stuck if self.timeline.spec.client.acks == "all" else self.leaderless()
-        return Health.DOWN if 0 < len(refusing) == len(self.partitions) else Health.DEGRADED
+    def _incident_health(self) -> Health:
+        """The health during an incident: down if no partition takes writes, and otherwise degraded.
 
-    def _fail_over(self) -> Status | None:
+        Unless producers use acks=all, a partition needs only a leader to take writes.
+        """
+        unwritable = self.stuck if self.timeline.spec.client.acks == "all" else self.leaderless()
+        return Health.DOWN if 0 < len(unwritable) == len(self.partitions) else Health.DEGRADED
+
+    def _failover_status(self) -> Status | None:
+        """Return the status while the controller is missing or isolated, or has not yet fenced a failed broker."""
         if self.leader and not self.unfenced and not self.is_controller_unheard:
             return None
-        health = self._health
+        health = self._incident_health
         headline = self._stuck_headline if self.stuck else "no controller"
         if self.is_controller_unheard:
             return Status(health, headline, f"The controller {self.leader} cannot reach any broker.")
         if self.leader:
-            headline = headline if self.stuck else self.servers.short_absence(self.gone)
-            hears = self.timeline.servers.hears
-            silent = [name for name in self.unfenced if not (self.servers.runs(name) and hears(self.leader, name))]
-            if not silent:
-                return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
-            own = self.states[self.leader]
-            timeout = self.settings.broker_session_timeout
-            heard, name = min((own.active.contact.get(name, own.now), name) for name in silent)
-            sentence, due = self.servers.wait("Controller", self.leader, name, heard + timeout, timeout)
-            return Status(health, headline, sentence, "fail-over", due=due)
+            if not self.stuck:
+                headline = self.servers.short_absence(self.gone)
+            return self._fencing_status(health, headline)
+
         eligible = [name for name in self.states if self.reaches_majority(name)]
         if not eligible:
             return Status(health, headline, f"No controller has a majority of the voters ({listed(self.voters)}).")
         due, _ = self.servers.first_timer("metadata election", eligible)
         return Status(health, headline, "The brokers have no working controller.", "fail-over", due=due)
 
-    def _unavailable(self) -> Status | None:
-        if lost := self.leaderless():
-            sentence = f"No in-sync replica can lead {self.listed(lost)} now."
-            episode = ""
-            if self.restarting:
-                who = they(self.restarting, "has", "have", 2)
-                sentence = f"{who} restarted and must register before leading."
-                episode = "fail-over"
-            elif back := sorted({name for record in lost for name in record.in_sync_replicas} - {*self.gone}):
-                sentence = f"The controller has not unfenced {listed(back, 3)} yet."
-            return Status(self._health, self._stuck_headline, sentence, episode)
+    def _fencing_status(self, health: Health, headline: str) -> Status:
+        """Return the status while a working controller has not yet fenced a broker that is gone."""
+        hears = self.timeline.servers.hears
+        silent = [name for name in self.unfenced if not (self.servers.runs(name) and hears(self.leader, name))]
+        if not silent:
+            return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
+
+        # Report the session that expires first.
+        controller = self.states[self.leader]
+        timeout = self.settings.broker_session_timeout
+        last_contact, broker = min((controller.active.contact.get(name, controller.now), name) for name in silent)
+        sentence, due = self.servers.wait("Controller", self.leader, broker, last_contact + timeout, timeout)
+        return Status(health, headline, sentence, "fail-over", due=due)
+
+    def _unavailability_status(self) -> Status | None:
+        """Return the status while partitions are stuck, or a fenced broker still acts as a leader."""
+        if leaderless := self.leaderless():
+            return self._leaderless_status(leaderless)
+
         if blocked := self.blocked():
             leader = blocked[0].leader
             awaited = self.awaited(blocked[0])
-            alike = [record for record in blocked if (record.leader, self.awaited(record)) == (leader, awaited)]
-            sentence = f"{self.servers.gap(leader, *awaited)}, which blocks {self.listed(alike)}."
-            return Status(self._health, self._stuck_headline, sentence, "repair")
-        if short := self.too_few():
-            sentence = f"Writes (acks=all) to {self.listed(short)} need more in-sync replicas."
+            same_cause = [record for record in blocked if record.leader == leader and self.awaited(record) == awaited]
+            sentence = f"{self.servers.gap(leader, *awaited)}, which blocks {self.listed(same_cause)}."
+            return Status(self._incident_health, self._stuck_headline, sentence, "repair")
+
+        if below_minimum := self.too_few():
+            sentence = f"Writes (acks=all) to {self.listed(below_minimum)} need more in-sync replicas."
             if any(group.cannot_rebalance for group in self.groups.values()):
                 sentence = "Writes (acks=all) and the rebalance need more in-sync replicas."
-            episode = "repair" if any(name not in self.gone for name in self.outside_isr(short)) else ""
-            return Status(self._health, self._stuck_headline, sentence, episode)
+            can_catch_up = any(name not in self.gone for name in self.outside_isr(below_minimum))
+            episode = "repair" if can_catch_up else ""
+            return Status(self._incident_health, self._stuck_headline, sentence, episode)
+
         if self.zombies:
             return Status(Health.DEGRADED, "a leader is fenced", self.zombie_sentence([*self.zombies]))
         return None
 
-    def _stranded_producer(self) -> Status | None:
-        """What other clients and partitions get done must not hide that these writes go nowhere."""
+    def _leaderless_status(self, leaderless: list[PartitionRecord]) -> Status:
+        """Return a status that explains why these partitions have no leader."""
+        if self.restarting:
+            sentence = f"{they(self.restarting, 'has', 'have', 2)} restarted and must register before leading."
+            return Status(self._incident_health, self._stuck_headline, sentence, "fail-over")
+
+        in_sync: set[str] = set()
+        for record in leaderless:
+            in_sync.update(record.in_sync_replicas)
+        if returned := sorted(in_sync.difference(self.gone)):
+            sentence = f"The controller has not unfenced {listed(returned, 3)} yet."
+        else:
+            sentence = f"No in-sync replica can lead {self.listed(leaderless)} now."
+        return Status(self._incident_health, self._stuck_headline, sentence)
+
+    def _producer_status(self) -> Status | None:
+        """Return the status while a producer has records that it cannot deliver.
+
+        This is checked per client, so that the successes of other clients and partitions do not hide it.
+        """
         for name in filter(self.servers.runs, self.servers.clients):
-            if (client := client_of(self.world, name, self.service)) is None:
+            client = client_of(self.world, name, self.service)
+            if client is None:
                 continue
             if client.producer.has_unfinished and not self.partitions:
                 return Status(Health.DEGRADED, "no topic", f"{name} is trying to write, but no topic exists.")
@@ -190,90 +245,138 @@ class BrokerState(PartitionState):
         return None
 
     def _lacks_coordinator(self, group: str) -> bool:
+        """Return whether the internal partition that stores this group exists and has no leader."""
         key = partition_of(self.states[self.leader], GROUP, group)
         return key is not None and key in self.image.partitions and not self.image.partitions[key].leader
 
-    def _rebalance(self) -> Status | None:
-        if found := next(filter(None, (group.rebalance() for group in self.groups.values())), None):
-            return found
-        for client, (word, name) in self.consumers.items():
-            if not self.servers.runs(client):
-                continue
-            if (group := self.groups.get(name)) and not self.servers.talk(client, group.coordinator):
-                sentence = f'{self.servers.gap(client, group.coordinator)}, the coordinator of "{name}".'
-                return Status(Health.DEGRADED, "a consumer is waiting", sentence)
-            if not group and self._lacks_coordinator(name):
-                sentence = f'The group "{name}" has no coordinator: its log has no leader.'
-                return Status(Health.DEGRADED, "no coordinator", sentence)
-            if word == "syncing" and group and client in group.members:
-                sentence = f'The members of "{name}" are receiving their partitions.'
-                return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance")
-            if word != "stable":
-                return Status(
-                    Health.DEGRADED, "a consumer is waiting", f'{client} is waiting to join "{name}".', "rebalance"
-                )
+    def _rebalance_status(self) -> Status | None:
+        """Return the status while a group is rebalancing, or a running consumer is not a stable member."""
+        for group in self.groups.values():
+            if status := group.rebalance():
+                return status
+        for client, (phase, group_name) in self.consumers.items():
+            if self.servers.runs(client) and (status := self._consumer_status(client, phase, group_name)):
+                return status
         return None
 
-    def _reassignment(self) -> Status | None:
-        if not (moving := self.moving()):
+    def _consumer_status(self, client: str, phase: str, group_name: str) -> Status | None:
+        """Return what keeps one consumer from reading in its group. `phase` is the consumer's own state."""
+        group = self.groups.get(group_name)
+        if group and not self.servers.talk(client, group.coordinator):
+            sentence = f'{self.servers.gap(client, group.coordinator)}, the coordinator of "{group_name}".'
+            return Status(Health.DEGRADED, "a consumer is waiting", sentence)
+        if not group and self._lacks_coordinator(group_name):
+            sentence = f'The group "{group_name}" has no coordinator: its log has no leader.'
+            return Status(Health.DEGRADED, "no coordinator", sentence)
+        if phase == "syncing" and group and client in group.members:
+            sentence = f'The members of "{group_name}" are receiving their partitions.'
+            return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance")
+        if phase != "stable":
+            sentence = f'{client} is waiting to join "{group_name}".'
+            return Status(Health.DEGRADED, "a consumer is waiting", sentence, "rebalance")
+        return None
+
+    def _reassignment_status(self) -> Status | None:
+        """Return the status while partitions are being reassigned."""
+        moving = self.moving()
+        if not moving:
             return None
-        pairs = [(record, name) for record in moving for name in record.adding]
-        keepers = {name: None for record in moving for name in record.replicas if name not in record.removing}
-        cut = [
-            self.servers.gap(name, record.leader)
-            for record, name in pairs
-            if not self.servers.talk(record.leader, name)
-        ]
-        if (absent := [name for name in self.gone if name in keepers]) or cut:
-            sentence = f"The reassignment is blocked: {self.servers.absence(absent) if absent else cut[0]}."
-            return Status(Health.DEGRADED, "reassignment is stuck", sentence)
-        sentence = f"Moving {self.listed(moving)} needs more in-sync replicas."
-        progress = None
-        if taker := min((name for record, name in pairs if name not in record.in_sync_replicas), default=""):
-            own = {record.partition: record.leader for record, name in pairs if name == taker}
-            copied = sum(max(0, self.end_of(key, taker) - self.start_of(key, own[key])) for key in own)
-            records = sum(max(0, self.end_of(*pair) - self.start_of(*pair)) for pair in own.items())
-            sentence = f"{taker} is not listed as in sync yet."
-            if copied < records:
-                sentence = f"{taker} is copying {self.names(own)}: {copied} of {counted(records, 'record')}."
-            progress = min(1.0, copied / records) if records else None
+        if obstacle := self._reassignment_obstacle(moving):
+            return Status(Health.DEGRADED, "reassignment is stuck", f"The reassignment is blocked: {obstacle}.")
+
+        catching_up: list[str] = []
+        for record in moving:
+            catching_up += [name for name in record.adding if name not in record.in_sync_replicas]
+        if catching_up:
+            sentence, progress = self._copy_progress(min(catching_up), moving)
+        else:
+            sentence = f"Moving {self.listed(moving)} needs more in-sync replicas."
+            progress = None
         headline = f"moving {counted(len(moving), 'partition')}"
         return Status(Health.DEGRADED, headline, sentence, "reassignment", progress=progress)
 
-    def hindered_consumers(self) -> Status | None:
-        """None unless a group is behind because a member cannot fetch from a leader."""
-        causes = (
-            group.why_blocked(self.shard_leaders, self.names) for group in self.groups.values() if group.is_behind
-        )
-        return next((Status(Health.DEGRADED, "consumers lagging", cause) for cause in causes if cause), None)
+    def _reassignment_obstacle(self, moving: list[PartitionRecord]) -> str:
+        """Return a clause about a missing broker or a cut link that blocks these moves; empty if there is none."""
+        targets: set[str] = set()
+        for record in moving:
+            targets.update(name for name in record.replicas if name not in record.removing)
+        absent = [name for name in self.gone if name in targets]
+        if absent:
+            return self.servers.absence(absent)
 
-    def _at_risk(self) -> Status | None:
-        if thin := self.under_replicated():
-            headline = f"{len(thin)} under-replicated"
-            pairs = [
-                (record.leader, name) for record in thin for name in self.out_of_sync([record]) if name not in self.gone
-            ]
-            if pairs and not any(self.servers.talk(*pair) for pair in pairs):
-                return Status(Health.DEGRADED, headline, f"{self.servers.gap(*pairs[0])}, which is not in sync.")
-            if back := sorted({name for leader, name in pairs if self.servers.talk(leader, name)}):
-                sentence = f"{they(back, 'is', 'are', 3)} out of sync for at least one partition."
-                return Status(Health.DEGRADED, headline, sentence, "repair")
-            absence = self.servers.absence(self.out_of_sync(thin))
-            return Status(Health.DEGRADED, headline, f"Enough replicas are in sync, but {absence}.")
-        if self.gone:
-            return Status(Health.DEGRADED, self.servers.short_absence(self.gone), f"{self.servers.absence(self.gone)}.")
+        for record in moving:
+            for name in record.adding:
+                if not self.servers.talk(record.leader, name):
+                    return self.servers.gap(name, record.leader)
+        return ""
+
+    def _copy_progress(self, broker: str, moving: list[PartitionRecord]) -> tuple[str, float | None]:
+        """Return a sentence about a broker's new replicas, and the fraction copied (None if they have no records)."""
+        leaders = {record.partition: record.leader for record in moving if broker in record.adding}
+        copied = total = 0
+        for partition, leader in leaders.items():
+            start = self.start_of(partition, leader)
+            copied += max(0, self.end_of(partition, broker) - start)
+            total += max(0, self.end_of(partition, leader) - start)
+
+        if copied < total:
+            sentence = f"{broker} is copying {self.names(leaders)}: {copied} of {counted(total, 'record')}."
+        else:
+            sentence = f"{broker} is not listed as in sync yet."
+        fraction = min(1.0, copied / total) if total else None
+        return sentence, fraction
+
+    def hindered_consumers(self) -> Status | None:
+        """Return the status while a group lags because a member cannot fetch from a leader; otherwise None."""
+        for group in self.groups.values():
+            if not group.is_behind:
+                continue
+            if cause := group.why_blocked(self.shard_leaders, self.names):
+                return Status(Health.DEGRADED, "consumers lagging", cause)
         return None
 
-    def _missing_controller(self) -> Status | None:
+    def _under_replication_status(self) -> Status | None:
+        """Return the status while a replica is out of sync or a broker is gone, although writes can commit."""
+        partitions = self.under_replicated()
+        if not partitions:
+            if not self.gone:
+                return None
+            return Status(Health.DEGRADED, self.servers.short_absence(self.gone), f"{self.servers.absence(self.gone)}.")
+
+        headline = f"{len(partitions)} under-replicated"
+        links: list[tuple[str, str]] = []  # From a leader to an out-of-sync follower that is not gone.
+        for record in partitions:
+            links += [(record.leader, name) for name in self.out_of_sync([record]) if name not in self.gone]
+
+        catching_up = sorted({follower for leader, follower in links if self.servers.talk(leader, follower)})
+        if catching_up:
+            sentence = f"{they(catching_up, 'is', 'are', 3)} out of sync for at least one partition."
+            return Status(Health.DEGRADED, headline, sentence, "repair")
+        if links:
+            leader, follower = links[0]
+            return Status(Health.DEGRADED, headline, f"{self.servers.gap(leader, follower)}, which is not in sync.")
+        absence = self.servers.absence(self.out_of_sync(partitions))
+        return Status(Health.DEGRADED, headline, f"Enough replicas are in sync, but {absence}.")
+
+    def _controller_quorum_status(self) -> Status | None:
+        """Return the status while a separate controller is unreachable, or does not know the active one yet."""
         if absent := self.absent_controllers:
             sentence = f"The controllers have a majority, but {self.servers.absence(absent)}."
             return Status(Health.DEGRADED, self.servers.short_absence(absent), sentence)
-        if new := [name for name, state in self.states.items() if not state.is_broker and not state.controller]:
-            sentence = f"{they(new, 'has', 'have', 3)} not heard from the active controller yet."
+        newcomers = [name for name, state in self.states.items() if not state.is_broker and not state.controller]
+        if newcomers:
+            sentence = f"{they(newcomers, 'has', 'have', 3)} not heard from the active controller yet."
             return Status(Health.DEGRADED, "controller is joining", sentence, "repair")
         return None
 
-    def _calm(self) -> str:
+    def _consumer_lag_status(self) -> Status | None:
+        """Return the status of the first group that has a backlog."""
+        for group in self.groups.values():
+            if status := group.backlog():
+                return status
+        return None
+
+    def _healthy_sentence(self) -> str:
         if not self.partitions:
             return "The brokers are up, and there is no topic."
         return "All replicas are listed as in sync."

@@ -1,4 +1,12 @@
-"""The story of the brokers: fail-overs, replicas that catch up, and reassignments."""
+"""Writes the event log of a broker service: controller elections, failovers, lagging replicas and reassignments.
+
+`BrokerNarrator.narrate` is called periodically, and after each *turn* (one machine's handling of one event) that
+applies one of the algorithm rules in `cues`. Each `_report_*` method compares one aspect of the current `BrokerState`
+with what it saw last time, and calls `say` to log any difference. `GroupNarrator` does that for consumer groups.
+
+`state.leader` is the active controller. Each line names the nodes that it concerns, starting with the `actors` that
+caused the change. An *outcome* is a line that ends an *episode*, such as a failover or a rebalance.
+"""
 
 from __future__ import annotations
 
@@ -30,10 +38,17 @@ from playground.systems.broker.narration.what_happened.groups import CUES, Group
 from playground.systems.broker.state.service import BrokerState
 
 GATHERING = 15_000
-"""Reassignments that begin within this time share a line (us)."""
+"""Reassignments that start within this time share a line (us)."""
+_MAX_NAMED_LEADERS = 3
+"""A line about more new partition leaders than this counts them instead of naming them."""
+
+_Replica = tuple[str, TopicPartition]
+"""A broker and a partition."""
 
 
 class BrokerNarrator(Narrator):
+    """Logs the changes in a broker service's controller, brokers, topics and partitions."""
+
     cues = (rules.ACTIVATE, rules.FENCE, rules.ELECT_UNCLEAN, raft.COMMIT, raft.PRE_VOTE, *CUES)
     episodes: ClassVar = {
         **dict.fromkeys((JoinGroupRequest, JoinGroupResponse, SyncGroupRequest, SyncGroupResponse), "rebalance"),
@@ -41,217 +56,330 @@ class BrokerNarrator(Narrator):
     }
     details = (MetadataQuorum,)
 
-    def __init__(self, *given: Any) -> None:
-        super().__init__(*given)
+    def __init__(self, *args: Any) -> None:
+        super().__init__(*args)
         self._groups = GroupNarrator(self)
-        self._machines = self.servers.names
-        self._epoch = max((leadership.term for leadership in self.timeline.elected), default=0)
-        """That of the latest controller."""
+        self._known_servers = self.servers.names
+        self._controller_epoch = max((leadership.term for leadership in self.timeline.elected), default=0)
+        """The epoch of the latest controller."""
         self._gone: list[str] = []
-        self._is_frozen = False
-        """Whether it has been told that no controller can be elected."""
+        """The brokers that were down or unreachable at the last call."""
+        self._has_lost_quorum = False
+        """Whether the log has reported that no controller can be elected."""
         self._fenced: dict[str, bool] = {}
-        self._fencing = False
+        self._is_fencing = False
         """Whether a controller has decided to fence a broker, and has not committed that yet."""
         self._leaders: dict[TopicPartition, str] = {}
-        self._deleted: set[str] = set()
-        self._lagging: list[tuple[str, TopicPartition]] = []
-        """The replicas that were last out of sync, until it has been told that none is."""
-        self._fallen: list[str] = []
-        """The brokers of which the last word is that they have fallen behind."""
+        self._deleted_topics: set[str] = set()
+        self._lagging: list[_Replica] = []
+        """The replicas that were last out of sync, until the log has reported that all are in sync."""
+        self._reported_lagging: list[str] = []
+        """The brokers that the log last reported as having fallen behind."""
         self._moved: dict[TopicPartition, PartitionRecord] = {}
-        """The partitions of the present reassignment, as they last were while they moved."""
-        self._untold: dict[TopicPartition, int] = {}
-        """Since when each of them has moved, until that is told."""
+        """The partitions of the current reassignment, each with its last record from while it was moving."""
+        self._unreported_moves: dict[TopicPartition, int] = {}
+        """The start time of each partition's move, until the log has reported it."""
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
-        """A decision of the controller travels in the same messages as its heartbeats."""
-        if self._fencing and type(packet.message) is MetadataQuorum:
+        """Return the episode that a message in flight belongs to; empty for routine traffic.
+
+        The controller replicates decisions in the same messages as its heartbeats, so those count as part of a failover
+        only while it is fencing a broker.
+        """
+        if self._is_fencing and type(packet.message) is MetadataQuorum:
             return "fail-over" if isinstance(payload, AppendEntries | AppendEntriesResponse) else ""
         if isinstance(payload, ConsumerGroupHeartbeatRequest | ConsumerGroupHeartbeatResponse):
             return "" if payload.is_routine else "rebalance"
         return super().episode_of(packet, payload)
 
     def response(self, state: BrokerState, before: object) -> Response:
+        """Return what the brokers are doing now, for the service's dashboard tile."""
         return broker_response(state, self.status(state))
 
     def is_ready(self, state: BrokerState) -> bool:
+        """Return whether the consumer groups of a new service have finished starting."""
         return self._groups.is_ready(state)
 
     def narrate(self, state: BrokerState, turn: Turn | None) -> None:
-        by = (turn.node,) if turn is not None else tuple(filter(None, [state.leader]))
-        self._tell_losses(state)
-        self._tell_controller(state)
+        """Log what has changed since the last call. `turn` is None for a periodic call."""
+        actors: tuple[str, ...] = ()
         if turn is not None:
-            self._tell_decision(state, turn)
-        self._tell_brokers(state, by)
-        self._tell_topics(state, by)
-        self._tell_leaders(state, by)
-        self._tell_replicas(state, by)
-        self._tell_reassignment(state, by)
+            actors = (turn.node,)
+        elif state.leader:
+            actors = (state.leader,)
+
+        self._report_blocked_partitions(state)
+        self._report_controller(state)
+        if turn is not None:
+            self._report_controller_decisions(state, turn)
+        self._report_brokers(state, actors)
+        self._report_topics(state, actors)
+        self._report_leaders(state, actors)
+        self._report_replicas(state, actors)
+        self._report_reassignment(state, actors)
         self._groups.narrate(state, turn)
 
-    def _tell_losses(self, state: BrokerState) -> None:
-        new = [name for name in state.unfenced if name not in self._gone]
-        stuck = (
-            [record for record in state.blocked() if {*new} & {record.leader, *state.awaited(record)}] if new else []
-        )
-        if stuck and any(map(state.reaches_majority, state.states)):
-            text = f"{state.servers.absence(new)}, but still listed as in sync, which blocks {state.listed(stuck)}."
-            self.say(text, new, Health.DEGRADED)
+    def _report_blocked_partitions(self, state: BrokerState) -> None:
+        """Report brokers that have just failed, and that block partitions until the controller fences them."""
+        failed = [name for name in state.unfenced if name not in self._gone]
         self._gone = state.gone
+        if not failed:
+            return
 
-    def _tell_controller(self, state: BrokerState) -> None:
-        epoch = state.states[state.leader].active.epoch if state.leader else 0
-        elected = f"The brokers elect {state.leader} as their controller."
-        frozen = "The brokers can no longer elect a controller, so leaders cannot fail over."
+        blocked = []
+        for record in state.blocked():
+            needed = (record.leader, *state.awaited(record))
+            if any(name in needed for name in failed):
+                blocked.append(record)
+        if blocked and any(map(state.reaches_majority, state.states)):
+            absence = state.servers.absence(failed)
+            text = f"{absence}, but still listed as in sync, which blocks {state.listed(blocked)}."
+            self.say(text, failed, Health.DEGRADED)
+
+    def _report_controller(self, state: BrokerState) -> None:
+        """Report the election of any controller but the first, and the loss of the controllers' quorum."""
         if self.settings.separate_controllers:
-            elected = f"{state.leader} is elected as the active controller."
-            frozen = "No controller has a majority, so no leader can be replaced."
-        if 0 < self._epoch < epoch:
-            self.say(elected, (state.leader,), kind=LineKind.ELECTED)
-            self.last_outcome = self.world.now  # Clients that still wait are about to be served.
-        is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
-        if is_frozen and not self._is_frozen:
-            self.say(frozen, (), Health.DOWN)
-        self._epoch = max(self._epoch, epoch)
-        self._is_frozen = is_frozen
-        self._fencing = self._fencing and bool(state.leader and state.states[state.leader].active.deciding)
+            elected_text = f"{state.leader} is elected as the active controller."
+            no_quorum_text = "No controller has a majority, so no leader can be replaced."
+        else:
+            elected_text = f"The brokers elect {state.leader} as their controller."
+            no_quorum_text = "The brokers can no longer elect a controller, so leaders cannot fail over."
 
-    def _tell_decision(self, state: BrokerState, turn: Turn) -> None:
+        epoch = state.states[state.leader].active.epoch if state.leader else 0
+        if 0 < self._controller_epoch < epoch:
+            self.say(elected_text, (state.leader,), kind=LineKind.ELECTED)
+            self.last_outcome = self.world.now  # Clients that still wait are about to be served.
+        self._controller_epoch = max(self._controller_epoch, epoch)
+
+        has_lost_quorum = not state.leader and not any(map(state.reaches_majority, state.states))
+        if has_lost_quorum and not self._has_lost_quorum:
+            self.say(no_quorum_text, (), Health.DOWN)
+        self._has_lost_quorum = has_lost_quorum
+
+        if not state.leader or not state.states[state.leader].active.deciding:
+            self._is_fencing = False
+
+    def _report_controller_decisions(self, state: BrokerState, turn: Turn) -> None:
+        """Report it if the active controller fenced a broker or held an unclean leader election in this turn."""
         if cites(turn, rules.FENCE) and turn.node == state.leader:
-            controller = state.states[turn.node]
-            timeout = self.settings.broker_session_timeout
-            silent = [
-                name
-                for name, broker in sorted(state.image.brokers.items())
-                if broker.is_active and controller.now - controller.active.contact.get(name, controller.now) > timeout
-            ]
-            if silent:
-                why = f"no heartbeat for over {lasting(timeout)}{state.servers.by_clock(turn.node)}"
-                names = [name for name in silent if name != turn.node]
-                if turn.node in silent:
-                    names.append("its own broker")
-                text = f"The controller {turn.node} declares {listed(names, 5)} dead (fenced): {why}."
-                self.say(text, (turn.node, *silent), Health.DEGRADED, kind=LineKind.DECLARED_DEAD, subjects=silent)
-            self._fencing = True
+            self._report_expired_sessions(state, turn.node)
+            self._is_fencing = True
         if cites(turn, rules.ELECT_UNCLEAN) and turn.node == state.leader:
             text = "The controller elects a replica that is not in sync. Any records missing from it are lost."
             self.say(text, (turn.node,), Health.DOWN)
 
-    def _tell_brokers(self, state: BrokerState, by: tuple[str, ...]) -> None:
-        for name, broker in state.image.brokers.items():
-            if name not in self._machines:
-                self._machines.append(name)
-                self.say(f"{name} is now a broker. Existing partitions move to it only by reassignment.", (*by, name))
-            elif self._fenced.get(name) and not broker.is_fenced:
-                self.say(f"The controller marks {name} as alive again (unfenced).", (*by, name))
-        self._fenced |= {
-            name: broker.is_fenced
-            for name, broker in state.image.brokers.items()
-            if name in self._fenced or broker.is_active
-        }
+    def _report_expired_sessions(self, state: BrokerState, node: str) -> None:
+        """Report the brokers that the controller on `node` is fencing because their heartbeats have stopped."""
+        controller = state.states[node]
+        timeout = self.settings.broker_session_timeout
+        expired = []
+        for name, broker in sorted(state.image.brokers.items()):
+            last_contact = controller.active.contact.get(name, controller.now)
+            if broker.is_active and controller.now - last_contact > timeout:
+                expired.append(name)
+        if not expired:
+            return
 
-    def _tell_topics(self, state: BrokerState, by: tuple[str, ...]) -> None:
-        """A client that asks for a deleted topic may create it at once, and the deletion would seem to have failed."""
-        deleted = {*self._deleted, *(key.topic for key in self._leaders if state.image.offset)} - {*state.image.topics}
-        for topic in sorted(deleted ^ self._deleted):
-            self.say(f"The topic {topic} is {'deleted' if topic in deleted else 'recreated'}.", by)
-        self._deleted = deleted
+        names = [name for name in expired if name != node]
+        if node in expired:
+            names.append("its own broker")
+        reason = f"no heartbeat for over {lasting(timeout)}{state.servers.by_clock(node)}"
+        text = f"The controller {node} declares {listed(names, 5)} dead (fenced): {reason}."
+        self.say(text, (node, *expired), Health.DEGRADED, kind=LineKind.DECLARED_DEAD, subjects=expired)
+
+    def _report_brokers(self, state: BrokerState, actors: tuple[str, ...]) -> None:
+        """Report brokers that have joined the cluster or have been unfenced."""
+        for name, broker in state.image.brokers.items():
+            if name not in self._known_servers:
+                self._known_servers.append(name)
+                text = f"{name} is now a broker. Existing partitions move to it only by reassignment."
+                self.say(text, (*actors, name))
+            elif self._fenced.get(name) and not broker.is_fenced:
+                self.say(f"The controller marks {name} as alive again (unfenced).", (*actors, name))
+
+            # Track a broker only once it has been active, so that its first unfencing is not reported as a return.
+            if name in self._fenced or broker.is_active:
+                self._fenced[name] = broker.is_fenced
+
+    def _report_topics(self, state: BrokerState, actors: tuple[str, ...]) -> None:
+        """Report topics that were deleted or recreated.
+
+        A client's request can recreate a topic immediately. Unreported, the deletion would seem to have failed.
+        """
+        known_topics = set(self._deleted_topics)
+        if state.image.offset:  # Empty metadata do not mean that the topics were deleted.
+            known_topics.update(partition.topic for partition in self._leaders)
+        deleted = known_topics.difference(state.image.topics)
+        for topic in sorted(deleted ^ self._deleted_topics):
+            change = "deleted" if topic in deleted else "recreated"
+            self.say(f"The topic {topic} is {change}.", actors)
+        self._deleted_topics = deleted
+
         if state.partitions and not self._leaders:
             self.last_outcome = self.world.now  # Clients that have waited for a topic are about to be served.
 
-    def _tell_leaders(self, state: BrokerState, by: tuple[str, ...]) -> None:
+    def _report_leaders(self, state: BrokerState, actors: tuple[str, ...]) -> None:
+        """Report the partitions that have a new leader or have lost their leader."""
         changed = [
             record for record in state.partitions if self._leaders.get(record.partition, record.leader) != record.leader
         ]
-        # The controller may pick a broker of whose death it does not know yet.
-        if led := [
+
+        # The controller may pick a broker whose failure it has not detected yet. Such a choice is not reported.
+        elected = [
             record for record in changed if record.leader and record.leader not in (*state.gone, *state.restarting)
-        ]:
-            is_return = all(
-                it.leader == it.replicas[0] and self._leaders[it.partition] in it.in_sync_replicas for it in led
-            )
-            switch = ": preferred leader election" if is_return else ""
-            text = f"The controller picks {_leaderships(state, led)}{switch}."
-            leaders = [record.leader for record in led]
-            self.say(text, (*by, *leaders), is_outcome=True, kind=LineKind.PARTITION_LEADER, subjects=leaders)
-        if unaware := [record.partition for record in changed if record.partition in state.zombies]:
-            self.say(state.zombie_sentence(unaware), by, Health.DEGRADED, is_outcome=True)
-        if lost := [record for record in changed if not record.leader and record.partition not in unaware]:
-            self.say(f"No in-sync replica can lead {state.listed(lost)} now.", by, Health.DOWN, is_outcome=True)
+        ]
+        if elected:
+            text = f"The controller picks {_format_leaderships(state, elected)}"
+            if all(map(self._is_preferred_election, elected)):
+                text += ": preferred leader election"
+            leaders = [record.leader for record in elected]
+            self.say(f"{text}.", (*actors, *leaders), is_outcome=True, kind=LineKind.PARTITION_LEADER, subjects=leaders)
+
+        zombie_led = [record.partition for record in changed if record.partition in state.zombies]
+        if zombie_led:
+            self.say(state.zombie_sentence(zombie_led), actors, Health.DEGRADED, is_outcome=True)
+
+        leaderless = [record for record in changed if not record.leader and record.partition not in zombie_led]
+        if leaderless:
+            text = f"No in-sync replica can lead {state.listed(leaderless)} now."
+            self.say(text, actors, Health.DOWN, is_outcome=True)
+
         if state.image.offset:
             self._leaders = {record.partition: record.leader for record in state.partitions}
 
-    def _tell_replicas(self, state: BrokerState, by: tuple[str, ...]) -> None:
-        lagging = [
-            (name, record.partition) for record in state.under_replicated() for name in state.out_of_sync([record])
-        ]
-        placed = {(name, record.partition) for record in state.partitions for name in record.replicas}
-        self._lagging = [
-            replica for replica in self._lagging if replica in placed
-        ]  # A deleted replica has not caught up.
-        new = [(name, key) for name, key in lagging if (name, key) not in self._lagging and state.image.is_active(name)]
-        for name in sorted(dict(new)):
-            keys = [key for broker, key in new if broker == name]
-            clock = max(state.servers.by_clock(state.image.partitions[key].leader, "the leader's") for key in keys)
-            text = f"{name} has fallen behind on {state.names(keys)}{clock} and is out of sync (not in the ISR)."
-            self.say(text, (*by, name), Health.DEGRADED)
-        if lagging and (back := [name for name in self._fallen if name in dict(self._lagging).keys() - dict(lagging)]):
-            self.say(f"{they(back, 'is', 'are')} back in sync.", (*by, *back))
-        self._fallen = [name for name in sorted(dict(lagging)) if name in (*self._fallen, *dict(new))]
+    def _is_preferred_election(self, record: PartitionRecord) -> bool:
+        """Return whether leadership has moved to the partition's first replica from a leader that is still in sync."""
+        return record.leader == record.replicas[0] and self._leaders[record.partition] in record.in_sync_replicas
+
+    def _report_replicas(self, state: BrokerState, actors: tuple[str, ...]) -> None:
+        """Report the brokers whose replicas have left or rejoined the in-sync replicas."""
+        lagging: list[_Replica] = []
+        for record in state.under_replicated():
+            lagging += [(name, record.partition) for name in state.out_of_sync([record])]
+        # Forget deleted replicas, so that they are not reported as having caught up.
+        replicas = {record.partition: record.replicas for record in state.partitions}
+        self._lagging = [(name, partition) for name, partition in self._lagging if name in replicas.get(partition, ())]
+
+        newly_lagging = self._report_newly_lagging(state, actors, lagging)
+        lagging_now = _brokers_of(lagging)
+        lagging_before = _brokers_of(self._lagging)
+        caught_up = [name for name in self._reported_lagging if name in lagging_before and name not in lagging_now]
+        if lagging and caught_up:
+            self.say(f"{they(caught_up, 'is', 'are')} back in sync.", (*actors, *caught_up))
+        reported = (*self._reported_lagging, *newly_lagging)
+        self._reported_lagging = sorted(name for name in lagging_now if name in reported)
+
         if lagging:
             self._lagging = lagging
         elif self._lagging and state.partitions and not state.blocked():
-            which = "All replicas but the new ones" if state.moving() else "All replicas"
-            self.say(f"{which} are listed as in sync again.", (*by, *dict(self._lagging)), is_outcome=True)
+            subject = "All replicas but the new ones" if state.moving() else "All replicas"
+            self.say(f"{subject} are listed as in sync again.", (*actors, *lagging_before), is_outcome=True)
             self._lagging = []
 
-    def _tell_reassignment(self, state: BrokerState, by: tuple[str, ...]) -> None:
+    def _report_newly_lagging(self, state: BrokerState, actors: tuple[str, ...], lagging: list[_Replica]) -> list[str]:
+        """Report the active brokers with `lagging` replicas that were in sync before, and return their names."""
+        by_broker: dict[str, list[TopicPartition]] = {}
+        for name, partition in lagging:
+            if (name, partition) not in self._lagging and state.image.is_active(name):
+                by_broker.setdefault(name, []).append(partition)
+
+        for name, partitions in sorted(by_broker.items()):
+            leaders = [state.image.partitions[partition].leader for partition in partitions]
+            # `by_clock` is empty for a correct clock, so this is the remark if any leader's clock is wrong.
+            clock = max(state.servers.by_clock(leader, "the leader's") for leader in leaders)
+            text = f"{name} has fallen behind on {state.names(partitions)}{clock} and is out of sync (not in the ISR)."
+            self.say(text, (*actors, name), Health.DEGRADED)
+        return list(by_broker)
+
+    def _report_reassignment(self, state: BrokerState, actors: tuple[str, ...]) -> None:
+        """Report the start of partition moves, in batches of `GATHERING`, and their end once none is left."""
         moving = state.moving()
         now = self.world.now
-        self._untold |= {record.partition: now for record in moving if record.partition not in self._moved}
-        self._moved |= {record.partition: record for record in moving}
-        moved = list(self._moved.values())
-        if self._untold and (not moving or now - min(self._untold.values()) >= GATHERING):
-            new = [self._moved[key] for key in self._untold]
-            self._untold = {}
-            takers = _takers(new)
-            what = state.listed([record for record in new if record.adding] or new)
-            task = f"copy {what} to {listed(takers)}" if takers else f"remove replicas from {what}"
-            text = f"A reassignment is requested to {task}."
-            self.say(text, (*by, *takers), Health.DEGRADED, kind=LineKind.REBALANCING, subjects=takers)
-        if moved and not moving:
-            replicas = {record.partition: set(record.replicas) for record in state.partitions}
-            done = [
-                record for record in moved if replicas.get(record.partition) == {*record.replicas} - {*record.removing}
-            ]
-            if cancelled := [record for record in moved if record not in done]:
-                self.say(f"The reassignment of {state.listed(cancelled)} is cancelled.", by, is_outcome=True)
-            if done:
-                text = f"The reassignment is complete{_result(state, done)}."
-                self.say(text, by, is_outcome=True, kind=LineKind.REBALANCED, subjects=_takers(done))
-            self._moved = {}
+        for record in moving:
+            if record.partition not in self._moved:
+                self._unreported_moves[record.partition] = now
+            self._moved[record.partition] = record
+
+        if self._unreported_moves:
+            age = now - min(self._unreported_moves.values())
+            if not moving or age >= GATHERING:
+                self._report_started_moves(state, actors)
+        if self._moved and not moving:
+            self._report_ended_moves(state, actors)
+
+    def _report_started_moves(self, state: BrokerState, actors: tuple[str, ...]) -> None:
+        started = [self._moved[partition] for partition in self._unreported_moves]
+        self._unreported_moves = {}
+
+        targets = _gaining_brokers(started)
+        if targets:
+            growing = [record for record in started if record.adding]
+            task = f"copy {state.listed(growing)} to {listed(targets)}"
+        else:
+            task = f"remove replicas from {state.listed(started)}"
+        text = f"A reassignment is requested to {task}."
+        self.say(text, (*actors, *targets), Health.DEGRADED, kind=LineKind.REBALANCING, subjects=targets)
+
+    def _report_ended_moves(self, state: BrokerState, actors: tuple[str, ...]) -> None:
+        """Report each move as complete if its partition has the intended replicas, and otherwise as cancelled."""
+        replicas = {record.partition: set(record.replicas) for record in state.partitions}
+        completed = []
+        cancelled = []
+        for record in self._moved.values():
+            intended = set(record.replicas).difference(record.removing)
+            if replicas.get(record.partition) == intended:
+                completed.append(record)
+            else:
+                cancelled.append(record)
+
+        if cancelled:
+            self.say(f"The reassignment of {state.listed(cancelled)} is cancelled.", actors, is_outcome=True)
+        if completed:
+            text = f"The reassignment is complete{_format_reassignment_result(state, completed)}."
+            self.say(text, actors, is_outcome=True, kind=LineKind.REBALANCED, subjects=_gaining_brokers(completed))
+        self._moved = {}
 
 
-def _takers(records: list[PartitionRecord]) -> list[str]:
-    return sorted({name: None for record in records for name in record.adding})
+def _brokers_of(replicas: list[_Replica]) -> list[str]:
+    """Return the brokers that hold these replicas, in order and without duplicates."""
+    return list(dict.fromkeys(name for name, _ in replicas))
 
 
-def _result(state: BrokerState, done: list[PartitionRecord]) -> str:
-    """Where one partition is now. A line has no room for all replicas of several."""
-    if len(done) == 1:
-        return f": {state.listed(done)} is now on {listed(state.image.partitions[done[0].partition].replicas, 5)}"
-    grown = [record for record in done if record.adding]
-    return f": {they(_takers(grown), 'has', 'have')} gained replicas of {state.listed(grown)}" if grown else ""
+def _gaining_brokers(records: list[PartitionRecord]) -> list[str]:
+    """Return the brokers to which a reassignment adds a replica of these partitions, sorted."""
+    brokers: set[str] = set()
+    for record in records:
+        brokers.update(record.adding)
+    return sorted(brokers)
 
 
-def _leaderships(state: BrokerState, records: list[PartitionRecord]) -> str:
-    """`n1 to lead p2, and n4 to lead p4 and p5`. They lead only when they have heard of it."""
-    leaders = sorted({record.leader: None for record in records})
-    if len(leaders) > 3:
+def _format_reassignment_result(state: BrokerState, completed: list[PartitionRecord]) -> str:
+    """Format the suffix of a line about completed moves, such as `: p2 is now on n1 and n4`; it may be empty.
+
+    For several partitions, only the brokers that gained replicas are named, because a line has no room for more.
+    """
+    if len(completed) == 1:
+        replicas = state.image.partitions[completed[0].partition].replicas
+        return f": {state.listed(completed)} is now on {listed(replicas, 5)}"
+    grown = [record for record in completed if record.adding]
+    if not grown:
+        return ""
+    return f": {they(_gaining_brokers(grown), 'has', 'have')} gained replicas of {state.listed(grown)}"
+
+
+def _format_leaderships(state: BrokerState, records: list[PartitionRecord]) -> str:
+    """Format the controller's choice of leaders, such as `n1 to lead p2, and n4 to lead p4 and p5`.
+
+    The text is "to lead" because a broker leads only once it has received the new metadata.
+    """
+    leaders = sorted({record.leader for record in records})
+    if len(leaders) > _MAX_NAMED_LEADERS:
         return f"{len(leaders)} brokers to lead {len(records)} partitions"
-    parts = [
-        f"{name} to lead {state.listed([record for record in records if record.leader == name])}" for name in leaders
-    ]
-    return ", and ".join(filter(None, (", ".join(parts[:-1]), parts[-1])))
+
+    clauses = []
+    for name in leaders:
+        partitions = [record for record in records if record.leader == name]
+        clauses.append(f"{name} to lead {state.listed(partitions)}")
+    if len(clauses) > 1:
+        clauses[-1] = f"and {clauses[-1]}"
+    return ", ".join(clauses)
