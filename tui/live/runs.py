@@ -1,6 +1,11 @@
-"""Creates the runs that the screen shows: new ones, scenarios, and earlier moments of a run.
+"""Creates the `LiveRun` that the screen shows: a new cluster, a scenario, a recording, or another moment of a run.
 
-An earlier moment is reached from the last keyframe before it, by repeating the interventions from there.
+The simulation is deterministic, so going back in time means replaying. `moment` restores the last *keyframe* (a saved
+state of the session) before the target, and repeats the *interventions* (the recorded commands) from there. A command
+given in the past starts a new *branch*, an alternative history of the same cluster.
+
+A run's *host* advances the world in short slices, so that the screen can handle keys in between. Running the world
+directly is faster, and is used here for stretches that are never displayed. Times are virtual microseconds.
 """
 
 from __future__ import annotations
@@ -30,75 +35,96 @@ from tui.live.pace import Pace
 from tui.live.story import Remembered, Scripted
 
 LOOK = 10_000
-"""Microseconds between two checks whether a cluster is ready."""
+"""The interval at which a starting cluster is checked for readiness."""
 
 NEAR = 10_000
-"""A second step back is often followed by more, so it leaves a keyframe this far before its goal (us).
+"""How far before its target a repeated step back leaves a keyframe, since more steps back are likely to follow.
 
-The first step, a short replay and a longer jump leave none, since making one would take as long again.
+The first step, a short replay and a longer jump leave no keyframe, because making one would double their duration.
 """
 
 DIRECT = 2_000_000
-"""So much virtual time after a keyframe is played without the host, which is faster but takes no keys (us)."""
+"""The longest stretch after a keyframe that is replayed without the host, which is faster but handles no keys."""
 
 LONGEST_START = 10_000_000
-"""Microseconds after which a cluster is shown even if it is not ready."""
+"""The time after which a starting cluster is shown even if it is not ready."""
+
+_STARTUP_KEYFRAME_DELAY = 0.3
+"""Real seconds by which a new cluster's keyframes are postponed."""
 
 
 def fresh(spec: Spec, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
-    """A new cluster at time 0, controlled by the user. One that `defers_host` must `go_to_work` next."""
+    """Create a cluster at time 0 that the user controls.
+
+    With `defers_host`, the caller must run the world directly until `LiveRun.catch_up`, as `go_to_work` does.
+    """
     log = ScreenLog.of(spec)
     return LiveRun(Session(spec, seed, (log,)), log, pace, paused, defers_host=defers_host)
 
 
 def go_to_work(run: LiveRun) -> None:
-    """Run a new cluster to the first instant at which every service is healthy and has answered a client.
+    """Run a new cluster until every service is healthy and has responded to a client, or until `LONGEST_START`.
 
-    Without this, the user would watch half a minute of start-up. Going back in time still shows it. A cluster that is
-    not ready by `LONGEST_START` is shown as it is then.
+    Without this, the user would watch half a minute of start-up. Going back in time still shows the start-up.
     """
-    run.put_off_keyframes(0.3)  # They would delay the first picture, and the start is quick to replay.
+    # Keyframes would delay the first frame, and the start-up is quick to replay without them.
+    run.put_off_keyframes(_STARTUP_KEYFRAME_DELAY)
+
     services = deque(service.name for service in run.session.spec.services)
     while run.now < LONGEST_START and not _are_ready(run, services):
-        run.session.world.run_until(run.now + LOOK)  # Without the host, which takes a third longer.
+        run.session.world.run_until(run.now + LOOK)  # Going through the host would take a third longer.
         checkpoint(run.now)
     run.catch_up()
 
 
 def started(spec: Spec, seed: int | str, pace: Pace) -> LiveRun:
-    """A new cluster that is ready. It has no host yet, so a job can make it while another run is on the screen."""
+    """Create a cluster and run it until it is ready.
+
+    The run has no host yet, so a background job can create it while another run is on the screen.
+    """
     run = fresh(spec, seed, pace, defers_host=True)
     go_to_work(run)
     return run
 
 
 def _are_ready(run: LiveRun, services: deque[str]) -> bool:
-    """The first that is not stays in front, so the next call usually has to assess only that one."""
+    """Return whether all `services` are ready.
+
+    The first service that is not ready is left at the front of the deque, so the next call usually checks only that.
+    """
     for _ in range(len(services)):
-        if not run.monitor.is_ready(services[0], run.session.spec.work(services[0]) is not None):
+        service = services[0]
+        has_workload = run.session.spec.work(service) is not None
+        if not run.monitor.is_ready(service, has_workload):
             return False
         services.rotate()
     return True
 
 
 def staged(scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
-    """A new cluster on which a scenario runs."""
+    """Create a cluster at time 0 that is driven by the scenario's script."""
     scenario = scenario.under(seed)
     run = fresh(scenario.spec, seed, pace, paused, defers_host)
-    run.branches.current.script = Script(run.session, scenario.lines, scenario.where, scenario.fault_schedule(seed))
+    script = Script(run.session, scenario.lines, scenario.where, scenario.fault_schedule(seed))
+    run.branches.current.script = script
     run.branches.scenario = scenario
-    run.story = Scripted(run.branches.current.script)
+    run.story = Scripted(script)
     return run
 
 
 def presented(
     scenario: Scenario, seed: int | str, pace: Pace, defers_host: bool = False, from_zero: bool = False
 ) -> LiveRun:
-    """As `staged`, for a viewer: it waits on its description, with something to see, and stops on its result."""
+    """Create a scenario's run for a viewer. It starts paused on the scenario's description, and stops on the result.
+
+    Unless `from_zero` is set, the run skips ahead to its opening, where there is something to see.
+    """
     opening = Opening() if from_zero else opening_of(scenario.under(seed), seed)
     run = staged(scenario, seed, pace, paused=True, defers_host=defers_host or opening.at > 0)
     run.finale = Finale(opening)
-    if opening.at and (script := run.branches.current.script):
+
+    script = run.branches.current.script
+    if opening.at and script:
         script.play_to(opening.at, run.session.run_until)
         run.session.run_until(opening.at)
         run.catch_up()
@@ -106,119 +132,161 @@ def presented(
 
 
 def go_through(run: LiveRun, recording: Recording) -> None:
-    """Take a fresh run of the recording's spec and seed to the recording's end. Raises BadInput."""
-    _remember(run, recording)
+    """Replay a recording to its end, in a fresh run with the recording's spec and seed. Raises BadInput."""
+    _queue_interventions(run, recording)
     run.run_to(recording.until)
 
 
 def go_to_result(run: LiveRun, recording: Recording, origin: Origin | None) -> None:
-    """As `go_through`, but stop on the result. A settle phase is still to come then, as in the report's figures."""
-    from playground.runs.reports.on_screen.ending import Ending  # Most runs have no end, and start sooner without it.
+    """Replay a recording as `go_through` does, but stop on its result.
+
+    If the recording ends with a recovery phase, the run stops before that phase, as the report's metrics do.
+    """
+    # Imported here because most runs have no end, and start sooner without this module.
+    from playground.runs.reports.on_screen.ending import Ending
 
     ending = Ending.of_recording(recording, origin)
-    last = ending.recording.until
-    _remember(run, recording)
-    run.run_to(last if ending.recording is recording else max(0, last - 1))  # The healing comes in that very instant.
+    stop_at = ending.recording.until
+    if ending.recording is not recording:
+        stop_at = max(0, stop_at - 1)  # The faults are healed at exactly `until`.
+
+    _queue_interventions(run, recording)
+    run.run_to(stop_at)
     run.finale = Finale()
     run.finale.end(ending, run.branches.current, run.now, run.monitor)
 
 
-def _remember(run: LiveRun, recording: Recording) -> None:
+def _queue_interventions(run: LiveRun, recording: Recording) -> None:
+    """Pause the run, and set it up to repeat the recording's interventions as time advances."""
     branch = run.branches.current
     branch.interventions = tuple(replace(intervention, reason="") for intervention in recording.interventions)
     branch.end = recording.until
     run.story = Remembered(run.session, branch)
     run.paused = True
-    run.actor = "step"  # Whoever gave the saved commands, it was not the user just now.
+    run.actor = "step"  # Do not attribute the replayed commands to the user.
 
 
 def loaded(saved: Recording | Scenario, pace: Pace) -> LiveRun:
-    """A recording or a saved session at its last moment, or any other scenario at its first. It pauses there."""
+    """Create a run from a saved file, and pause it.
+
+    A recording or a saved session pauses at its last moment, and any other scenario at its first.
+    """
     if isinstance(saved, Recording):
         run = fresh(saved.spec, saved.seed, pace)
         end = saved.until
-        _remember(run, saved)
+        _queue_interventions(run, saved)
     else:
         run = staged(saved, saved.seed, pace)
-        end = _saved_at(saved)
+        end = _saved_end_time(saved)
     run.rush_to(end)
     return run
 
 
-def _saved_at(scenario: Scenario) -> int:
-    """The end of a scenario that has only commands at fixed times, as `save` writes it; else 0."""
+def _saved_end_time(scenario: Scenario) -> int:
+    """Return the end time of a scenario that has only commands at fixed times, as `save` writes them; otherwise 0."""
     end = 0
     for line in scenario.lines:
         match line.step:
             case At(at):
                 end = max(end, at)
             case Wait(duration):
-                end += duration if line.number else 0  # Not the wait that a script gets after its last line.
+                if line.number:  # The implicit wait after a script's last line has no line number.
+                    end += duration
             case _:
                 return 0
     return end
 
 
 def keep_branches(run: LiveRun) -> Path | None:
-    """Save each branch up to its end, whichever moment is shown. Returns the file of the current one.
+    """Save every branch up to its end, whichever moment is shown, and return the path of the current branch's file.
 
-    A run in which the user has done nothing is not saved. Raises BadInput.
+    If the user has given no commands, save nothing and return None. Raises BadInput.
     """
     run.note_branch()
     branches = run.branches
-    if not any(branch.typed if branches.scenario is not None else branch.interventions for branch in branches.all):
+    if branches.scenario is None:
+        has_user_commands = any(branch.interventions for branch in branches.all)
+    else:
+        has_user_commands = any(branch.typed for branch in branches.all)
+    if not has_user_commands:
         return None
+
     paths = {branch: keep_recording(branch.recording(run.session.seed)) for branch in branches.all}
     return paths[branches.current]
 
 
 def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
-    """The instant `at` of the run's branch or of another one: paused there, or still on its way. Closes `run`.
+    """Close `run`, and return a new run at the instant `at` of `branch` (default: the current branch).
 
-    Interventions after `at` are repeated when time continues.
+    The new run is paused at `at`, or is still on its way there if the replay is long. Interventions after `at` are
+    repeated when time continues.
     """
     run.note_branch()
-    known = run.branches.keyframes.before(at, run.branches.current.interventions) if at > run.now else None
-    if at > run.now and (known is None or known.at < run.now):
-        run.keep()  # From an older keyframe, a long jump forwards would first show earlier times.
+    if at > run.now:
+        _keep_keyframe_for_jump(run, at)
     run.close()
-    branches = run.branches
-    left = branches.current
-    branch = branches.current = branch or branches.current
-    # Whatever is followed is told again from its beginning.
-    following = run.following if branch is left else None
-    began = following.follower.began if following is not None and following.follower is not None else at + 1
-    latest = began - 1 if began <= at else min(at, branch.end)
-    keyframe = branches.keyframes.before(latest, branch.interventions)
-    if keyframe is None:
-        other = fresh(branch.spec, run.session.seed, run.pace, paused=True)
-        other.session.kept = run.session.kept
+
+    old_branch = run.branches.current
+    branch = branch or old_branch
+    run.branches.current = branch
+    is_same_branch = branch is old_branch
+
+    # Whatever the user is following step by step must be replayed from its start, so that its steps are seen again.
+    following = run.following if is_same_branch else None
+    if following is not None and following.follower is not None and following.follower.began <= at:
+        latest_start = following.follower.began - 1
     else:
-        near = latest - NEAR
-        other = _restored(keyframe, branch, near if NEAR < near - keyframe.at < DIRECT else keyframe.at, run.pace)
-    other.branches = branches
-    other.story = Remembered(other.session, branch)
-    other.max_blocking_time = run.max_blocking_time
-    other.watched = run.watched
-    other.actor = run.actor
-    other.awaited = run.awaited if branch is left and at >= run.now else {}
-    other.finale = run.finale
-    other.following = following.again(other.session, other.monitor) if following is not None and began <= at else None
-    if keyframe is not None and other.now > keyframe.at and abs(run.now - at) < NEAR:
-        other.put_off_keyframes(QUICK_REPLAY)
-        if run.now < left.end and other.session.world.turns >= keyframe.turns + FEWEST_TURNS:
-            other.keep()
-    other.rush_to(at)
-    return other
+        following = None
+        latest_start = min(at, branch.end)
+
+    keyframe = run.branches.keyframes.before(latest_start, branch.interventions)
+    if keyframe is None:
+        new_run = fresh(branch.spec, run.session.seed, run.pace, paused=True)
+        new_run.session.kept = run.session.kept
+    else:
+        near_target = latest_start - NEAR
+        resume_at = near_target if NEAR < near_target - keyframe.at < DIRECT else keyframe.at
+        new_run = _restore_run(keyframe, branch, resume_at, run.pace)
+
+    new_run.branches = run.branches
+    new_run.story = Remembered(new_run.session, branch)
+    new_run.max_blocking_time = run.max_blocking_time
+    new_run.watched = run.watched
+    new_run.actor = run.actor
+    new_run.awaited = run.awaited if is_same_branch and at >= run.now else {}
+    new_run.finale = run.finale
+    new_run.following = None if following is None else following.again(new_run.session, new_run.monitor)
+
+    is_small_step = abs(run.now - at) < NEAR
+    if keyframe is not None and new_run.now > keyframe.at and is_small_step:
+        new_run.put_off_keyframes(QUICK_REPLAY)
+        was_in_past = run.now < old_branch.end
+        if was_in_past and new_run.session.world.turns >= keyframe.turns + FEWEST_TURNS:
+            new_run.keep()  # See `NEAR`.
+
+    new_run.rush_to(at)
+    return new_run
 
 
-def _restored(keyframe: Keyframe, branch: Branch, at: int, pace: Pace) -> LiveRun:
+def _keep_keyframe_for_jump(run: LiveRun, target: int) -> None:
+    """Keep a keyframe of the present before a jump forwards, unless one already lies between now and `target`.
+
+    Starting from an older keyframe, a long jump would first show earlier times.
+    """
+    keyframe = run.branches.keyframes.before(target, run.branches.current.interventions)
+    if keyframe is None or keyframe.at < run.now:
+        run.keep()
+
+
+def _restore_run(keyframe: Keyframe, branch: Branch, at: int, pace: Pace) -> LiveRun:
+    """Restore a keyframe, replay `branch` up to `at` without the host, and return the result as a paused run."""
     session, (log, watchers, monitor) = keyframe.restore()
     session.world.add_observer(log)
     for service, watcher in zip(session.spec.services, watchers, strict=True):
         session.world.add_observer(Watch(watcher.observe, service.name))
     monitor.follow(session)
     monitor.attach()
+
     play_again(session, branch.recording(session.seed), at)
     for watcher in watchers:
         session.world.remove_observer(watcher.observe)

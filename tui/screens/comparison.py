@@ -1,4 +1,10 @@
-"""Two histories side by side, at the same instant, with where they part and what came of each."""
+"""Screens that show two runs side by side at the same instant, with the point where they diverge and their metrics.
+
+A `Side` is one of the runs: a branch (an alternative history of the cluster) or a saved recording. It is replayed from
+a keyframe (a saved state) to produce a `HistoryFrame`, also called a *glimpse*. `Pair` does the slow work of comparing
+two sides. `BothRuns` is the base screen, whose keys move both runs through time, and `Comparison` adds the table of
+metrics (*figures*). Times are virtual microseconds.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +17,7 @@ from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.branches import Branch
 from playground.debug.travel.comparison import Divergence, divergence
 from playground.debug.travel.differences import OBJECTIVES, Column, RunFigures, measured
-from playground.debug.travel.keyframes import Keyframes
+from playground.debug.travel.keyframes import Keyframe, Keyframes
 from playground.io.amounts import duration
 from playground.io.job import measure_progress
 from playground.runs.reports.so_far import overview_so_far
@@ -31,274 +37,370 @@ from tui.live.what_if import concerned
 from tui.screens.sheet import Sheet
 
 LETTERS = "AB"
+"""The labels of the two runs."""
 LABEL = 25
-"""Columns for the name of a figure."""
+"""Columns for the name of a metric."""
 GAP = 3
-"""Columns between two figures."""
+"""Columns between two metrics on the same line."""
 STRIDE = 50_000
-"""How far an arrow key moves both runs at first (us)."""
+"""The initial time by which an arrow key moves both runs. The keys `+` and `-` change it by a factor of ten."""
+_MIN_STRIDE = 50
+_MAX_STRIDE = 50_000_000
 
 
 class HistoryFrame(NamedTuple):
-    """One of the histories at one instant, with its latest event."""
+    """A view of one run at one instant, with the text of its latest event (empty if there is none)."""
 
     picture: Picture
     event: str
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the service's tile."""
+        """Draw the tile of the service that is being compared."""
         canvas.machines = self.picture.machines
         draw_tile(canvas, self.picture, self.picture.view.service)
 
 
 class Side(NamedTuple):
-    """One of the histories, which can be shown at any instant. A saved run has no `branch`."""
+    """One of the two compared runs, which can be replayed to any instant."""
 
     name: str
     recording: Recording
     keyframes: Keyframes
     branch: Branch | None = None
+    """None for a run that was loaded from a file."""
     delay: int = 0
-    """It is shown so much later than the other, because its fault came later (us)."""
+    """The offset added to every instant shown, to line the runs up when this run's fault came later."""
 
     @property
     def title(self) -> str:
-        """Its name, with the settings in which it differs from its parent."""
-        first = self.branch.first if self.branch else None
-        return f"{self.name}, with {in_words([first.text])}" if first and first.at == 0 else self.name
+        """The run's name, with the settings in which it differs from its parent branch."""
+        first_change = self.branch.first if self.branch else None
+        if first_change and first_change.at == 0:
+            return f"{self.name}, with {in_words([first_change.text])}"
+        return self.name
 
     @property
     def is_long(self) -> bool:
-        """Whether a keyframe saves much of the way to its end."""
+        """Whether the run is so long that starting from its last keyframe saves significant time."""
         start = self.keyframes.before(self.recording.until, self.recording.interventions)
         return start is not None and not start.is_early
 
     def at_end(self) -> Replay:
-        """A run that the screen's meters and live checks have followed to its end."""
+        """Replay the run to its end, with the dashboard's meters and live checks attached."""
         run = self.before(self.recording.until)
         play_again(run.session, self.recording)
         return run
 
     def before(self, at: int) -> Replay:
-        """A run at the last keyframe before this instant (us). It is a new one, so it moves no earlier glimpse on."""
+        """Return a replay positioned at the last keyframe before the instant `at`.
+
+        The replay is always a new one, so advancing it does not affect frames that were taken earlier.
+        """
         recording = self.recording
         start = self.keyframes.before(max(0, at + self.delay), recording.interventions)
         return Replay(recording.spec, recording.seed, start=start)
 
     def glimpse(self, at: int, service: str, run: Replay | None = None) -> HistoryFrame:
-        """Play to this instant (us), in the `run` from `before` if the caller has it."""
+        """Replay to the instant `at`, and return a frame of `service`, or of the first service if this run lacks it.
+
+        `run` is a replay to continue, if the caller already has one from `before`.
+        """
         recording = self.recording
         run = run or self.before(at)
-        service = service if service in run.log.services else recording.spec.services[0].name
+        if service not in run.log.services:
+            service = recording.spec.services[0].name
         run.stop_checking(but=service)
         play_again(run.session, recording, max(0, at + self.delay))
-        last = next((line for line in reversed(run.log.lines) if line.service in ("", service)), None)
-        # It is one of two tiles, so on a small screen it is as calm as those of the dashboard.
+
+        last_line = next((line for line in reversed(run.log.lines) if line.service in ("", service)), None)
+        # The viewpoint lists two tiles, so that a small screen omits the same details as it does on the dashboard.
         picture = Board().take(run, Viewpoint((service, service), service=service))
-        return HistoryFrame(picture, f"{last.at / 1e6:.3f} {sentence(last)}" if last else "")
+        event = f"{last_line.at / 1e6:.3f} {sentence(last_line)}" if last_line else ""
+        return HistoryFrame(picture, event)
 
 
 def glimpses(sides: Sequence[Side], at: int, service: str) -> list[HistoryFrame]:
-    """Both histories at this instant (us)."""
+    """Return a frame of `service` at the instant `at` for each side, and report progress to the current job."""
     runs = [side.before(at) for side in sides]
-    began = sum(run.now for run in runs)
-    whole = sum(at + side.delay for side in sides) - began
-    measure_progress(lambda: (sum(run.now for run in runs) - began) / max(1, whole))
+    start_total = sum(run.now for run in runs)
+    time_to_replay = sum(at + side.delay for side in sides) - start_total
+
+    def fraction_replayed() -> float:
+        time_replayed = sum(run.now for run in runs) - start_total
+        return time_replayed / max(1, time_to_replay)
+
+    measure_progress(fraction_replayed)
     return [side.glimpse(at, service, run) for side, run in zip(sides, runs, strict=True)]
 
 
 class Pair:
-    """Plays two recordings with the same end, and looks at both at the instant `at` (us).
+    """The comparison of two runs with the same end time: their divergence, their metrics, and their frames at `at`.
 
-    `shown` are the services that have a tile, the selected one first. The checks of a report need a run from time 0,
-    so long runs get only the live checks of the screen, unless `checks_all`.
+    Creating a pair replays both runs. `shown` names the services that have a tile, with the selected one first.
+
+    A report's checks must see a run from time 0. Long runs therefore get only the dashboard's live checks, unless
+    `checks_all` is set.
     """
 
     def __init__(self, one: Side, other: Side, at: int, shown: Sequence[str], checks_all: bool = False) -> None:
         self.sides = one, other
         self.shown = shown
-        self.parting = _parting(self.sides)
+        self.parting = _find_divergence(self.sides)
+        """Where the runs diverge; None if they are identical."""
         services = concerned(one.recording.spec, other.recording.spec, shown)
         service = services[0]
+
         self.is_checked = checks_all or not (one.is_long or other.is_long)
-        ends = [] if self.is_checked else [side.at_end() for side in self.sides]
-        self.live_checks = _live_checks(ends) if ends else []
-        figures = [_live_figures(run, services) for run in ends] or [_figures(side, services) for side in self.sides]
-        columns = [Column(letter, [own]) for letter, own in zip(LETTERS, figures, strict=True)]
-        # Room is short, so harm comes first, then the main figures, and of those the service whose tiles are shown.
+        """Whether all checks have run, and not only the live ones."""
+        self.live_checks: list[str] = []
+        """Sentences that report the results of the live checks; empty if `is_checked`."""
+        finished_runs: list[Replay] = []
+        if self.is_checked:
+            figures = [_full_figures(side, services) for side in self.sides]
+        else:
+            finished_runs = [side.at_end() for side in self.sides]
+            self.live_checks = _describe_live_checks(finished_runs)
+            figures = [_live_figures(run, services) for run in finished_runs]
+
+        columns = [Column(letter, [run_figures]) for letter, run_figures in zip(LETTERS, figures, strict=True)]
         table = ComparisonTable(columns)
         self.same = table.same_in_all()
-        rows = sorted(
-            (row for row in table.rows if row.figure not in OBJECTIVES),  # They would crowd out the tiles.
-            key=lambda row: (not row.shows_harm, not row.figure.startswith(MAIN), row.service != service),
-        )
-        self.rows = [(f"{row.service}: {row.label}", *(cell.text for cell in row.cells)) for row in rows]
-        if ends and at == one.recording.until:
-            self.glimpses = [side.glimpse(at, service, run) for side, run in zip(self.sides, ends, strict=True)]
+        self.rows = _rank_rows(table, service)
+
+        if finished_runs and at == one.recording.until:
+            sides_and_runs = zip(self.sides, finished_runs, strict=True)
+            self.glimpses = [side.glimpse(at, service, run) for side, run in sides_and_runs]
         else:
             self.glimpses = glimpses(self.sides, at, service)
 
 
-def _parting(sides: Sequence[Side]) -> Divergence | None:
-    one, other = (side.recording for side in sides)
-    kept = sides[0].keyframes.kept if sides[0].keyframes is sides[1].keyframes else []
-    earlier = (keyframe for keyframe in reversed(kept) if keyframe.at <= min(one.until, other.until))
-    shared = (
-        keyframe
-        for keyframe in earlier
-        if keyframe.is_part_of(one.interventions) and keyframe.is_part_of(other.interventions)
-    )
-    return divergence(one, other, decimals=3, start=next(shared, None))
+def _rank_rows(table: ComparisonTable, shown_service: str) -> list[tuple[str, ...]]:
+    """Return the table's rows as text (a label, then a value for each run), with the most important first.
+
+    Space is short, so rows that show harm come first, then the main metrics, and among equals those of `shown_service`.
+    """
+    rows = [row for row in table.rows if row.figure not in OBJECTIVES]  # Objectives would crowd out the tiles.
+    rows.sort(key=lambda row: (not row.shows_harm, not row.figure.startswith(MAIN), row.service != shown_service))
+
+    text_rows: list[tuple[str, ...]] = []
+    for row in rows:
+        values = [cell.text for cell in row.cells]
+        text_rows.append((f"{row.service}: {row.label}", *values))
+    return text_rows
+
+
+def _find_divergence(sides: Sequence[Side]) -> Divergence | None:
+    """Replay two runs to their first difference, and return it; None if they are identical."""
+    one, other = sides
+    return divergence(one.recording, other.recording, decimals=3, start=_last_shared_keyframe(one, other))
+
+
+def _last_shared_keyframe(one: Side, other: Side) -> Keyframe | None:
+    """Return the latest keyframe that belongs to the history of both runs, if there is one."""
+    if one.keyframes is not other.keyframes:
+        return None
+
+    end = min(one.recording.until, other.recording.until)
+    for keyframe in reversed(one.keyframes.kept):
+        if keyframe.at <= end and all(keyframe.is_part_of(side.recording.interventions) for side in (one, other)):
+            return keyframe
+    return None
 
 
 def _live_figures(run: Replay, services: Sequence[str]) -> RunFigures:
-    overview = overview_so_far(run.session, run.monitor, [name for name in run.monitor.services if name in services])
-    return RunFigures(overview.figures, starting=tuple(filter(overview.is_down_at_start, overview.figures)))
+    """Return the metrics of `services` that the dashboard's meters have collected during a replay."""
+    monitored = [name for name in run.monitor.services if name in services]
+    overview = overview_so_far(run.session, run.monitor, monitored)
+    down_at_start = tuple(filter(overview.is_down_at_start, overview.figures))
+    return RunFigures(overview.figures, starting=down_at_start)
 
 
-def _live_checks(runs: Sequence[Replay]) -> list[str]:
-    """Sentences on what they have found in the two runs."""
-    violations = zip(LETTERS, (run.verdict.violation for run in runs), strict=True)
-    found = [f"{letter} fails a check: {violation}" for letter, violation in violations if violation]
-    return [*found, "Only the live checks have run. Press c for all checks, from time 0."]
+def _describe_live_checks(runs: Sequence[Replay]) -> list[str]:
+    """Return a sentence for each run that fails a live check, and one that explains how to run all checks."""
+    sentences = []
+    for letter, run in zip(LETTERS, runs, strict=True):
+        if violation := run.verdict.violation:
+            sentences.append(f"{letter} fails a check: {violation}")
+    sentences.append("Only the live checks have run. Press c for all checks, from time 0.")
+    return sentences
 
 
-def _figures(side: Side, services: Sequence[str]) -> RunFigures:
+def _full_figures(side: Side, services: Sequence[str]) -> RunFigures:
+    """Replay a run from time 0 with all checks, and return the metrics of `services`."""
     figures = measured(side.recording)
-    return figures._replace(services={name: own for name, own in figures.services.items() if name in services})
+    by_service = {name: metrics for name, metrics in figures.services.items() if name in services}
+    return figures._replace(services=by_service)
 
 
 class BothRuns(Sheet):
-    """Keys move two histories through time. Subclasses draw their `glimpses`."""
+    """A base screen whose keys move two runs through time together.
+
+    Subclasses draw `glimpses`, the current frame of each run. `first` holds the frames to start with.
+    """
 
     def __init__(self, controls: Controls, sides: Sequence[Side], first: list[HistoryFrame]) -> None:
         super().__init__(controls)
         self.sides = sides
         self.stride = STRIDE
-        self._show(first)
+        self._set_frames(first)
 
-    def _show(self, glimpses: list[HistoryFrame]) -> None:
+    def _set_frames(self, glimpses: list[HistoryFrame]) -> None:
         self.glimpses = glimpses
         self.at = glimpses[0].picture.run.now
         self.service = glimpses[0].picture.view.service
 
     def draw_header(self, header: Canvas) -> None:
-        """The dashboard's clock would be that of another moment."""
+        """Draw a header with the instant shown here. The usual header would show the dashboard's clock."""
         x = header.text(1, 0, f"{header.look.glyphs.logo} ", header.colors.gold, bold=True)
         header.text(x, 0, "two runs, side by side", header.colors.bright, bold=True)
         header.right(0, f"tiles at {self.instant} ", header.colors.text)
 
-    def _go(self, at: int, service: str = "") -> None:
-        self.work_out("simulating both runs", lambda: glimpses(self.sides, at, service or self.service), self._show)
+    def _seek(self, at: int, service: str = "") -> None:
+        """Replay both runs to the instant `at`, and show `service` (default: the one that is shown now)."""
+
+        def take_frames() -> list[HistoryFrame]:
+            return glimpses(self.sides, at, service or self.service)
+
+        self.work_out("simulating both runs", take_frames, self._set_frames)
 
     @property
     def instant(self) -> str:
-        """The time that is shown, with just the digits that a stride changes."""
+        """The time that is shown, in seconds, with enough decimals for one stride to change it."""
         decimals = max(2, 7 - len(str(self.stride)))
         return f"{self.at / 1e6:.{decimals}f} s"
 
     def services(self) -> tuple[str, ...]:
-        """The services that the key `v` shows in turn."""
+        """Return the services that the key `v` cycles through."""
         return tuple(service.name for service in self.sides[0].recording.spec.services)
 
     def remarks(self, name: str) -> list[str]:
-        """A sentence on the commands that the second run, which has this `name`, did not repeat to the letter."""
+        """Return a sentence on the commands that the second run, called `name`, did not repeat exactly, if any."""
         branch = self.sides[1].branch
-        return [f"In {name}, {'; '.join(branch.remarks)}."] if branch and branch.remarks else []
+        if not branch or not branch.remarks:
+            return []
+        deviations = "; ".join(branch.remarks)
+        return [f"In {name}, {deviations}."]
 
     @property
     def other_branch(self) -> Branch | None:
-        """The second run's, unless it is the branch on the dashboard."""
+        """The second run's branch; None if it has none, or if the dashboard already shows that branch."""
         branch = self.sides[1].branch
         return None if branch is self.controls.run.branches.current else branch
 
     def press(self, key: str) -> None:
+        """Handle a key: leave, switch branches, change the stride or the service, or move through time."""
         end = self.sides[0].recording.until
-        places = {"left": self.at - self.stride, "right": self.at + self.stride, "home": 0, "end": end}
+        seek_targets = {"left": self.at - self.stride, "right": self.at + self.stride, "home": 0, "end": end}
         if key in ("escape", "q"):
             self.dismiss()
         elif key == "enter" and (branch := self.other_branch):
             self.go_on_in(branch)
-        elif key in ("+", "=", "-"):
-            self.stride = min(self.stride * 10, 50_000_000) if key != "-" else max(self.stride // 10, 50)
+        elif key in ("+", "="):
+            self.stride = min(self.stride * 10, _MAX_STRIDE)
+        elif key == "-":
+            self.stride = max(self.stride // 10, _MIN_STRIDE)
         elif key == "v":
-            names = self.services()
-            following = dict(zip(names, (*names[1:], names[0]), strict=True))
-            self._go(self.at, following.get(self.service, names[0]))
+            self._seek(self.at, self._next_service())
         elif key == "d":
-            self.work_out("simulating both runs", self._at_parting, self._show)
-        elif key in places:
-            self._go(max(0, min(end, places[key])))
+            self.work_out("simulating both runs", self._frames_at_divergence, self._set_frames)
+        elif key in seek_targets:
+            self._seek(max(0, min(end, seek_targets[key])))
+
+    def _next_service(self) -> str:
+        """Return the service after the one that is shown, wrapping around to the first."""
+        names = self.services()
+        if self.service not in names:
+            return names[0]
+        return names[(names.index(self.service) + 1) % len(names)]
 
     def go_on_in(self, branch: Branch) -> None:
-        """Leave for the end of this branch."""
+        """Close this screen, and move the dashboard to the end of `branch`."""
         self.dismiss()
         self.controls.voice.attempt(lambda: self.controls.travel.go_to_moment(branch.end, branch))
 
     def parting(self) -> Divergence | None:
-        """Where the runs diverge. This plays them up to there."""
-        return _parting(self.sides)
+        """Replay the runs to the point where they diverge, and return it; None if they are identical."""
+        return _find_divergence(self.sides)
 
-    def _at_parting(self) -> list[HistoryFrame]:
+    def _frames_at_divergence(self) -> list[HistoryFrame]:
+        """Return the frames at the point where the runs diverge, or the current frames if they never do."""
         parting = self.parting()
         return glimpses(self.sides, parting.at, self.service) if parting else self.glimpses
 
 
 class Comparison(BothRuns):
-    """Any two histories, over a table of their figures."""
+    """A screen that shows any two runs side by side, above a table of their metrics."""
 
     def __init__(self, controls: Controls, pair: Pair) -> None:
         super().__init__(controls, pair.sides, pair.glimpses)
         self._pair = pair
 
     def parting(self) -> Divergence | None:
+        """Return the divergence that the `Pair` has already found."""
         return self._pair.parting
 
     def press(self, key: str) -> None:
+        """Handle `c`, which runs all checks from time 0, in addition to the keys of `BothRuns`."""
         if key == "c" and not self._pair.is_checked:
-            checked = partial(Pair, *self._pair.sides, self.at, self._pair.shown, checks_all=True)
-            self.work_out("checking both runs", checked, self._show_pair)
+            check_pair = partial(Pair, *self._pair.sides, self.at, self._pair.shown, checks_all=True)
+            self.work_out("checking both runs", check_pair, self._set_pair)
         else:
             super().press(key)
 
-    def _show_pair(self, pair: Pair) -> None:
+    def _set_pair(self, pair: Pair) -> None:
         self._pair = pair
 
     def draw(self, canvas: Canvas) -> None:
-        lines = self._lines(canvas.width - 4)
-        half = canvas.width // 2
-        top = max(canvas.height // 2, canvas.height - len(lines) - 2)
-        for place, (letter, side, glimpse) in enumerate(zip(LETTERS, self.sides, self.glimpses, strict=True)):
-            own = canvas.part(place * half, 0, half, top)
-            own.fitted(1, 0, f"{letter}: {side.title}", canvas.colors.gold, bold=True)
-            glimpse.draw(own.part(0, 1, half, top - 2))
-            own.part(1, top - 1, half - 2, 1).fitted(0, 0, glimpse.event, canvas.colors.text)
-        box = canvas.part(0, top, canvas.width, canvas.height - top)
+        """Draw the two tiles side by side, and below them a box with the summary, at most half of the canvas high."""
+        lines = self._summary_lines(canvas.width - 4)
+        pane_width = canvas.width // 2
+        pane_height = max(canvas.height // 2, canvas.height - len(lines) - 2)
+
+        for index, (letter, side, frame) in enumerate(zip(LETTERS, self.sides, self.glimpses, strict=True)):
+            pane = canvas.part(index * pane_width, 0, pane_width, pane_height)
+            pane.fitted(1, 0, f"{letter}: {side.title}", canvas.colors.gold, bold=True)
+            frame.draw(pane.part(0, 1, pane_width, pane_height - 2))
+            event_row = pane.part(1, pane_height - 1, pane_width - 2, 1)
+            event_row.fitted(0, 0, frame.event, canvas.colors.text)
+
+        box = canvas.part(0, pane_height, canvas.width, canvas.height - pane_height)
         draw_box(box, f"both at {self.instant}")
         draw_hint(box, 0, "One seed only; the differences may be chance.")
         for y, line in enumerate(lines[: box.height - 2], 1):
             box.part(2, y, box.width - 4, 1).fitted(0, 0, line, canvas.colors.text)
 
-    def _lines(self, width: int) -> list[str]:
+    def _summary_lines(self, width: int) -> list[str]:
+        """Return the text below the tiles: remarks, the results of checks, the metrics, and the divergence."""
         remarks = self.remarks("B")
-        if (found := self.parting()) is None:
+        parting = self.parting()
+        if parting is None:
             return ["The runs are identical.", *remarks]
-        # Runs of different clusters diverge as they boot, which tells nothing.
-        parting = f"The runs diverge at {found.at / 1e6:.3f} s:", f"  A  {found.one}", f"  B  {found.other}"
-        remarks += self._pair.live_checks
-        return [*remarks, *self._table(width), *self._pair.same, *(parting if found.at else ())]
 
-    def _table(self, width: int) -> list[str]:
-        """As many figures side by side as fit."""
-        if not (figures := self._pair.rows):
+        lines = [*remarks, *self._pair.live_checks, *self._table_lines(width), *self._pair.same]
+        if parting.at:  # Runs of different clusters diverge as they boot, which is not worth reporting.
+            lines += [f"The runs diverge at {parting.at / 1e6:.3f} s:", f"  A  {parting.one}", f"  B  {parting.other}"]
+        return lines
+
+    def _table_lines(self, width: int) -> list[str]:
+        """Format the metrics as a table, with as many on each line as fit into `width` columns."""
+        metrics = self._pair.rows
+        if not metrics:
             return []
-        value = max(len(text) for _, *texts in figures for text in texts) + 2
-        abreast = max(1, min(len(figures), (width + GAP) // (LABEL + 2 * value + GAP)))
+
+        value_width = 2 + max(max(len(a), len(b)) for _, a, b in metrics)
+        metric_width = LABEL + 2 * value_width
+        per_line = max(1, min(len(metrics), (width + GAP) // (metric_width + GAP)))
+
         heading = (f"up to {lasting(self.sides[0].recording.until)}", *LETTERS)
-        rows = [heading] * abreast + figures
-        cells = [f"{clip(name, LABEL):<{LABEL}}{a:>{value}}{b:>{value}}" for name, a, b in rows]
-        return [(" " * GAP).join(cells[first : first + abreast]) for first in range(0, len(cells), abreast)]
+        rows = [heading] * per_line + metrics
+        cells = [f"{clip(label, LABEL):<{LABEL}}{a:>{value_width}}{b:>{value_width}}" for label, a, b in rows]
+        gap = " " * GAP
+        return [gap.join(cells[start : start + per_line]) for start in range(0, len(cells), per_line)]
 
     def keys(self) -> dict[str, str]:
-        moves = {"← →": duration(self.stride), "+ -": "Stride", "d": "Divergence", "v": "Service"}
-        return moves | ({"enter": "Switch to B"} if self.other_branch else {}) | {"esc": "Out"}
+        """Return the footer's labels, by key."""
+        labels = {"← →": duration(self.stride), "+ -": "Stride", "d": "Divergence", "v": "Service"}
+        if self.other_branch:
+            labels["enter"] = "Switch to B"
+        labels["esc"] = "Out"
+        return labels

@@ -1,4 +1,11 @@
-"""The keys and console commands that look into the run: why, the diagram, violations, and another history beside it."""
+"""Handles the keys and console commands that investigate a run: why, the sequence diagram, violations and comparisons.
+
+`MainScreen` creates one `Inquiry`. Each action picks a *question*, a function that takes an `Answers` (which analyses
+the run so far) and returns an `Answer`: a window to open and a line for the status bar. Answering may replay the run,
+so it happens in a background thread.
+
+The *table of costs* is the dashboard's table of the impact of each action (a row) on each service (a column).
+"""
 
 from __future__ import annotations
 
@@ -23,26 +30,34 @@ from tui.live.live import LiveRun
 if TYPE_CHECKING:
     from tui.screens.answers import Answer, Answers
 
+# Progress messages, shown while an answer is being computed.
 TRACING = "tracing the run"
 CHECKING = "checking the run"
 
 
 def _with_heading(heading: str, answer: Answer) -> Answer:
-    """For an answer whose subject the user has not picked: the heading says why it is this one."""
+    """Add a heading to an answer whose subject the user did not pick, to explain why that subject was chosen."""
     window: Callable[..., Screen[None]] = answer[0]
-    return partial(window, heading=heading.strip()), heading.strip()
+    heading = heading.strip()
+    return partial(window, heading=heading), heading
 
 
-def _ends_with_typed_request(run: LiveRun, cell: Cell) -> bool:
-    """Whether the user has sent a request since the cell's action. It has no row, but is the latest news."""
-    return any(
-        intervention.is_request and intervention.at >= cell.time.start + SLOW_THRESHOLD
-        for intervention in run.session.interventions[-1:]
-    )
+def _has_later_request(run: LiveRun, cell: Cell) -> bool:
+    """Return whether the user's last command is a request, sent at least `SLOW_THRESHOLD` after the cell's action.
+
+    Such a request has no row in the table of costs, but it is more recent than the action.
+    """
+    if not run.session.interventions:
+        return False
+    last_command = run.session.interventions[-1]
+    return last_command.is_request and last_command.at >= cell.time.start + SLOW_THRESHOLD
 
 
 class Inquiry:
-    """Each question pauses the run. Its answer is worked out in the background, and then opens in a window."""
+    """The controller for questions about the run.
+
+    Each question pauses the run. The answer is computed in the background, and then opens in a window.
+    """
 
     def __init__(self, controls: Controls) -> None:
         self._controls = controls
@@ -51,101 +66,126 @@ class Inquiry:
         self._voice = controls.voice
         self.background = Background(controls.screen, controls.playback, controls.voice)
         self.opens_violations = True
+        """Whether the first violation of a branch opens its explanation automatically."""
         self.fatal: CheckResult | None = None
         """A violation to explain as soon as the screen is shown."""
         controls.parts.insert(0, self.background)
         controls.travel.verbs |= {"why": self.explain, "compare": self.compare}
 
-    def _ask(self, doing: str, question: Callable[[Answers], Answer]) -> str:
-        self._controls.playback.stand_still()
-        run = self._controls.run
-        about = run.session.recording(), run.branches, self._selection.service, past_of(run.session)
-        harm = " and ".join(filter(None, (monitor.harm.words for monitor in run.monitor.services.values())))
-        result = run.finale.known_at(run.branches, run.now) if run.finale is not None else None
+    def _ask(self, activity: str, question: Callable[[Answers], Answer]) -> str:
+        """Pause the run and start answering a question. Return the text for the status line, or raise BadInput.
 
-        def work() -> Answer:
-            from tui.screens.answers import Answers  # In the thread, since the first import would delay the keys.
+        `activity` is the progress message.
+        """
+        self._controls.playback.stand_still()
+
+        # The background thread must leave the live run alone, so collect its inputs here.
+        run = self._controls.run
+        inputs = run.session.recording(), run.branches, self._selection.service, past_of(run.session)
+        harm_by_service = [monitor.harm.words for monitor in run.monitor.services.values()]
+        visible_harm = " and ".join(filter(None, harm_by_service))
+        conclusion = run.finale.known_at(run.branches, run.now) if run.finale is not None else None
+
+        def compute_answer() -> Answer:
+            from tui.screens.answers import Answers  # Imported in the thread, since the first import would delay keys.
 
             try:
-                return question(Answers(*about))
+                return question(Answers(*inputs))
             except NothingFails:
-                if result is not None and result.harm and not harm:
+                if visible_harm:  # On the screen, this may look like a failed check.
+                    raise NothingFails(f"{visible_harm}, but no check forbids that in this run") from None
+                if conclusion is not None and conclusion.harm:
                     raise NothingFails("only the final checks fail, so there is no single event to explain") from None
-                if harm:  # The screen shows it, which may look like a check that fails.
-                    raise NothingFails(f"{harm}, but no check forbids that in this run") from None
                 raise
 
-        return self.background.ask(doing, work, self._open)
+        return self.background.ask(activity, compute_answer, self._open_answer)
 
-    def _open(self, answer: Answer) -> str:
-        window, words = answer
-        self._screen.app.push_screen(window(self._controls))
-        return in_all(words)
+    def _open_answer(self, answer: Answer) -> str:
+        """Open the answer's window, and return the text for the status line."""
+        make_window, summary = answer
+        self._screen.app.push_screen(make_window(self._controls))
+        return in_all(summary)
 
-    def _attempt(self, doing: str, question: Callable[[Answers], Answer]) -> None:
-        self._voice.attempt(partial(self._ask, doing, question))
+    def _try_ask(self, activity: str, question: Callable[[Answers], Answer]) -> None:
+        """Call `_ask`, and show its result or its error in the status line."""
+        self._voice.attempt(partial(self._ask, activity, question))
 
     def explain(self, subject: str) -> str:
-        """Open the answer for a subject of `playground why`. Returns what to say about it, or raises BadInput."""
+        """Explain a subject of `playground why` in a window. Return the text for the status line, or raise BadInput."""
         return self._ask(TRACING, lambda answers: answers.why(subject))
 
     def action_why(self) -> None:
-        """Explain the selected event; elsewhere, a server's role or its service's change, or a client's last step."""
+        """Explain the selected event, or else the selected client's last step, or else the selected server's state."""
         session = self._controls.run.session
         node = self._selection.node
         service = self._selection.service
         if (line := self._controls.view.picked_event()) is not None:
-            self._attempt(TRACING, lambda answers: answers.event(line))
+            self._try_ask(TRACING, lambda answers: answers.event(line))
         elif node in session.spec.clients:
-            self._attempt(TRACING, lambda answers: answers.why(node))
+            self._try_ask(TRACING, lambda answers: answers.why(node))
         else:
-            self._attempt(TRACING, self._about_server(node, service))
+            self._try_ask(TRACING, self._question_about_server(node, service))
 
-    def _about_server(self, node: str, service: str) -> Callable[[Answers], Answer]:
-        """Its role if it leads or if that is news, and else the latest change of the service.
+    def _question_about_server(self, node: str, service: str) -> Callable[[Answers], Answer]:
+        """Choose what "why?" means for a server.
 
-        If the answer is about the time before the last action, its heading begins by saying that nothing has changed.
+        The question is about the server's role if it is the leader or its role is new, and otherwise about the
+        service's latest major change. If the answer predates the user's last action, its heading points that out.
         """
         self._controls.playback.stand_still()
         session = self._controls.run.session
         world = session.world
         inspection = session.system(service).inspection
-        has_roles = inspection.roles and any(inspection.current_role(world, service, it) for it in session.spec.nodes)
-        held = past_of(session).roles.get((node, service))
+        has_roles = inspection.roles and any(
+            inspection.current_role(world, service, server) for server in session.spec.nodes
+        )
+        tenure = past_of(session).roles.get((node, service))
         change = latest_change(self._controls.run.log.lines, service, node)
         acted_at, last_action = self._last_action()
         title = title_of(session.spec, service)
 
-        state = ""
-        if world.machine(node, service) is None:
-            state = f"{node} does not run {service}." if world.node(node).up else f"{node} is down."
-        elif world.node(node).paused:
-            state = f"{node} is paused."
-        elif change is not None and has_roles:
-            is_old = change.line.at < acted_at
-            if held is None or held.since > change.after or is_old or session.timelines[service].leader == node:
-                change = None
-            elif held.role:
-                state = f"{node}'s role is {held.role.replace('_', '-')}."
+        status = self._describe_outage(node, service)
+        if not status and change is not None and has_roles:
+            is_change_old = change.line.at < acted_at
+            is_role_new = tenure is None or tenure.since > change.after
+            if is_role_new or is_change_old or session.timelines[service].leader == node:
+                change = None  # Explain the role instead.
+            elif tenure is not None and tenure.role:
+                role = tenure.role.replace("_", "-")
+                status = f"{node}'s role is {role}."
 
         if change is not None:
             change = change._replace(follows_last_fault=change.line.at >= acted_at)
-            no_change = f"Nothing major has changed in {title} since {last_action}."
-            unchanged = "" if change.follows_last_fault else no_change
-            heading = " ".join(filter(None, (state, unchanged, change.words(title))))
+            sentences = [status]
+            if not change.follows_last_fault:
+                sentences.append(f"Nothing major has changed in {title} since {last_action}.")
+            sentences.append(change.words(title))
+            heading = " ".join(filter(None, sentences))
             return lambda answers: _with_heading(heading, answers.event(change.line))
-        if has_roles and held is not None and held.role and held.since < acted_at:
-            role = held.role.replace("_", "-")
-            heading = f'{state} {node} has had the role "{role}" in {title} since {held.since / 1e6:.3f} s.'
+
+        if not has_roles:
+            heading = f"{status} The event log has no major change in {title}. This is the latest event of {node}."
+            return lambda answers: _with_heading(heading, answers.why(node))
+
+        role_subject = f"role({node}, {service})"
+        if tenure is not None and tenure.role and tenure.since < acted_at:
+            role = tenure.role.replace("_", "-")
+            heading = f'{status} {node} has had the role "{role}" in {title} since {tenure.since / 1e6:.3f} s.'
             heading += f" That was before {last_action}."
-            return lambda answers: _with_heading(heading, answers.why(f"role({node}, {service})"))
-        if has_roles:
-            return lambda answers: answers.why(f"role({node}, {service})")
-        heading = f"{state} The event log has no major change in {title}. This is the latest event of {node}."
-        return lambda answers: _with_heading(heading, answers.why(node))
+            return lambda answers: _with_heading(heading, answers.why(role_subject))
+        return lambda answers: answers.why(role_subject)
+
+    def _describe_outage(self, node: str, service: str) -> str:
+        """Return a sentence on why `service` is not running on `node`; empty if it is running."""
+        world = self._controls.run.session.world
+        if world.machine(node, service) is None:
+            return f"{node} does not run {service}." if world.node(node).up else f"{node} is down."
+        if world.node(node).paused:
+            return f"{node} is paused."
+        return ""
 
     def _last_action(self) -> tuple[int, str]:
-        """The instant of the last row of the table of costs, and a phrase that names it; 0 if there is no row."""
+        """Return the time of the last action in the table of costs, and a phrase that names it; `(0, "")` if none."""
         rows = self._controls.view.still().costs()
         if not rows:
             return 0, ""
@@ -156,47 +196,61 @@ class Inquiry:
         self._controls.playback.stand_still()
         picture = self._controls.view.still()
         cell = picture.selected_cell()
-        if cell is None or (picture.view.clicked_cell is None and _ends_with_typed_request(picture.run, cell)):
-            self._attempt(TRACING, lambda answers: answers.diagram())
+        if cell is None or (picture.view.clicked_cell is None and _has_later_request(picture.run, cell)):
+            self._try_ask(TRACING, lambda answers: answers.diagram())
             return
+
         is_latest = picture.run.now in cell.time
         until = None if is_latest else cell.time.stop - 1
-        self._attempt(TRACING, lambda answers: answers.diagram(cell.service, until))
+        self._try_ask(TRACING, lambda answers: answers.diagram(cell.service, until))
 
     def action_violation(self) -> None:
         """Run all checks on the run so far, and open the first violation."""
-        self._attempt(CHECKING, lambda answers: answers.why("violation"))
+        self._try_ask(CHECKING, lambda answers: answers.why("violation"))
 
     def report_violation(self) -> None:
-        """The first broken invariant of a branch opens by itself, unless a lesson or real clients set the pace."""
+        """Open the explanation of a branch's first violation, if that has just occurred. Called after every frame.
+
+        Nothing opens while a lesson or real clients set the pace, since such a run cannot go back in time.
+        """
         run = self._controls.run
+        branch = run.branches.current
         if (check := self.fatal) is not None:
-            self._screen.call_after_refresh(self._attempt, TRACING, lambda answers: answers.violation(check))
+            self._screen.call_after_refresh(self._try_ask, TRACING, lambda answers: answers.violation(check))
             self.fatal = None
-            run.branches.current.is_reported = True
-        is_new = run.violation_count and not run.branches.current.is_reported
-        if is_new and self._screen.is_active and run.rushing_to is None:
-            run.branches.current.is_reported = True
-            is_part_of_the_show = run.expects_failure and not self._controls.view.viewpoint.zoom
-            if self.opens_violations and not is_part_of_the_show and run.can_go_back:
+            branch.is_reported = True
+
+        has_new_violation = run.violation_count and not branch.is_reported
+        if has_new_violation and self._screen.is_active and run.rushing_to is None:
+            branch.is_reported = True
+            is_expected = run.expects_failure and not self._controls.view.viewpoint.zoom
+            if self.opens_violations and not is_expected and run.can_go_back:
                 self._screen.call_after_refresh(self.action_violation)
 
     def action_compare(self) -> None:
-        """Show this branch beside the one that it came from, or else beside the newest."""
+        """Compare the current branch with its parent, or with the newest branch if it has no parent."""
         branches = self._controls.run.branches
-        self._voice.attempt(lambda: self.compare((branches.current.parent or branches.all[-1]).name))
+        other_branch = branches.current.parent or branches.all[-1]
+        self._voice.attempt(lambda: self.compare(other_branch.name))
 
     def compare(self, name: str) -> str:
-        """Open another branch or a saved run beside this branch; see `Answers.comparison`. Raises BadInput."""
+        """Open the branch or saved run called `name` beside the current branch; see `Answers.comparison`.
+
+        Return the text for the status line, or raise BadInput.
+        """
         self._controls.playback.stand_still()
         run = self._controls.run
         run.note_branch()
         if name == run.branches.current.name:
-            how = ': rewind and run a command, or change a setting in "What if"' if run.can_go_back else ""
-            raise BadInput(f"comparing requires another branch{how or ', and this run cannot have one'}")
+            if run.can_go_back:
+                advice = ': rewind and run a command, or change a setting in "What if"'
+            else:
+                advice = ", and this run cannot have one"
+            raise BadInput(f"comparing requires another branch{advice}")
+
         shown = self.shown_services()
         return self._ask("comparing the two runs", lambda answers: answers.comparison(name, shown))
 
     def shown_services(self) -> list[str]:
-        """The services that have a tile, the selected one first."""
+        """Return the services that have a tile, with the selected one first."""
         return list(dict.fromkeys((self._selection.service, *self._controls.view.viewpoint.tiles)))

@@ -1,10 +1,13 @@
-"""The main screen with a lesson, and its help.
+"""The variant of the main screen that runs a lesson, and its help window with the glossary.
 
-The keys are in `tui.screens.lesson_keys`, the layout is in `tui.views.lesson`.
+`LessonScreen` only connects the parts. `LessonControl` (in `tui.screens.lesson_keys`) handles the lesson's keys, and
+`LessonView` (in `tui.views.lesson`) lays out its text below the cluster. A lesson reuses the dashboard's keys, and
+gives a few of them another meaning. A *goal* is a task that the reader solves by changing the cluster.
 """
 
 from __future__ import annotations
 
+from itertools import chain
 from typing import ClassVar
 
 from msgspec.structs import replace
@@ -36,30 +39,41 @@ OTHER_MEANINGS = {key.action: (key.label, key.help) for key in LESSON_KEYS} | {
     "step_back": ("Step back", "Show the previous step of a walkthrough."),
     "leave": ("Leave", "Leave the lesson."),
 }
-"""By action: its label and its help in a lesson."""
+"""The label and the help text of each action whose meaning is specific to lessons."""
 ONLY_HERE = tuple(key for key in LESSON_KEYS if key.action in ("commands", "deeper", "hunt"))
 """The keys that a lesson adds to the help and the palette."""
 REFUSED = ("jump_back", "jump_forth", "compare", "present", "what_if")
+"""The dashboard's actions that a lesson omits from the help and the palette."""
 
 WATCH = 0.5
-"""Real seconds between two looks at the file of a lesson that is being written."""
+"""The interval, in real seconds, at which the file of a lesson that is being edited is polled for changes."""
+
+
+def _binding_for(key: Key) -> BindingType:
+    """Return the Textual binding for one of the lesson's keys."""
+    return key.first_binding() if key.opens else key.binding()
 
 
 class LessonScreen(MainScreen):
-    """One screen shows clusters of one spec. For another spec or another lesson it is replaced."""
+    """The main screen during a lesson. `greeting` is shown in the status line when the screen opens.
+
+    A screen shows clusters of only one spec, so a new screen replaces it when the spec or the lesson changes.
+    """
 
     CSS_PATH: ClassVar = ["main.tcss", "lesson.tcss"]  # type: ignore[assignment]
-    BINDINGS: ClassVar[list[BindingType]] = [key.first_binding() if key.opens else key.binding() for key in LESSON_KEYS]
+    BINDINGS: ClassVar[list[BindingType]] = [_binding_for(key) for key in LESSON_KEYS]
 
     reads_keys = True
 
     def __init__(self, run: LessonRun, config: Config, greeting: str = "") -> None:
         super().__init__(run, config, run.taught.player.lesson.name)
         self._greeting = greeting
-        self.lesson = lesson = LessonControl(self.controls, self.view, run.taught, self._hand_over)
+
+        self.lesson = lesson = LessonControl(self.controls, self.view, run.taught, self._replace_with_lesson)
         self.controls.parts = [WalkControl(self.controls), *self.controls.parts, lesson, lesson.view]
-        self.controls.keys = (*map(_in_a_lesson, self.controls.keys), *ONLY_HERE)
+        self.controls.keys = (*map(_adapt_key, self.controls.keys), *ONLY_HERE)
         self._typing = CommandTyping(self, lesson)
+
         self.tools.irreplaceable = "the lesson needs this cluster"
         self.tools.practice_topics = lesson.sitting.practice
         if lesson.sitting.lesson.is_trusted:  # A teacher's course may have a language that the library lacks.
@@ -67,7 +81,10 @@ class LessonScreen(MainScreen):
         self.tools.help = lambda: LessonHelp(self.controls, lesson.player, lesson.sitting.prerequisites(lesson.player))
 
     def on_mount(self) -> None:
-        """Textual calls the main screen's handler after this one."""
+        """Add the answer field, and start polling the lesson's file if it is watched.
+
+        Textual calls `MainScreen.on_mount` after this handler.
+        """
         self.mount(self.lesson.line, after=self.view.widget)
         if self._greeting:
             self.call_after_refresh(self.status.say, self._greeting)
@@ -75,59 +92,73 @@ class LessonScreen(MainScreen):
             self.set_interval(WATCH, self.lesson.reload)
 
     def warm_up(self) -> None:
-        """A lesson's record names the release, by a hash of all its code."""
+        """Also compute the release's identifier in advance. It hashes all the code, and a lesson's record needs it."""
         super().warm_up()
         this_release()
 
     def show(self, everything: bool) -> None:
+        """Update the lesson's slide along with the dashboard."""
         self.lesson.around_frame(super().show, everything)
 
     def labels(self) -> dict[str, str]:
+        """Return the labels of the dashboard's keys. Keys that the open goal does not need get an empty label."""
         return self.lesson.labels(super().labels())
 
     def translated(self, label: str) -> str:
+        """Return a key's label in the lesson's language."""
         return self.lesson.words.label(label)
 
     def footer_names(self) -> dict[str, str]:
-        """Digits answer questions here, so the arrows select."""
+        """Return the footer's key names. Digits answer questions in a lesson, so the arrow keys select nodes."""
         return super().footer_names() | {"forth": self.controls.key_names["forth"]}
 
     def _buttons(self) -> tuple[Button, ...]:
-        """The keys that a goal needs come first. In a full footer, they give way after the lesson's least ones."""
-        rounds = {action: number for number, action in enumerate(FOR_A_GOAL, len(GIVE_WAY) + 1)}
-        usual = (button._replace(gives_way=rounds[button.action]) for button in super()._buttons())
-        return *usual, *self.lesson.buttons()
+        """Return the buttons that the open goal needs, followed by the lesson's own.
+
+        A crowded footer first drops the lesson's least important buttons, and then those for the goal.
+        """
+        drop_order = {action: rank for rank, action in enumerate(FOR_A_GOAL, len(GIVE_WAY) + 1)}
+        goal_buttons = [button._replace(gives_way=drop_order[button.action]) for button in super()._buttons()]
+        return *goal_buttons, *self.lesson.buttons()
 
     def on_tutor_moved(self) -> None:
+        """Update the footer after the lesson's text has scrolled."""
         self._footer.show(self._buttons())
 
     async def action_perform(self, action: str) -> None:
-        """The key that a scene waits for starts the scene's run, whichever node is selected."""
+        """Offer an action to the lesson before the dashboard gets it.
+
+        The key that a slide waits for starts the page's scripted run, whichever node is selected.
+        """
         if not self.lesson.takes(action):
             await super().action_perform(action)
 
     action_at_once = action_perform
 
     def farewell(self) -> str:
-        """Save, and say what is kept."""
+        """Save the reader's progress, and return a message about what was saved."""
         return self.lesson.sitting.farewell(self.lesson.player)
 
     async def intercepts(self, event: events.Key) -> bool:
+        """Return whether the key was consumed as part of a command typed outside the console."""
         return await self._typing.takes(event)
 
     def on_key(self, event: events.Key) -> None:
+        """Pass on the keys that may answer a question."""
         self.lesson.read_key(event)
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
+        """Submit the answer that the reader has typed."""
         if event.input is self.lesson.line:
             self.lesson.action_submit()
 
     def on_input_changed(self, event: Input.Changed) -> None:
+        """Notify the lesson that the typed answer has changed."""
         if event.input is self.lesson.line:
             self.lesson.typed()
 
-    def _hand_over(self, run: LessonRun, greeting: str) -> None:
-        """Give this screen's place to another, and close whatever has opened above it meanwhile."""
+    def _replace_with_lesson(self, run: LessonRun, greeting: str) -> None:
+        """Replace this screen by a new one for `run`, and close any windows that have opened above it."""
         screen = LessonScreen(run, self.config, greeting)
         while self.app.screen is not self:
             self.app.pop_screen()
@@ -136,35 +167,42 @@ class LessonScreen(MainScreen):
         self.app.switch_screen(screen)
 
 
-def _in_a_lesson(key: Key) -> Key:
-    """The key as help and the palette name it here. Enter goes on, so it is no key for anything else."""
-    label, help = OTHER_MEANINGS.get(key.action, (key.label, key.help))
-    shown = key.keys.partition(",")[0] if key.shown == "enter" else key.shown
-    return replace(key, label=label, help=help, shown=shown, is_listed=key.is_listed and key.action not in REFUSED)
+def _adapt_key(key: Key) -> Key:
+    """Return a dashboard key as the help and the palette describe it during a lesson."""
+    label, help_text = OTHER_MEANINGS.get(key.action, (key.label, key.help))
+    shown = key.shown
+    if shown == "enter":  # Enter continues the lesson, so name the action's other key.
+        shown = key.keys.partition(",")[0]
+    is_listed = key.is_listed and key.action not in REFUSED
+    return replace(key, label=label, help=help_text, shown=shown, is_listed=is_listed)
 
 
 class LessonHelp(Help):
-    """The glossary, before the usual help. A search finds the terms of other pages too."""
+    """The help window of a lesson, which lists the current page's glossary terms before the usual entries."""
 
     def __init__(self, controls: Controls, player: LessonPlayer, prerequisites: str = "") -> None:
         super().__init__(controls)
         self._title = player.say("key-glossary")
         self._about = f"{player.say('glossary-help')} {prerequisites}".strip()
-        own = [
-            key
-            for action in ("grow", "branches", "repeat", "commands")
-            for key in controls.keys
-            if key.action == action
-        ]
-        self._first = (*own, *self._first)
+
+        lesson_keys: list[Key] = []
+        for action in ("grow", "branches", "repeat", "commands"):
+            lesson_keys += [key for key in controls.keys if key.action == action]
+        self._first = (*lesson_keys, *self._first)
+
         self._terms = terms_of(controls.run.session.spec)
-        self._used = terms_in(
-            " ".join(f"{passage.label} {passage.text}" for part in sheet(player) for passage in part), self._terms
-        )
+        passages = chain.from_iterable(sheet(player))
+        page_text = " ".join(f"{passage.label} {passage.text}" for passage in passages)
+        self._page_terms = terms_in(page_text, self._terms)
 
     def entries(self, words: str) -> list[Entry]:
-        terms = (
-            {term: meaning for term, meaning in self._terms.items() if has_all(words, term)} if words else self._used
-        )
-        lines = (Content.assemble((f"{term:>10}  ", "bold $success"), meaning) for term, meaning in terms.items())
-        return [*(Entry(line) for line in lines), *super().entries(words)]
+        """Return the entries that match the search `words`. A search covers the whole glossary, not only this page."""
+        if words:
+            terms = {term: meaning for term, meaning in self._terms.items() if has_all(words, term)}
+        else:
+            terms = self._page_terms
+
+        glossary = [
+            Entry(Content.assemble((f"{term:>10}  ", "bold $success"), meaning)) for term, meaning in terms.items()
+        ]
+        return [*glossary, *super().entries(words)]

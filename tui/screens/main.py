@@ -1,7 +1,11 @@
-"""The main screen: the view of the cluster, the tour's line and a footer.
+"""The main screen: the view of the cluster, the line of the guided tour, and a footer of keys.
 
-It keeps no state of the cluster and has no actions of its own. Each key of `tui.input.keys` goes to the view or to the
-controller (`tui.control`) that has its action.
+The screen keeps no cluster state and implements no actions. Every key of `tui.input.keys` is bound to
+`action_perform`, which passes the action to the view or to the controller (in `tui.control`) that implements it.
+The screen itself drives the painting of each frame, and decides which buttons the footer shows.
+
+The screens for lessons and for serving real clients are subclasses. They override hooks such as `banners`, `labels`
+and `intercepts`.
 """
 
 from __future__ import annotations
@@ -40,40 +44,48 @@ from tui.widgets.keybar import AIRY, ONE_ROW, Button, KeyBar
 from tui.widgets.part import Part
 
 NARROW = (100, 30)
-"""Columns and rows. Below these the screen has the class `narrow`."""
+"""The size, in columns and rows, below which the screen has the CSS class `narrow`."""
 
 FIRST_GLANCE = 0.5
-"""Real seconds after which the first picture is out, and few users have pressed a key."""
+"""Real seconds until `warm_up` runs. By then the first frame is visible, and few users have pressed a key."""
+
+_PRIORITY_BINDINGS = tuple(key.first_binding() for key in KEYS if key.opens)
+"""These run before any widget sees the key, and before the next key is read."""
 
 
 def _is_narrow(size: Size) -> bool:
-    return size.width < NARROW[0] or size.height < NARROW[1]
+    min_width, min_height = NARROW
+    return size.width < min_width or size.height < min_height
+
+
+def _accepts_text(widget: Widget | None) -> bool:
+    """Return whether `widget` consumes letter keys, as a text field does."""
+    return widget is not None and widget.check_consume_key("a", "a")
 
 
 def _share_with_diagram(buttons: dict[str, Button], key: str, columns: int, is_offered: bool) -> None:
-    """Let the diagram take the place of healing while it `is_offered`, so that no other key moves or is renamed.
+    """Put the diagram's button in the place of the heal button if `is_offered`, without moving any other button.
 
-    Its label is the longer one. A full row has no columns to keep free for that, so there it also covers the links.
+    The diagram's label is longer, so the heal button normally reserves room for it. A full row has no columns to
+    spare, so there the diagram also takes the place of the links button. `buttons` is changed in place.
     """
     diagram = Button(key, BY_ACTION["diagram"].label, "diagram")
-    is_tight = ONE_ROW <= columns < AIRY and "links" in buttons
-    if not is_tight:
+    is_row_full = ONE_ROW <= columns < AIRY and "links" in buttons
+    if not is_row_full:
         buttons["heal"] = diagram if is_offered else buttons["heal"]._replace(room=len(diagram.label))
     elif is_offered:
-        spare = buttons.pop("links").width + buttons["heal"].width - diagram.width
-        buttons["heal"] = diagram._replace(room=len(diagram.label) + spare)
+        links = buttons.pop("links")
+        spare_columns = links.width + buttons["heal"].width - diagram.width
+        buttons["heal"] = diagram._replace(room=len(diagram.label) + spare_columns)
 
 
 class MainScreen(SteadyScreen[None]):
-    """`heading` says what is shown."""
+    """The screen that shows one live run as a dashboard. `heading` is the title of what is shown."""
 
     CSS_PATH = "main.tcss"
     BLANK = True
     AUTO_FOCUS = ""
-    BINDINGS: ClassVar[list[BindingType]] = [
-        *(key.first_binding() for key in KEYS if key.opens),
-        *(key.binding() for key in KEYS),
-    ]
+    BINDINGS: ClassVar[list[BindingType]] = [*_PRIORITY_BINDINGS, *(key.binding() for key in KEYS)]
 
     reads_keys = False
     """Whether the screen has an `on_key`, so that keys must bubble up to it before their bindings run."""
@@ -86,19 +98,25 @@ class MainScreen(SteadyScreen[None]):
         self.selection = controls.selection
         self.console = controls.console
         self.status = controls.status
+
         self.inquiry = Inquiry(controls)
         self.tools = Tools(controls)
         self.restarting = Restarting(controls, self.tools, self.inquiry)
         controls.shared += [self.inquiry, self.tools, self.restarting]
+
         self.view = controls.view = DashboardView(controls)
         self._footer = KeyBar(id="keys")
 
     @property
     def run(self) -> LiveRun:
+        """The run on the screen. Going back in time replaces it with another object."""
         return self.playback.run
 
     def start_when_ready(self, coached: bool) -> None:
-        """Skip the start of a new cluster and select its leader. Call this before the screen is shown."""
+        """Skip a new cluster's start-up, and select its leader. Call this before the screen is shown.
+
+        With `coached`, a new user also gets the guided tour.
+        """
         go_to_work(self.run)
         self.selection.look_at(self.selection.able("elect") or self.selection.service)
         self.selection.select_leader()
@@ -107,26 +125,28 @@ class MainScreen(SteadyScreen[None]):
 
     @property
     def shown(self) -> Shown:
-        """What it takes to show this run on another screen."""
+        """The state that another screen needs in order to show this run."""
         return Shown(self.run, self.controls.heading, self.restarting.what_if)
 
     def look_like(self, other: MainScreen) -> None:
-        """Show the same tiles as another screen does, unless that has other services."""
+        """Show the same tiles as `other`, provided that both screens have the same services."""
         if tuple(other.run.log.services) != tuple(self.run.log.services):
-            return  # Another run has taken its place while this one was starting.
+            return  # The other screen has switched to a different run while this one was starting.
         self.selection.look_at(other.selection.service)
         self.view.wanted = other.view.wanted
         if other.view.viewpoint.zoom == TILE and other.run.following is None:
             self.view.viewpoint.zoom = TILE
 
     def farewell(self) -> str:
-        """What to print once the screen has closed."""
+        """Return the text to print after the screen has closed. Subclasses override this."""
         return ""
 
-    # ------------------------------------------------------------ what is on it
+    # ------------------------------------------------------------ widgets and lifecycle
 
     def compose(self) -> ComposeResult:
-        self.set_class(_is_narrow(self.app.size), "narrow", update=False)  # The first layout is then the right one.
+        """Yield the banners, the view, the tour's line and the footer, from top to bottom."""
+        # Set the class before the first layout, so that no second layout is needed.
+        self.set_class(_is_narrow(self.app.size), "narrow", update=False)
         yield from self.banners()
         yield self.view.widget
         yield self.controls.touring.line
@@ -134,7 +154,7 @@ class MainScreen(SteadyScreen[None]):
         yield self._footer
 
     def banners(self) -> Iterable[Widget]:
-        """Lines above the view."""
+        """Return the widgets to show above the view. Subclasses override this."""
         return ()
 
     def on_mount(self) -> None:
@@ -147,26 +167,33 @@ class MainScreen(SteadyScreen[None]):
         self.paint()
 
     def warm_up(self) -> None:
-        """Load what the first action would wait for, while the user still looks at the first picture."""
+        """Load the modules that the first action needs, while the user is still looking at the first frame."""
         from playground.session.language import parse
 
         import_module("playground.runs.narration.console")
         parse("heal")
 
     def on_resize(self, event: events.Resize) -> None:
+        """Update the CSS class `narrow`, and repaint after the new layout."""
         self.set_class(_is_narrow(event.size), "narrow")
         self.call_after_refresh(self.paint)
 
     def on_screen_suspend(self) -> None:
-        """Both messages may come late, so the stack decides."""
+        """Notify the playback of whether another screen covers this one.
+
+        The suspend and resume messages may arrive late, so both consult the screen stack.
+        """
         self.playback.cover(not self.is_active)
 
     on_screen_resume = on_screen_suspend
 
-    # ------------------------------------------------------------ showing
+    # ------------------------------------------------------------ painting and the footer
 
     def paint(self, everything: bool = True) -> None:
-        """Show the world as it is; unless `everything`, only what moves. Raises the exception that ended the run."""
+        """Paint one frame: all of it if `everything` is set, and otherwise only the parts that move.
+
+        If an exception has ended the run, it is raised here.
+        """
         if everything:
             self.playback.painted_whole_at = self.playback.frames
         self.playback.report()
@@ -177,44 +204,50 @@ class MainScreen(SteadyScreen[None]):
         self.inquiry.report_violation()
 
     def show(self, everything: bool) -> None:
-        """Update the view, and after a whole frame the lines below it."""
-        view = self.view
+        """Update the view. In a full frame (`everything`), also update the tour's line and the footer."""
         if everything:
             self.controls.touring.follow()
-        view.show(everything)
+        self.view.show(everything)
         if everything:
             self._footer.show(self._buttons())
 
     def _buttons(self) -> tuple[Button, ...]:
+        """Return the footer's buttons for the current state of the run."""
         labels = self.labels()
-        names = self.footer_names()
-        useless = self._useless_actions()
-        rounds = {action: number for number, action in enumerate(OPTIONAL, 1)}
-        rounds["slower"] = rounds["faster"]  # Neither is shown without the other.
-        buttons = {
-            action: Button(
-                shown=names[action],
+        key_names = self.footer_names()
+        idle_actions = self._idle_actions()
+        drop_order = {action: rank for rank, action in enumerate(OPTIONAL, 1)}
+        drop_order["slower"] = drop_order["faster"]  # Neither is shown without the other.
+
+        buttons: dict[str, Button] = {}
+        for action in FOOTER:
+            if action not in key_names or not labels[action]:
+                continue
+            longest_label = self.translated(LONGEST_LABELS.get(action, ""))
+            buttons[action] = Button(
+                shown=key_names[action],
                 label=labels[action],
                 action=action,
-                gives_way=rounds.get(action, 0),
-                room=cell_len(self.translated(LONGEST_LABELS.get(action, ""))),
+                gives_way=drop_order.get(action, 0),
+                room=cell_len(longest_label),
                 subject=self.selection.node if action == "kill" else "",
-                is_dim=action in useless,
+                is_dim=action in idle_actions,
             )
-            for action in FOOTER
-            if action in names and labels[action]
-        }
-        if "diagram" in names and "heal" in buttons:
-            is_offered = "heal" in useless and "diagram" not in useless
-            _share_with_diagram(buttons, names["diagram"], self.app.size.width, is_offered)
+
+        if "diagram" in key_names and "heal" in buttons:
+            is_offered = "heal" in idle_actions and "diagram" not in idle_actions
+            _share_with_diagram(buttons, key_names["diagram"], self.app.size.width, is_offered)
         return tuple(buttons.values())
 
     def translated(self, label: str) -> str:
-        """A key's label in the screen's language."""
+        """Return a key's label in the screen's language. Subclasses override this."""
         return label
 
     def footer_names(self) -> dict[str, str]:
-        """What to press, for each action that has a key. Digits select a node, unless the user has rebound them."""
+        """Return the name of the key to press, for each action that has a key.
+
+        Node selection is shown as a range of digits, such as `1-5`, unless the user has rebound those keys.
+        """
         names = {key.action: key.shown for key in self.controls.keys if key.keys}
         digits = "123456789"[: len(self.selection.numbered)]
         if all(names.get(f"select_node({digit})") == digit for digit in digits):
@@ -222,13 +255,14 @@ class MainScreen(SteadyScreen[None]):
         return names
 
     def labels(self) -> dict[str, str]:
-        """What the footer calls its keys now, by action. An empty name hides a key that this cluster never needs."""
+        """Return the footer's current labels, by action. An empty label hides a key that this cluster never needs."""
         run = self.run
         labels = {action: SHORT_LABELS.get(action, BY_ACTION[action].label) for action in FOOTER}
         if not self.selection.able("grow"):
             labels["grow"] = ""
         if not takes_consumers(run.session):
             labels["add_consumer"] = ""
+
         labels["zoom"] = self._zoom_label()
         if run.standing:
             labels["pause"] = "Resume" if run.following is None or run.following.is_over else "Next"
@@ -238,20 +272,21 @@ class MainScreen(SteadyScreen[None]):
             labels["kill"] = "Restart"
         return labels
 
-    def _useless_actions(self) -> list[str]:
-        """The footer's actions that have nothing to act on now."""
+    def _idle_actions(self) -> list[str]:
+        """Return the footer's actions that currently have nothing to act on. Their buttons are dimmed."""
         run = self.run
         world = run.session.world
         has_acted = run.monitor.episode.acted_at > 0
-        is_of_use = {
+        is_applicable = {
             "heal": has_bad_links(world, world.names),
             "calm": remedy_for(world, world.names, self.selection.node) is not None,
             "diagram": has_acted and run.can_go_back,
             "repeat": has_acted and run.following is None and run.can_go_back,
         }
-        return [action for action, is_so in is_of_use.items() if not is_so]
+        return [action for action, applies in is_applicable.items() if not applies]
 
     def _zoom_label(self) -> str:
+        """Return the label of the zoom key, whose effect depends on what is selected."""
         view = self.view.viewpoint
         if view.line:
             return "Go"
@@ -260,7 +295,7 @@ class MainScreen(SteadyScreen[None]):
         return "Out" if view.is_full else "Zoom"
 
     def flush(self) -> None:
-        """Send what the panes have painted to the terminal now. Textual's timer for that may wait behind a frame."""
+        """Send the painted panes to the terminal now, since Textual's timer for that may be delayed by a frame."""
         if self.is_active and not self.app._batch_count:
             panes = self._compositor.visible_widgets
             self._compositor.update_widgets({pane for pane in panes if isinstance(pane, Part)})
@@ -269,17 +304,28 @@ class MainScreen(SteadyScreen[None]):
     # ------------------------------------------------------------ keys and messages
 
     def as_meant(self, event: events.Key) -> events.Key:
-        """The key in this one's place, unless text is being typed. A capital without a meaning is its small letter."""
-        typed = event.character or ""
-        focused = self.app.focused
-        if event.is_forwarded or not event.is_printable or (focused and focused.check_consume_key("a", "a")):
+        """Return the key that the user probably meant, and warn if it has no binding.
+
+        A letter of another keyboard layout becomes the Latin letter in the same position, and an unbound capital
+        becomes lowercase. Keys that are typed into a text field are returned unchanged.
+        """
+        if event.is_forwarded or not event.is_printable or _accepts_text(self.app.focused):
             return event
+
+        typed = event.character or ""
         meant = in_latin(typed)
-        bound = self.app.active_bindings
-        if self.is_active and meant not in bound:
+        bindings = self.app.active_bindings
+        if self.is_active and meant not in bindings:
             meant = meant.lower()
-        key = event.key if meant == typed else "space" if meant == " " else _character_to_key(meant[0])
-        if self.is_active and key not in bound and not meant.isdigit():
+
+        if meant == typed:
+            key = event.key
+        elif meant == " ":
+            key = "space"
+        else:
+            key = _character_to_key(meant[0])
+
+        if self.is_active and key not in bindings and not meant.isdigit():
             self.controls.voice.warn(why_nothing(typed, self.controls.key_names["help"]))
         elif typed.isupper() and meant.islower():
             self.app.clear_notifications()
@@ -287,22 +333,22 @@ class MainScreen(SteadyScreen[None]):
         return event if meant == typed else events.Key(key, meant[0])
 
     async def intercepts(self, event: events.Key) -> bool:
-        """Whether the screen has taken this key, so that no binding or widget gets it."""
+        """Return whether the screen has consumed the key, in which case no binding or widget receives it."""
         return False
 
     async def action_perform(self, action: str) -> None:
-        """The binding of every key leads here."""
+        """Pass an action to the view or controller that implements it. Every key binding leads here."""
         if not await self.controls.perform(action):
             raise SkipAction
 
     action_at_once = action_perform
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """A widget that takes letters, such as a line that is being edited, gets them before `Key.first_binding`."""
-        return action != "at_once" or self.focused is None or not self.focused.check_consume_key("a", "a")
+        """Disable the priority bindings (`Key.first_binding`) while a text field has the focus and needs the keys."""
+        return action != "at_once" or not _accepts_text(self.focused)
 
     @on(Message)
     def _deliver(self, message: Message) -> None:
-        """The messages of the playground's own widgets go the same way as keys."""
+        """Route the messages of this project's own widgets to the view and the controllers, in the same way as keys."""
         if not type(message).__module__.startswith("textual."):
             deliver(self.controls.chain, message)

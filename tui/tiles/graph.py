@@ -1,13 +1,20 @@
-"""Servers and clients as a graph, with their links and the messages between them.
+"""Draws servers and clients as a graph, with their links and the messages in flight between them.
 
-The servers stand on an ellipse, below the clients. In a partition as few as possible move behind a wall. Where that
-leaves no room, each side gets an ellipse of its own.
+A system's tile describes its machines in a `Graph`, and calls `draw_graph` if the graph `fits`, or else `draw_strip`.
+Each machine is drawn as a *card*: its *chip* (the coloured name) above a few rows of status.
+
+The second half of the module computes the positions (`Places`). `arrange` puts the servers on an ellipse below the
+clients. A network partition is drawn as a *wall*: `parted` moves as few machines as possible behind it, and if that
+leaves no room, `arrange` gives each side its own ellipse.
+
+A *calm* scene omits details, and a *staged* one belongs to a lesson. The user may *follow* a request step by step, or
+follow the service's reaction to a fault, which is called a *walk*.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import combinations, pairwise, product
 from typing import NamedTuple
@@ -16,6 +23,7 @@ from rich.cells import cell_len
 
 from algorithms.machine import Record, counted
 from playground.runs.commands.topology import Side, Topology
+from playground.session.plugin.followed import Followed
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.dots import Dots, Point, dotted
@@ -40,393 +48,600 @@ from tui.tiles.remarks import REMARK_ROWS, draw_remarks
 from tui.tiles.traffic import Cell, Traffic, Wording, carried, draw_lane, usual_words
 
 TALLEST = 29
-"""Rows of a graph. A larger one only has longer lines."""
+"""The maximum height of a graph. A taller one would only have longer lines."""
+_MIN_HEIGHT = 7
 
 MESH = 7
-"""With more servers, lines between all of them would fill the graph."""
+"""The most servers that are all connected by lines. With more, the lines would fill the graph."""
+MOST = 13
+"""The most servers for which a graph is readable."""
+FEW_CLIENTS = 4
+"""The most clients that a lesson shows even while they are idle."""
 
 WITH_CLIENTS = (40, 11)
-"""From this size on, a graph has the clients, and messages have words."""
+"""The minimum size, in columns and rows, at which a graph shows the clients and labels the messages."""
 CALM_WITH_CLIENTS = (32, 12)
-"""A calm graph has no legend in its corners, so the clients fit sooner."""
+"""The minimum size at which a calm graph shows the clients. They take the corners, which have no legend there."""
 
 CARD = 11
-"""The least columns for a machine with its caption."""
-
+"""The minimum width of a card of two rows."""
 ROOMY_CARD = 15
-
-MOST = 13
-"""With more servers the graph is unreadable."""
-
+"""The minimum width of a card of three rows."""
 CLIENT = 9
-"""The least columns for a client."""
-
-FEW_CLIENTS = 4
+"""The minimum width of a client."""
 
 Names = tuple[str, ...]
 
 
 class Spoke(NamedTuple):
-    """A lasting tie between two machines, such as a follower's to its leader. A `strong` one is a vote."""
+    """A line for a lasting relation between two machines, such as from a follower to its leader."""
 
     source: str
     target: str
     strong: bool = False
+    """Whether the line is emphasized, which marks a vote."""
 
 
 class Graph(NamedTuple):
-    """What a system says of its machines. `members` are all servers."""
+    """A system's description of its machines, independent of their positions."""
 
     members: Sequence[Member]
+    """All servers."""
     spokes: Sequence[Spoke] = ()
     wording: Wording = usual_words
+    """Returns the label for a message in flight."""
     clients: Sequence[Member] | None = None
-    """None for those that have made requests."""
+    """The clients to show; None for those that have made requests."""
     has_mesh: bool = False
-    """Whether faint lines show which servers can talk, in a system without lasting ties."""
+    """Whether faint lines show which servers can reach each other, for a system without spokes."""
     note_rows: int = 0
-    """Further rows below the lowest servers, for their notes."""
+    """Extra rows below the lowest servers, for their notes."""
     written: Written | None = None
-    """If it is given, a lesson that hides the messages says below each client what it was told."""
+    """If this is set, a lesson that hides the messages shows each client's response below the client."""
 
 
 class Painter(NamedTuple):
-    """A way to draw a `Graph`. `fits` says whether the scene's servers have room in so many columns and rows."""
+    """A way to draw a `Graph`. `fits` returns whether the scene's servers fit into a given width and height."""
 
     fits: Callable[[Scene, int, int], bool]
     draw: Callable[[Canvas, Scene, Graph], None]
 
 
 def fits(scene: Scene, width: int, height: int) -> bool:
-    """Whether a graph of the scene's servers can be read at this size."""
-    return height >= 7 and arrange(width, min(height, TALLEST), scene.topology) is not None
+    """Return whether a graph of the scene's servers is readable at this size."""
+    return height >= _MIN_HEIGHT and arrange(width, min(height, TALLEST), scene.topology) is not None
 
 
 def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
-    """Fill the canvas with the graph, which must fit."""
+    """Draw the graph, vertically centred in the canvas. The caller must have checked that it `fits`."""
     canvas = canvas.part(0, (canvas.height - TALLEST) // 2, canvas.width, TALLEST)
-    is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
-    has_corners = scene.is_calm and canvas.width >= CALM_WITH_CLIENTS[0] and canvas.height >= CALM_WITH_CLIENTS[1]
-    clients = clients_shown(scene, graph, is_roomy or has_corners)
-    room = canvas.width, canvas.height - graph.note_rows, scene.topology, tuple(it.name for it in clients)
-    places = parted(*room, may_swap=scene.moment.aim.is_staged) or arrange(*room)
-    assert places is not None, "The caller has asked whether the graph fits."
+    is_roomy = _is_at_least(canvas, WITH_CLIENTS)
+    has_free_corners = scene.is_calm and _is_at_least(canvas, CALM_WITH_CLIENTS)
+    clients = clients_shown(scene, graph, is_roomy or has_free_corners)
+
+    places = _place_machines(scene, canvas.width, canvas.height - graph.note_rows, clients)
+    # Machines glide to new positions over several frames.
     points = scene.memory.glide.towards(dict(places.points), scene.time.step, (canvas.width, canvas.height))
     members = [as_shown(scene, member) for member in (*graph.members, *clients) if member.name in points]
-    members = _spelled_out(members, places)
-    taken: set[Cell] = set()
-    traffic = Traffic(scene, points, places.walls, taken)
+    members = _expand_badges(members, places)
+
+    # The background: lines and walls.
+    occupied: set[Cell] = set()
+    traffic = Traffic(scene, points, places.walls, occupied)
     dots = spokes_of(canvas, scene, graph, points)
     traffic.add_trails(canvas, dots)
     dots.draw(canvas)
     for x in places.walls:
-        top = 2 if any(name in points for name in scene.topology.shared) else 0
+        # The wall starts below the clients if one of them reaches both sides.
+        has_shared_client = any(name in points for name in scene.topology.shared)
+        top = 2 if has_shared_client else 0
         wall_column(canvas, x, top, canvas.height - top)
     links = BrokenLinks(scene, points)
     links.draw_lines(canvas)
-    if 0 < (hidden := sum(client.name not in points for client in clients)) < len(clients):
-        canvas.text(0, canvas.height - 1, f"+{counted(hidden, 'client')}")
+
+    # The machines.
+    omitted_clients = [client for client in clients if client.name not in points]
+    if 0 < len(omitted_clients) < len(clients):
+        canvas.text(0, canvas.height - 1, f"+{counted(len(omitted_clients), 'client')}")
     for member in members:
-        _card(canvas, member, points[member.name], places, taken)
+        _draw_card(canvas, member, points[member.name], places, occupied)
+
+    # The foreground: messages and labels.
     traffic.draw_quotes(canvas)
-    links.draw_signs(canvas, taken, has_words=is_roomy or scene.is_calm)
+    links.draw_signs(canvas, occupied, has_words=is_roomy or scene.is_calm)
     traffic.draw(canvas, graph.wording if is_roomy and not scene.is_calm else None)
-    has_labels = scene.followed is not None and bool(scene.followed.carriers)  # They may need the corners.
-    if has_labels:
-        return
-    if not (places.walls or is_roomy or clients) and any(member.has_bare_timer for member in members):
+
+    if scene.followed is not None and scene.followed.carriers:
+        return  # The labels of the followed messages may need the corners, so omit the legend.
+    has_room_for_timer_legend = not (places.walls or is_roomy or clients)
+    if has_room_for_timer_legend and any(member.has_bare_timer for member in members):
         canvas.text(0, 0, f"{canvas.look.glyphs.bar_full} timer", canvas.colors.dim)
-    if places.rows <= 2 and (noun := next((member.badge_noun for member in members if member.short_badge), "")):
-        _in_a_corner(canvas, f"{noun[0]}: {noun}", taken)
+    if places.rows <= 2:
+        _explain_short_badges(canvas, members, occupied)
 
 
 GRAPH = Painter(fits, draw_graph)
+"""The painter for this module's kind of graph."""
 
 
-def _spelled_out(members: list[Member], places: Places) -> list[Member]:
-    """With `term 2` in place of `t2`, if all have room for that and for a leader's sign."""
-    if any(
-        len(f" ♛{member.name}  {member.badge}") > places.widths[member.name] for member in members if member.short_badge
-    ):
-        return members
-    return [
-        member._replace(short_badge=member.badge, badge_noun="") if member.short_badge else member for member in members
-    ]
+def _is_at_least(canvas: Canvas, size: tuple[int, int]) -> bool:
+    min_width, min_height = size
+    return canvas.width >= min_width and canvas.height >= min_height
 
 
-def _in_a_corner(canvas: Canvas, text: str, taken: set[Cell]) -> None:
-    for y, x in product((0, canvas.height - 1), (canvas.width - len(text), 0)):
-        if taken.isdisjoint((column, y) for column in range(x, x + len(text))):
-            canvas.text(x, y, text)
+def _place_machines(scene: Scene, width: int, height: int, clients: Sequence[Member]) -> Places:
+    """Return the machines' positions. In a partition, prefer those that move the fewest machines."""
+    client_names = tuple(client.name for client in clients)
+    places = parted(width, height, scene.topology, client_names, may_swap=scene.moment.aim.is_staged)
+    if places is None:
+        places = arrange(width, height, scene.topology, client_names)
+    assert places is not None, "The caller has asked whether the graph fits."
+    return places
+
+
+def _expand_badges(members: list[Member], places: Places) -> list[Member]:
+    """Replace short badges (`t2`) by full ones (`term 2`), if every member has room for that and a leader's crown."""
+    for member in members:
+        if member.short_badge and len(f" ♛{member.name}  {member.badge}") > places.widths[member.name]:
+            return members
+
+    def expand(member: Member) -> Member:
+        return member._replace(short_badge=member.badge, badge_noun="") if member.short_badge else member
+
+    return [expand(member) for member in members]
+
+
+def _explain_short_badges(canvas: Canvas, members: Sequence[Member], occupied: set[Cell]) -> None:
+    """Write a legend such as `t: term` into the first free corner, if the members have abbreviated badges."""
+    noun = next((member.badge_noun for member in members if member.short_badge), "")
+    if not noun:
+        return
+
+    legend = f"{noun[0]}: {noun}"
+    corners = product((0, canvas.height - 1), (canvas.width - len(legend), 0))
+    for y, x in corners:
+        if occupied.isdisjoint((column, y) for column in range(x, x + len(legend))):
+            canvas.text(x, y, legend)
             return
 
 
 def rows_of_strip(scene: Scene) -> int:
-    """The height of `draw_strip`."""
+    """Return the number of rows that `draw_strip` needs."""
     return REMARK_ROWS if scene.is_walk else 2
 
 
 def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
-    """For a picture without room for a graph: the machines in one row, above a lane for their messages."""
-    if scene.is_walk:  # Its messages would cover each other in one lane.
+    """Draw the machines in one row, above a lane for their messages. This is for a picture with no room for a graph."""
+    if scene.is_walk:  # The messages of a walk would cover each other in a single lane.
         draw_remarks(canvas, scene)
         return
+
+    # If the row is too narrow, drop the clients, then the chips' padding, and finally the last servers.
     members = [*clients_shown(scene, graph, is_roomy=True), *graph.members]
-    if sum(len(member.name) + 3 for member in members) > canvas.width:
+    if _width_of_chips(members) > canvas.width:
         members = list(graph.members)
-    has_chips = sum(len(member.name) + 3 for member in members) <= canvas.width
-    members = members[: canvas.width // (1 + max(len(member.name) for member in members))]
-    columns = {
-        member.name: (2 * place + 1) * canvas.width // (2 * len(members)) for place, member in enumerate(members)
-    }
+    has_chips = _width_of_chips(members) <= canvas.width
+    longest_name = max(len(member.name) for member in members)
+    members = members[: canvas.width // (longest_name + 1)]
+    columns = {member.name: _slot_middle(index, len(members), canvas.width) for index, member in enumerate(members)}
+
     lane = canvas.part(0, 1, canvas.width, canvas.height - 1)
-    first = min(columns.values())
-    last = max(columns.values())
-    lane.text(first, 0, canvas.look.glyphs.thin * (last - first + 1), canvas.colors.line)
+    lane_start = min(columns.values())
+    lane_end = max(columns.values())
+    lane.text(lane_start, 0, canvas.look.glyphs.thin * (lane_end - lane_start + 1), canvas.colors.line)
     draw_lane(lane, scene, columns, is_upright=False)
-    room = canvas.width // len(members) * (2 if sum(member.loud for member in members) == 1 else 1)
+
+    caption_width = canvas.width // len(members)
+    emphasized = [member for member in members if member.loud]
+    if len(emphasized) == 1:
+        caption_width *= 2  # The only caption may extend below its neighbours.
     for member in members:
+        middle = columns[member.name]
         if not has_chips:
-            canvas.name(canvas.start_of(columns[member.name], len(member.name)), 0, member.name)
+            canvas.name(canvas.start_of(middle, len(member.name)), 0, member.name)
             continue
-        draw_chip(canvas, columns[member.name], 0, member, "")
-        if member.loud and scene.followed is None and len(member.caption) < room:
-            lane.centred(columns[member.name], 0, member.caption, member.color(canvas))
+        draw_chip(canvas, middle, 0, member, "")
+        if member.loud and scene.followed is None and len(member.caption) < caption_width:
+            lane.centred(middle, 0, member.caption, member.color(canvas))
+
+
+def _width_of_chips(members: Sequence[Member]) -> int:
+    """Return the columns that the members' chips need side by side, with their padding and gaps."""
+    return sum(len(member.name) + 3 for member in members)
+
+
+def _slot_middle(index: int, count: int, width: int) -> int:
+    """Return the middle column of the slot `index`, when `width` is divided into `count` equal slots."""
+    return (2 * index + 1) * width // (2 * count)
 
 
 def clients_shown(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
-    """While something is followed, the clients that have a part in it are drawn at any size, and no others.
+    """Return the clients to draw. Usually those are the active ones, and only in a picture that `is_roomy`.
 
-    A lesson's few clients are always there, so that the servers do not move when one of them begins.
+    While the user follows something, exactly the clients involved are drawn, at any size. A lesson with few clients
+    shows all of them, so that the servers do not move when a client becomes active.
     """
     aim = scene.moment.aim
     if not scene.shows("clients"):
         return ()
     if aim.is_staged and is_roomy and len(aim.clients) <= FEW_CLIENTS:
-        known = {client.name: client for client in (clients_of(scene) if graph.clients is None else graph.clients)}
-        clients = [known.get(name, Member(name, "client")) for name in aim.clients]
-        if graph.written is None or scene.shows("messages"):
-            return clients
-        return [with_answer(scene, client, graph.written) for client in clients]
-    if scene.followed is not None and scene.is_walk:
-        acting = {name for step in scene.followed.steps for name in step.nodes}
-        acting |= {remark.node for remark in scene.followed.remarks}
-        acting |= {
-            name for flight in scene.flights() if carried(scene, flight) for name in (flight.source, flight.target)
-        }
-        known = {client.name: client for client in graph.clients or ()}
-        return [known.get(name, Member(name)) for name in scene.moment.aim.clients if name in acting]
-    if scene.followed is not None:
-        involved = (scene.followed.client, *(remark.node for remark in scene.followed.remarks))
-        return [Member(name) for name in dict.fromkeys(involved) if name in scene.moment.aim.clients]
-    if not is_roomy:
-        return ()
+        return _lesson_clients(scene, graph)
+    if scene.followed is None:
+        return _default_clients(scene, graph) if is_roomy else ()
+    if scene.is_walk:
+        return _walk_clients(scene, scene.followed, graph)
+
+    involved = [scene.followed.client]
+    involved += [remark.node for remark in scene.followed.remarks]
+    return [Member(name) for name in dict.fromkeys(involved) if name in aim.clients]
+
+
+def _default_clients(scene: Scene, graph: Graph) -> Sequence[Member]:
+    """Return the clients that the graph lists, or else those that have made requests."""
     return clients_of(scene) if graph.clients is None else graph.clients
 
 
+def _lesson_clients(scene: Scene, graph: Graph) -> list[Member]:
+    """Return all clients, including idle ones. Each shows its response if the lesson hides the messages."""
+    by_name = {client.name: client for client in _default_clients(scene, graph)}
+    clients = [by_name.get(name, Member(name, "client")) for name in scene.moment.aim.clients]
+    if graph.written is None or scene.shows("messages"):
+        return clients
+    return [with_answer(scene, client, graph.written) for client in clients]
+
+
+def _walk_clients(scene: Scene, walk: Followed, graph: Graph) -> list[Member]:
+    """Return the clients that appear in a walk's steps, remarks or messages."""
+    involved = {remark.node for remark in walk.remarks}
+    for step in walk.steps:
+        involved.update(step.nodes)
+    for flight in scene.flights():
+        if carried(scene, flight):
+            involved.update((flight.source, flight.target))
+
+    by_name = {client.name: client for client in graph.clients or ()}
+    return [by_name.get(name, Member(name)) for name in scene.moment.aim.clients if name in involved]
+
+
 def spokes_of(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, Point]) -> Dots:
-    """The lines of the graph's ties, or of its mesh, between the machines that can talk."""
-    blocked = scene.world.network.blocked
+    """Return the dotted lines of the graph's mesh and spokes, omitting those whose link is blocked."""
+    is_blocked = scene.world.network.blocked
     lines = []
     if graph.has_mesh and len(graph.members) <= MESH:
-        pairs = combinations((member.name for member in graph.members if canvas.is_up(member.name)), 2)
-        lines += [(points[a], points[b], canvas.colors.line, 1.6) for a, b in pairs if not blocked(a, b)]
+        live_servers = [member.name for member in graph.members if canvas.is_up(member.name)]
+        for source, target in combinations(live_servers, 2):
+            if not is_blocked(source, target):
+                lines.append((points[source], points[target], canvas.colors.line, 1.6))
+
     for source, target, is_strong in graph.spokes:
         if is_strong and not scene.shows("votes"):
             continue
-        if source in points and target in points and source != target and not blocked(source, target):
+        if source not in points or target not in points or source == target or is_blocked(source, target):
+            continue
+        if scene.followed is None:
             color = mix(canvas.ground, canvas.color_of(target), 0.95 if is_strong else 0.4)
-            color = color if scene.followed is None else canvas.colors.line
-            lines.append((points[source], points[target], color, 0.6 if is_strong else 1.4))
-    return dotted(tuple(lines)).copy()
+        else:
+            color = canvas.colors.line
+        dot_spacing = 0.6 if is_strong else 1.4
+        lines.append((points[source], points[target], color, dot_spacing))
+    return dotted(tuple(lines)).copy()  # `dotted` caches its result, and callers add to the dots.
 
 
-def _card(canvas: Canvas, member: Member, point: Point, places: Places, taken: set[Cell]) -> None:
-    """The chip, and below it the timer or the caption, then the tally or the remark. A low card has one of those."""
+def _draw_card(canvas: Canvas, member: Member, point: Point, places: Places, occupied: set[Cell]) -> None:
+    """Draw one machine at `point`, and add the cells that it covers to `occupied`.
+
+    Below the chip, a tall card has the timer or caption, any notes, and the remark or tally. A short card has only one
+    row there, in which a remark usually replaces the timer or caption.
+    """
     middle = int(point[0])
     y = int(point[1])
     width = places.widths[member.name]
     machine = canvas.machines.get(member.name, Machine(member.name, None))  # A spare client is not listed.
-    is_tall = places.rows > 2 and machine.hue is not None
-    if machine.paused and machine.hue is None:
-        member = Member(member.name, "paused", ill=True)  # A client's caption says what it is doing.
+    is_server = machine.hue is not None
+    is_tall = places.rows > 2 and is_server
+    if machine.paused and not is_server:
+        member = Member(member.name, "paused", ill=True)  # A client's usual caption would claim that it is working.
+
+    # The start and end column of each row drawn so far.
     spans = [draw_chip(canvas, middle, y, member, member.badge if is_tall else member.short_badge)]
 
-    def write(text: str, color: str, is_bold: bool) -> None:
+    def add_row(text: str, color: str, is_bold: bool) -> None:
         text = fitting(text, width)
-        text = "" if text == "…" else text
+        if text == "…":
+            text = ""
+        row = y + len(spans)
         x = canvas.start_of(middle, cell_len(text))
-        canvas.text(x - 1, y + len(spans), f" {text} " if cell_len(text) + 2 < width else "")
-        spans.append((x, canvas.text(x, y + len(spans), text, color, is_bold)))
+        has_margins = cell_len(text) + 2 < width
+        canvas.text(x - 1, row, f" {text} " if has_margins else "")  # Clears the lines on both sides of the text.
+        spans.append((x, canvas.text(x, row, text, color, is_bold)))
 
     if is_tall or not member.remark or (member.tally and member.caption):
         if member.countdown is not None:
-            words = countdown_words(member.countdown, width)
-            x = canvas.start_of(middle, len(words))
-            spans.append((x, draw_countdown(canvas, x, y + 1, words, member)))
+            countdown = countdown_words(member.countdown, width)
+            x = canvas.start_of(middle, len(countdown))
+            spans.append((x, draw_countdown(canvas, x, y + 1, countdown, member)))
         elif member.timer is not None:
-            x = canvas.start_of(middle, 10 if is_tall else 8)
-            spans.append((x, draw_timer(canvas, x, y + 1, 10 if is_tall else 8, member)))
+            bar_width = 10 if is_tall else 8
+            x = canvas.start_of(middle, bar_width)
+            spans.append((x, draw_timer(canvas, x, y + 1, bar_width, member)))
         elif member.caption:
-            write(member.caption, member.color(canvas), member.loud)
+            add_row(member.caption, member.color(canvas), member.loud)
+
     for note in member.notes if is_tall else ():
-        write(note, canvas.colors.text, False)
+        add_row(note, canvas.colors.text, is_bold=False)
     if member.remark and (is_tall or len(spans) == 1):
-        write(member.remark, member.remark_color(canvas), member.tone != "plain")
+        add_row(member.remark, member.remark_color(canvas), is_bold=member.tone != "plain")
     elif member.tally and is_tall:
         spans.append(draw_tally(canvas, middle, y + len(spans), member.tally))
-    taken.update((x, row) for row, (begin, end) in enumerate(spans, y) for x in range(begin - 1, end + 1))
+
+    occupied.update(_cells_around(spans, y))
+
+
+def _cells_around(spans: Sequence[tuple[int, int]], top: int) -> Iterator[Cell]:
+    """Yield the cells of `spans`, which are on consecutive rows from `top`, with a margin of one column."""
+    for row, (start, end) in enumerate(spans, top):
+        for x in range(start - 1, end + 1):
+            yield x, row
 
 
 def clients_of(scene: Scene) -> list[Member]:
-    """The clients that have made requests. A view that has none of the usual counts is taken for a client at work."""
-    return scene.recent(_take)
+    """Return a member for each client that has made requests. The result is cached for a few frames."""
+    return scene.recent(_active_clients)
 
 
-def _take(moment: Moment, spec: ServiceSpec) -> list[Member]:
-    clients = (name for name in moment.aim.clients if name in moment.world.nodes)
-    return [member for name in clients if (member := _client(name, moment.view(name, spec.name))) is not None]
+def _active_clients(moment: Moment, spec: ServiceSpec) -> list[Member]:
+    """Compute the result of `clients_of`."""
+    members = []
+    for name in moment.aim.clients:
+        if name not in moment.world.nodes:
+            continue
+        member = _client_member(name, moment.view(name, spec.name))
+        if member is not None:
+            members.append(member)
+    return members
 
 
-def _client(name: str, view: Record | None) -> Member | None:
+def _client_member(name: str, view: Record | None) -> Member | None:
+    """Return a client's appearance from its `view` (its reported state); None if it has made no requests.
+
+    Each system has its own type of view, so all fields are optional. A view without counters is assumed to be active.
+    """
     if view is None:
         return None
     if not hasattr(view, "done"):
         return Member(name)
-    waiting = getattr(view, "outstanding", None) or getattr(view, "waiting", ())
-    if isinstance(waiting, tuple) and any(getattr(request, "tries", 1) > 1 for request in waiting):
+
+    pending = getattr(view, "outstanding", None) or getattr(view, "waiting", ())
+    if isinstance(pending, tuple) and any(getattr(request, "tries", 1) > 1 for request in pending):
         return Member(name, remark="retrying", tone="waiting")
     if any(getattr(view, outcome, 0) for outcome in ("done", "failed", "unknown")):
         return Member(name, "client")
-    return Member(name, "waiting") if waiting else None
+    return Member(name, "waiting") if pending else None
+
+
+# ---------------------------------------------------------------- positions
 
 
 class Places(NamedTuple):
-    """The middle of each machine's chip, the columns of the walls, and the rows and columns that each machine has."""
+    """The positions of a graph's machines and walls, and the space that each machine has."""
 
     points: Mapping[str, Point]
+    """The middle of each machine's chip, by name."""
     walls: tuple[int, ...]
+    """The column of each wall."""
     rows: int
+    """The height of a server's card."""
     widths: Mapping[str, int]
+    """The maximum width of each machine's caption, by name."""
 
 
 @lru_cache(maxsize=64)
 def arrange(width: int, height: int, topology: Topology, clients: Names = ()) -> Places | None:
-    """The roomiest arrangement; None if the servers do not fit. Clients are left out before servers lose a row."""
-    if sum(len(side.servers) for side in topology.sides) > MOST or width < (CARD + 1) * max(2, len(topology.sides)):
+    """Return the roomiest arrangement with one ellipse for each side; None if the servers do not fit.
+
+    Cards shrink from three rows to two before the clients are omitted.
+    """
+    server_count = sum(len(side.servers) for side in topology.sides)
+    min_width = (CARD + 1) * max(2, len(topology.sides))
+    if server_count > MOST or width < min_width:
         return None
-    tries = ((clients, 3), (clients, 2), ((), 3), ((), 2))
-    return next(filter(None, (_arranged(width, height, topology, shown, rows) for shown, rows in tries)), None)
+
+    for shown_clients, card_rows in ((clients, 3), (clients, 2), ((), 3), ((), 2)):
+        places = _try_arrangement(width, height, topology, shown_clients, card_rows)
+        if places is not None:
+            return places
+    return None
 
 
 @lru_cache(maxsize=64)
 def parted(width: int, height: int, topology: Topology, clients: Names, may_swap: bool) -> Places | None:
-    """The arrangement of two sides that is closest to the one without a partition; None if there is none.
+    """Return the arrangement of a two-sided partition that is closest to the arrangement without a partition.
 
-    The first side is on the left, as in the strip of machines. A picture without that strip `may_swap` them.
+    Return None if there are not exactly two sides, or if they do not fit. The first side is on the left, as in the
+    dashboard's strip of machines. A picture without that strip can set `may_swap` to allow either order.
     """
     sides = topology.sides
-    whole = arrange(width, height, Topology((Side(topology.servers),)), clients) if len(sides) == 2 else None
-    if whole is None:
+    if len(sides) != 2:
         return None
-    floor = Floor(whole.points, clients, width, ROOMY_CARD if whole.rows > 2 else CARD, whole.rows)
-    found = floor.parted([sides, sides[::-1]] if may_swap else [sides])
-    if found is None:
+    unpartitioned = arrange(width, height, Topology((Side(topology.servers),)), clients)
+    if unpartitioned is None:
         return None
-    points, wall = found
-    return Places(points, (wall,), whole.rows, _widths(points, clients, [wall], whole.rows, width))
+
+    card_rows = unpartitioned.rows
+    floor = Floor(unpartitioned.points, clients, width, _card_width(card_rows), card_rows)
+    side_orders = [sides, sides[::-1]] if may_swap else [sides]
+    split = floor.parted(side_orders)
+    if split is None:
+        return None
+    points, wall = split
+    return Places(points, (wall,), card_rows, _caption_widths(points, clients, [wall], card_rows, width))
 
 
-def _arranged(width: int, height: int, topology: Topology, clients: Names, rows: int) -> Places | None:
-    card = ROOMY_CARD if rows > 2 else CARD
-    rooms = _rooms(width, topology.sides, card)
-    if min(rooms) < card or (rows > 2 and width < 40):
+def _card_width(card_rows: int) -> int:
+    return ROOMY_CARD if card_rows > 2 else CARD
+
+
+def _try_arrangement(width: int, height: int, topology: Topology, clients: Names, card_rows: int) -> Places | None:
+    """Place the sides from left to right, with cards of the given height. Return None if they do not fit."""
+    card_width = _card_width(card_rows)
+    side_widths = _side_widths(width, topology.sides, card_width)
+    if min(side_widths) < card_width or (card_rows > 2 and width < 40):
         return None
-    # The top of an ellipse leaves its corners free for two clients.
-    in_corners = len(clients) <= 2 and len(rooms) == 1 and len(topology.sides[0].servers) > 2
-    in_corners = in_corners and width >= CALM_WITH_CLIENTS[0]
-    top = 0 if not clients else 1 if in_corners else 2 + (height > 15)
+
+    top = _rows_for_clients(width, height, topology, clients)
     points: dict[str, Point] = {}
-    walls = []
+    right_edges = []
     left = 0
-    for side, room in zip(topology.sides, rooms, strict=True):
-        found = _on_ellipse(side.servers, room, height - top, card, rows)
-        if found is None:
+    for side, side_width in zip(topology.sides, side_widths, strict=True):
+        server_cells = _place_on_ellipse(side.servers, side_width, height - top, card_width, card_rows)
+        if server_cells is None:
             return None
-        points |= {name: (left + x + 0.5, top + y + 0.5) for name, (x, y) in found.items()}
-        own = [name for name in clients if _side_of(name, topology) is side][: room // CLIENT]
-        points |= {name: (left + x + 0.5, 0.5) for name, x in zip(own, _in_a_row(len(own), room), strict=True)}
-        walls.append(left + room)
-        left += room + 1
-    return Places(points, tuple(walls[:-1]), rows, _widths(points, clients, walls[:-1], rows, width))
+        for name, (x, y) in server_cells.items():
+            points[name] = (left + x + 0.5, top + y + 0.5)  # The middle of the cell.
+
+        side_clients = [name for name in clients if _side_of(name, topology) is side]
+        side_clients = side_clients[: side_width // CLIENT]
+        for name, x in zip(side_clients, _client_columns(len(side_clients), side_width), strict=True):
+            points[name] = (left + x + 0.5, 0.5)
+
+        right_edges.append(left + side_width)
+        left += side_width + 1
+
+    walls = right_edges[:-1]
+    return Places(points, tuple(walls), card_rows, _caption_widths(points, clients, walls, card_rows, width))
 
 
-def _rooms(width: int, sides: tuple[Side, ...], card: int) -> list[int]:
-    """The columns of each side. Where they are scarce, the largest side gets enough for an ellipse."""
-    spare = width - (card + 1) * len(sides) + 1
-    weights = [len(side.servers) if spare > 2 * card else (len(side.servers) - 1) ** 2 + 0.1 for side in sides]
-    return [card + math.floor(spare * weight / sum(weights) + 1e-9) for weight in weights]
+def _rows_for_clients(width: int, height: int, topology: Topology, clients: Names) -> int:
+    """Return the number of rows to keep free for the clients above the servers."""
+    if not clients:
+        return 0
+    # The top of a single ellipse leaves its corners free for two clients.
+    is_one_ellipse = len(topology.sides) == 1 and len(topology.sides[0].servers) > 2
+    if is_one_ellipse and len(clients) <= 2 and width >= CALM_WITH_CLIENTS[0]:
+        return 1
+    return 3 if height > 15 else 2
+
+
+def _side_widths(width: int, sides: tuple[Side, ...], card_width: int) -> list[int]:
+    """Divide `width` among the sides of a partition. Each gets one card's width, plus a share of the rest."""
+    spare_columns = width - (card_width + 1) * len(sides) + 1
+    weights: list[float]
+    if spare_columns > 2 * card_width:
+        weights = [len(side.servers) for side in sides]
+    else:
+        # Columns are scarce, so favour the largest side, which needs them for its ellipse. No weight may be zero.
+        weights = [(len(side.servers) - 1) ** 2 + 0.1 for side in sides]
+
+    # The epsilon keeps a rounding error from costing a whole column.
+    return [card_width + math.floor(spare_columns * weight / sum(weights) + 1e-9) for weight in weights]
 
 
 def _side_of(client: str, topology: Topology) -> Side:
+    """Return the side of a partition that contains `client`, or the first side if none does."""
     return next((side for side in topology.sides if client in side.clients), topology.sides[0])
 
 
-def _in_a_row(count: int, width: int) -> list[int]:
+def _client_columns(count: int, width: int) -> list[int]:
+    """Return the middle column of each of `count` clients. Up to two take the corners; more are spread evenly."""
     if count <= 2:
         inset = min(CLIENT - 2, width // (2 * max(1, count)))
         return [inset, width - 1 - inset][:count]
-    return [(2 * place + 1) * width // (2 * count) for place in range(count)]
+    return [_slot_middle(index, count, width) for index in range(count)]
 
 
-def _on_ellipse(names: Names, width: int, height: int, card: int, rows: int) -> dict[str, tuple[int, int]] | None:
-    """Clockwise from the top, stretched to fill the rectangle. A narrow one has the servers below each other."""
+def _place_on_ellipse(
+    names: Names, width: int, height: int, card_width: int, card_rows: int
+) -> dict[str, tuple[int, int]] | None:
+    """Return the column and row of each server, clockwise from the top of an ellipse that fills the rectangle.
+
+    In a rectangle that is too narrow for an ellipse, the servers are stacked instead. Return None if they do not fit.
+    """
     count = len(names)
-    if width > 2 * card:
-        turns = [2 * math.pi * place / count for place in range(count)]
-        across, down = [round(math.sin(angle), 6) for angle in turns], [round(-math.cos(angle), 6) for angle in turns]
-    else:
-        across, down = [float(place % 2) if count > 2 else 0.0 for place in range(count)], [*map(float, range(count))]
-    levels = sorted(set(down))
-    if len(levels) * rows > height:
+    is_ellipse = width > 2 * card_width
+    raw_xs, raw_ys = _circle_coordinates(count) if is_ellipse else _stack_coordinates(count)
+
+    levels = sorted(set(raw_ys))
+    if len(levels) * card_rows > height:
         return None
-    inset = (height - 2 * rows) // 4 if count == 2 else 0
-    ys = _spread(levels, inset, height - rows - inset)
-    if any(lower - upper < rows + 1 for upper, lower in pairwise(ys)):
-        ys = _spread([*map(float, range(len(levels)))], inset, height - rows - inset)
-    margin = max(card // 2, (width - 4 * height) // 2)  # A flat ellipse hides its lines behind the captions.
-    xs = _spread(across, margin, width - 1 - margin)
-    if width > 2 * card:
+    top = (height - 2 * card_rows) // 4 if count == 2 else 0
+    bottom = height - card_rows - top
+    level_rows = _scale_to_range(levels, top, bottom)
+    if any(lower - upper <= card_rows for upper, lower in pairwise(level_rows)):
+        # Some cards would touch, so space the levels evenly.
+        level_rows = _scale_to_range(range(len(levels)), top, bottom)
+
+    margin = max(card_width // 2, (width - 4 * height) // 2)  # A flat ellipse would hide its lines behind the captions.
+    columns = _scale_to_range(raw_xs, margin, width - 1 - margin)
+    if is_ellipse:
         middle = (width - 1) // 2
-        least = (card + 2) // 2
-        xs = [_apart(x, side, middle, least) for x, side in zip(xs, across, strict=True)]
-    return {name: (x, ys[levels.index(level)]) for name, x, level in zip(names, xs, down, strict=True)}
+        min_offset = (card_width + 2) // 2
+        columns = [_push_from_middle(x, raw_x, middle, min_offset) for x, raw_x in zip(columns, raw_xs, strict=True)]
+
+    rows = [level_rows[levels.index(raw_y)] for raw_y in raw_ys]
+    return {name: (x, y) for name, x, y in zip(names, columns, rows, strict=True)}
 
 
-def _apart(x: int, side: float, middle: int, least: int) -> int:
-    """Two servers in one row keep their distance from the middle."""
-    return max(x, middle + least) if side > 0 else min(x, middle - least) if side < 0 else x
+def _circle_coordinates(count: int) -> tuple[list[float], list[float]]:
+    """Return the x and y values of `count` points on the unit circle, clockwise from the top."""
+    angles = [2 * math.pi * index / count for index in range(count)]
+    # Round, so that points that mirror each other get exactly the same y.
+    xs = [round(math.sin(angle), 6) for angle in angles]
+    ys = [round(-math.cos(angle), 6) for angle in angles]
+    return xs, ys
 
 
-def _spread(values: list[float], low: int, high: int) -> list[int]:
-    least = min(values)
-    span = max(values) - min(values)
-    return [round(low + (high - low) * ((value - least) / span if span else 0.5)) for value in values]
+def _stack_coordinates(count: int) -> tuple[list[float], list[float]]:
+    """Return the x and y values of `count` points below each other. More than two form a zigzag."""
+    ys = [float(index) for index in range(count)]
+    if count <= 2:
+        return [0.0] * count, ys
+    return [y % 2 for y in ys], ys
 
 
-def _beside(x: int, wall: int, width: int) -> int:
-    """The columns of a caption around `x` that leaves the wall whole, even if the graph's edge pushes it inwards."""
-    return min(2 * abs(x - wall) - 1, wall if x < wall else width - wall - 1)
+def _push_from_middle(x: int, direction: float, middle: int, min_offset: int) -> int:
+    """Move `x` at least `min_offset` columns from `middle`, so that two servers in one row do not overlap.
+
+    A positive `direction` moves it to the right, a negative one to the left, and zero not at all.
+    """
+    if direction > 0:
+        return max(x, middle + min_offset)
+    if direction < 0:
+        return min(x, middle - min_offset)
+    return x
 
 
-def _widths(points: Mapping[str, Point], clients: Names, walls: list[int], rows: int, width: int) -> dict[str, int]:
-    """A caption reaches at most half way to a neighbour, and never over a wall. Clients stand above all captions."""
-    found = {}
+def _scale_to_range(values: Sequence[float], low: int, high: int) -> list[int]:
+    """Map `values` linearly onto the integers from `low` to `high`. If all are equal, they map to the middle."""
+    smallest = min(values)
+    span = max(values) - smallest
+    if not span:
+        return [round(low + (high - low) * 0.5)] * len(values)
+    fractions = [(value - smallest) / span for value in values]
+    return [round(low + (high - low) * fraction) for fraction in fractions]
+
+
+def _width_beside_wall(x: int, wall: int, width: int) -> int:
+    """Return the width of the widest caption around the column `x` that does not cover the wall."""
+    centred_width = 2 * abs(x - wall) - 1
+    # The graph's edge pushes a caption towards the wall, so it must also fit between the two.
+    side_width = wall if x < wall else width - wall - 1
+    return min(centred_width, side_width)
+
+
+def _caption_widths(
+    points: Mapping[str, Point], clients: Names, walls: list[int], card_rows: int, width: int
+) -> dict[str, int]:
+    """Return the maximum width of each machine's caption: halfway to a neighbour, and never over a wall."""
+    widths = {}
     for name, (x, y) in points.items():
-        others = (
-            there for other, there in points.items() if other != name and (name in clients or other not in clients)
-        )
-        height = min(rows, CLIENT_ROWS) if name in clients else rows
-        gaps = [abs(x - there[0]) - 1 for there in others if abs(y - there[1]) < height]
-        found[name] = int(min((width, *gaps, *(_beside(int(x), wall, width) for wall in walls))))
-    return found
+        is_client = name in clients
+        height = min(card_rows, CLIENT_ROWS) if is_client else card_rows
+        limits: list[float] = [width]
+        limits += [_width_beside_wall(int(x), wall, width) for wall in walls]
+        for other, (other_x, other_y) in points.items():
+            # The clients are above all servers' captions, so they do not limit those.
+            is_obstacle = other != name and (is_client or other not in clients)
+            if is_obstacle and abs(y - other_y) < height:
+                limits.append(abs(x - other_x) - 1)
+        widths[name] = int(min(limits))
+    return widths

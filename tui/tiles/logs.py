@@ -1,105 +1,148 @@
-"""The servers' copies of a replicated log, and where they conflict. `log_grid` draws them."""
+"""A system-independent description of the servers' replicas of a log, and of where they conflict.
+
+The tile of a consensus system, such as Raft, Paxos or Zab, converts its servers' state into `Logs`, which holds one
+`Log` of `Entry` items for each server. `log_grid` draws the result.
+
+An entry is *final* when it can no longer be lost (Raft calls that committed), and *open* until then. Indexes start
+at 1.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from itertools import takewhile
 from typing import NamedTuple
 
 
 class Entry(NamedTuple):
-    """An entry of one log. A final one can no longer be lost, whether its server knows it or not.
-
-    `is_final` is None if nothing tells: a snapshot has replaced the log that would, or no server runs. A user's log
-    may have no terms.
-    """
+    """One entry of one server's log."""
 
     term: int | None
+    """None if the log has no terms, which is possible in a user's own system."""
     is_final: bool | None
+    """Whether the entry can no longer be lost, even if its server does not know that yet.
+
+    None if that is unknown, because a snapshot has replaced the log to compare with, or because no server is running.
+    """
     payload: object
     is_orphan: bool = False
-    """Whether the leader's log has gone on without it. Only Zab can leave an entry's index out."""
+    """Whether the leader's log has continued without this entry. Only Zab can skip an entry's index."""
 
 
 class Log(NamedTuple):
-    """One server's copy. Its snapshot ends at `compacted`. It knows those up to `known` to be final."""
+    """One server's replica of the log."""
 
     entry: Callable[[int], Entry | None]
+    """Returns the entry at an index, or None if this replica has none there."""
     last: int
+    """The index at which the log ends."""
     compacted: int
+    """The last index that the server's snapshot covers."""
     known: int
+    """The index up to which the server knows its entries to be final."""
     is_on_disk: Callable[[int], bool]
+    """Returns whether the entry at an index has been written to disk."""
 
     @property
     def last_term(self) -> int:
+        """The term of the last entry; 0 if there is no such entry, or if it has no term."""
         entry = self.entry(self.last)
-        return (entry and entry.term) or 0
+        if entry is None or entry.term is None:
+            return 0
+        return entry.term
 
     @property
     def open_tail(self) -> int:
-        """The number of entries at the end that are not final."""
-        entries = map(self.entry, range(self.last, 0, -1))
-        return sum(1 for _ in takewhile(lambda entry: entry is not None and entry.is_final is False, entries))
+        """The number of consecutive entries at the end of the log that are known not to be final."""
+        count = 0
+        for index in range(self.last, 0, -1):
+            entry = self.entry(index)
+            if entry is None or entry.is_final is not False:
+                break
+            count += 1
+        return count
 
 
 class Terms(NamedTuple):
-    """A system's words: `index`, `term`, `committed`, `uncommitted`. `final` is empty if no server says what is."""
+    """The terminology that a system uses for its log. The examples are Raft's."""
 
     place: str
+    """The word for a position in the log: "index"."""
     term: str
+    """The word for a period of leadership: "term"."""
     final: str
+    """The word for a final entry: "committed". Empty if the servers do not report which entries are final."""
     open: str
+    """The word for an entry that is not final: "uncommitted"."""
 
 
 class Logs(NamedTuple):
-    """The copies by server. One that is no member has none. `words` names a payload in at most so many cells."""
+    """All replicas of one log, and how to label them."""
 
     copies: Mapping[str, Log]
+    """The replicas, by server. A server that is not a member has none."""
     terms: Terms
     words: Callable[[object, int], str]
+    """Formats a payload in at most the given number of columns."""
     leader: str
     compares_values: bool = False
     """Whether entries of different terms agree if their payloads do, as in Paxos."""
     label: Callable[[int], str] = str
-    """The heading of an index."""
+    """Formats an index as a column heading."""
     index_of: Callable[[int], int] = int
-    """The index of a followed request, from its `Followed.index`."""
+    """Converts the `Followed.index` of a request that the user is following into an index of the log."""
 
     @property
     def last(self) -> int:
-        """The end of the longest copy."""
+        """The last index of the longest replica."""
         return max((log.last for log in self.copies.values()), default=0)
 
     def entries(self, index: int) -> dict[str, Entry]:
-        """By server, for those that have an entry at this index."""
-        return {name: entry for name, log in self.copies.items() if (entry := log.entry(index)) is not None}
+        """Return the entries at `index`, by server. Servers without an entry there are omitted."""
+        entries = {}
+        for name, log in self.copies.items():
+            entry = log.entry(index)
+            if entry is not None:
+                entries[name] = entry
+        return entries
 
     def conflicts(self, index: int) -> list[str]:
-        """The servers whose entry at this index is not the leader's.
+        """Return the servers whose entry at `index` differs from the leader's.
 
-        Where no leader has an entry, the most common one stands in for it. In a tie, all are in conflict.
+        If the leader has no entry there, the most common entry is the reference. In a tie, all servers conflict.
         """
         entries = self.entries(index)
-        if orphans := [name for name, entry in entries.items() if entry.is_orphan]:
+        orphans = [name for name, entry in entries.items() if entry.is_orphan]
+        if orphans:
             return orphans
-        marks = {
-            name: entry.payload if self.compares_values or entry.term is None else entry.term
-            for name, entry in entries.items()
-        }
-        if self.leader in marks:
-            return [name for name, mark in marks.items() if mark != marks[self.leader]]
-        counts = {name: list(marks.values()).count(mark) for name, mark in marks.items()}
-        most = max(counts.values(), default=0)
-        rare = [name for name, count in counts.items() if count < most]
-        return rare if len(marks) - len(rare) == most else list(marks)
+
+        # Two entries agree if they have the same identity.
+        identities: dict[str, object] = {}
+        for name, entry in entries.items():
+            has_comparable_term = entry.term is not None and not self.compares_values
+            identities[name] = entry.term if has_comparable_term else entry.payload
+        if self.leader in identities:
+            return [name for name, identity in identities.items() if identity != identities[self.leader]]
+
+        all_identities = list(identities.values())
+        group_sizes = {name: all_identities.count(identity) for name, identity in identities.items()}
+        largest_size = max(group_sizes.values(), default=0)
+        outnumbered = [name for name, size in group_sizes.items() if size < largest_size]
+        is_tie = len(identities) - len(outnumbered) != largest_size
+        return list(identities) if is_tie else outnumbered
 
     def lag(self, name: str) -> int:
-        """By how many entries a log is behind the newest. A deposed leader's can be longer, and is not the newest."""
+        """Return the number of entries by which a server's log is behind the most up-to-date log.
+
+        Logs are ranked by their last term first, because a deposed leader's log can be longer without being newer.
+        """
         newest = max(self.copies.values(), key=lambda log: (log.last_term, log.last))
         return max(0, newest.last - self.copies[name].last)
 
 
 def has_unsaved_entries(logs: Logs) -> bool:
-    """Whether some entry is final, and not on its server's disk."""
-    ends = ((log, log.last - log.open_tail) for log in logs.copies.values())
-    return any(log.entry(last_final) and not log.is_on_disk(last_final) for log, last_final in ends)
+    """Return whether some server has a final entry that is not yet on its disk."""
+    for log in logs.copies.values():
+        last_final = log.last - log.open_tail
+        if log.entry(last_final) and not log.is_on_disk(last_final):
+            return True
+    return False

@@ -1,4 +1,13 @@
-"""A machine as a picture shows it, and the rows that list the servers."""
+"""Describes how one machine appears in a service's picture, and draws its elements.
+
+A system's tile builds a `Member` for each server, often with `leaders` and `candidate`. `as_shown` then removes what a
+lesson hides. The `draw_` functions paint a member's *chip* (its name on a coloured background), its election timer and
+its votes. `draw_rows` and `draw_state` list the servers one to a row, with a *wall* wherever the network is
+partitioned.
+
+To *follow* a request, or a service's reaction to a fault, is to watch it step by step. A *calm* picture omits details
+that its outcome does not need.
+"""
 
 from __future__ import annotations
 
@@ -17,104 +26,128 @@ from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
 
 WALL = "a network partition, which blocks messages between servers"
+"""The legend's text for a wall."""
 
 NEARLY_OUT = 0.2
-"""Below this share, a timer is drawn as a warning."""
+"""The remaining fraction below which a timer is drawn in the warning colour."""
 
 SHORTER = (
     ("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"), ("not on disk", "unsaved"),
     (" partitions", ""), (" partition", ""), ("wants to lead", "wants votes"),
 )  # fmt: skip
+"""The abbreviations that `fitting` tries, as pairs of a phrase and its replacement."""
+
+_MAX_SPACED_TALLY = 7
+"""The most symbols that a tally draws with gaps between them."""
+
+_ROW_TIMER_WIDTH = 8
+"""The maximum width of a timer's bar in a list of servers."""
 
 
 class Tally(NamedTuple):
-    """The votes of an election so far. `needed` of the `voters` decide it."""
+    """The votes that a candidate has received so far."""
 
     granted: tuple[str, ...]
+    """The servers that have voted for the candidate."""
     refused: tuple[str, ...]
+    """The servers that have rejected the candidate."""
     voters: int
     needed: int
+    """The number of granted votes that wins the election."""
     is_joint: bool = False
+    """Whether both the old and the new voters of a membership change must agree."""
     is_pre_vote: bool = False
 
     def words(self, noun: str) -> str:
-        """`2 of 5 votes`."""
+        """Format the tally, for example as `2 of 5 votes` if `noun` is "votes"."""
         return f"{len(self.granted)} of {self.voters} {noun}"
 
 
 class Member(NamedTuple):
-    """A machine in a picture.
+    """The appearance of one server or client in a picture.
 
-    `sign` marks a role, and `meaning` explains it in the legend. A `loud` caption is news; an `ill` one is trouble.
-
-    `timer` is the share of its timer's bar that is left. It is drawn in place of the caption. With room to spare,
-    the `badge` stands beside the name, and the `remark` or the `tally` below the caption. Otherwise a remark replaces
-    the caption.
+    A member is drawn as its name, above its `caption` or its `timer`. If there is room, the `badge` is drawn beside the
+    name, and the `remark` or the `tally` below the caption. Otherwise a remark replaces the caption.
     """
 
     name: str
     caption: str = ""
     sign: str = ""
+    """A symbol for the machine's role, such as the leader's crown."""
     meaning: str = ""
+    """The legend's explanation of `sign`."""
     timer: float | None = None
+    """The remaining fraction of the election timer, which is drawn as a bar in place of the caption."""
     loud: bool = False
+    """Whether the caption is emphasized, in bold and in the machine's colour."""
     ill: bool = False
+    """Whether the caption reports a problem, and is drawn in the warning colour."""
     badge: str = ""
     remark: str = ""
     tone: Tone = "plain"
+    """Determines the colour of the remark."""
     tally: Tally | None = None
     short_badge: str = ""
-    """For a picture without room for the `badge`. The legend explains its first letter as `badge_noun`."""
+    """Replaces `badge` in a small picture. The legend explains its first letter as `badge_noun`."""
     badge_noun: str = ""
     has_answered: bool = False
-    """Whether the remark is its answer to a candidate."""
+    """Whether the remark is this machine's response to a candidate."""
     acts: bool = False
-    """Whether the newest step of what is followed is about it."""
+    """Whether the machine is involved in the latest step that the user is following."""
     countdown: int | None = None
-    """The time that its `timer` has left (us), if that is to be written on the bar."""
+    """The microseconds left on the `timer`, if they are to be written on its bar."""
     is_dim: bool = False
     notes: tuple[str, ...] = ()
-    """Rows below the caption, in a graph that has `note_rows`."""
+    """Further rows below the caption, for a graph that has `note_rows`."""
     role: str = ""
-    """What it is, if its caption counts votes. Only a card has a row for both."""
+    """The machine's role, if the caption is a vote count instead. Only a card has rows for both."""
 
     @property
     def has_bare_timer(self) -> bool:
-        """Whether its timer is a bar without words, which a heading or a legend must name."""
+        """Whether the timer is a bar without text, which a heading or a legend must therefore explain."""
         return self.timer is not None and self.countdown is None
 
     def numbered(self, noun: str, number: int | str) -> Member:
-        """With a badge such as `term 2`, or `t2` for short."""
+        """Return a copy with a badge such as `term 2`, and a short badge such as `t2`."""
         return self._replace(badge=f"{noun} {number}", short_badge=f"{noun[0]}{number}", badge_noun=noun)
 
     def color(self, canvas: Canvas) -> str:
-        """The colour of the caption."""
+        """Return the colour of the caption."""
         if self.ill or not canvas.is_up(self.name):
             return canvas.colors.vermilion
         return canvas.color_of(self.name) if self.loud else canvas.colors.dim
 
     def remark_color(self, canvas: Canvas) -> str:
+        """Return the colour of the remark."""
         colors = canvas.colors
         return {"plain": colors.text, "waiting": colors.gold, "good": colors.mint, "bad": colors.vermilion}[self.tone]
 
 
 def leaders(canvas: Canvas, state: ServiceState, word: str = "leader", quorum: str = "quorum") -> dict[str, Member]:
-    """The servers that believe that they lead. One is wrong if another was elected later."""
+    """Return a member for each server that considers itself the leader, by name.
+
+    A leader is marked as old if another was elected in a later term. `word` and `quorum` are the system's own terms
+    for a leader and a quorum.
+    """
     crown = canvas.look.glyphs.roles[Role.LEADER]
-    found = {}
-    latest = state.timeline.elected[-1:]  # It may be down by now.
+    elections = state.timeline.elected
+    last_elected = elections[-1] if elections else None  # This server may be down by now.
+
+    members = {}
     for leader in state.leaders:
         member = Member(leader.node, word, crown, f"a {word}", loud=True)
-        if leader.term < state.leaders[0].term or (not leader.works and any(it.term > leader.term for it in latest)):
+        has_newer_rival = leader.term < state.leaders[0].term
+        was_replaced = not leader.works and last_elected is not None and last_elected.term > leader.term
+        if has_newer_rival or was_replaced:
             member = member._replace(caption=f"old {word}", ill=True)
         elif not leader.works and state.servers.runs(leader.node):
             member = member._replace(remark=f"no {quorum}", tone="bad")
-        found[leader.node] = member
-    return found
+        members[leader.node] = member
+    return members
 
 
 def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = None) -> Member:
-    """A server that is trying to become the leader. One that is paused counts nothing."""
+    """Return the member for a server that is trying to become the leader. A paused server gets no tally."""
     if canvas.machines[name].paused:
         return Member(name, "paused", ill=True)
     meaning = "a candidate in an election"
@@ -124,7 +157,19 @@ def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = Non
 
 
 def as_shown(scene: Scene, member: Member) -> Member:
-    """The member without the details that a lesson hides, and with its part in what is followed."""
+    """Return the member as it should be drawn: without hidden details, and with its part in what the user follows."""
+    member = _without_hidden_details(scene, member)
+    if scene.followed is None:
+        dims_clients = scene.is_calm or scene.moment.aim.is_staged
+        return member._replace(is_dim=dims_clients and member.name not in scene.moment.servers)
+
+    member = member._replace(acts=member.name in scene.followed.acting)
+    remark = scene.followed.remark(member.name)
+    return member if remark is None else member._replace(remark=remark.text, tone=remark.tone)
+
+
+def _without_hidden_details(scene: Scene, member: Member) -> Member:
+    """Remove the term, the timer and the votes from a member, as far as the lesson's page hides them."""
     if member.badge_noun and not scene.shows("terms"):
         member = member._replace(badge="", short_badge="", badge_noun="")
     if member.timer is not None and not scene.shows("timers"):
@@ -134,103 +179,135 @@ def as_shown(scene: Scene, member: Member) -> Member:
         member = member._replace(tally=None, role="", timer=None, caption="elected" if has_won else "candidate")
     if member.has_answered and not scene.shows("votes"):
         member = member._replace(remark="")
-    if scene.followed is None:
-        is_quiet = scene.is_calm or scene.moment.aim.is_staged
-        return member._replace(is_dim=is_quiet and member.name not in scene.moment.servers)
-    member = member._replace(acts=member.name in scene.followed.acting)
-    remark = scene.followed.remark(member.name)
-    return member if remark is None else member._replace(remark=remark.text, tone=remark.tone)
+    return member
 
 
 def fitting(text: str, width: int) -> str:
-    """A caption or a remark in its longest wording that fits. Only one that has no shorter wording loses letters."""
-    tight = text.partition(", ")[0].replace(" of ", "/")
-    wordings = (text, text.partition(", ")[0], tight, *(tight.replace(*substitution) for substitution in SHORTER))
-    wordings += ("pre-vote",) if tight.endswith("pre-votes") else ()  # A bare count would be taken for votes.
-    wordings += (tight.split()[0],) if tight[:1].isdigit() and "/" in tight else ()
-    wordings += (text.removeprefix("no: "),) if text.startswith("no: voted") else ()
-    wordings += ("says no",) if text.startswith("no: ") else ()
-    wordings += ("on disk",) if "=" in text and text.endswith(" on disk") else ()
-    wordings += (text.rpartition(": ")[2],)  # A client's state without its request.
-    return next((wording for wording in wordings if cell_len(wording) <= width), clip(text, width))
+    """Abbreviate a caption or a remark to at most `width` columns. It is truncated only if no abbreviation fits."""
+    first_clause = text.partition(", ")[0]
+    compact = first_clause.replace(" of ", "/")
+    wordings = [text, first_clause, compact]
+    wordings += [compact.replace(phrase, abbreviation) for phrase, abbreviation in SHORTER]
+
+    if compact.endswith("pre-votes"):
+        wordings.append("pre-vote")  # A bare count would be mistaken for real votes.
+    if compact[:1].isdigit() and "/" in compact:
+        wordings.append(compact.split()[0])  # The bare count, such as "2/5".
+    if text.startswith("no: voted"):
+        wordings.append(text.removeprefix("no: "))
+    if text.startswith("no: "):
+        wordings.append("says no")
+    if "=" in text and text.endswith(" on disk"):
+        wordings.append("on disk")
+    wordings.append(text.rpartition(": ")[2])  # A client's state without its request.
+
+    for wording in wordings:
+        if cell_len(wording) <= width:
+            return wording
+    return clip(text, width)
 
 
 def draw_chip(canvas: Canvas, middle: int, y: int, member: Member, badge: str) -> tuple[int, int]:
-    """Draw the member's name around the column `middle`. Returns its first column, and the one after it."""
+    """Draw the member's name, sign and `badge`, centred on the column `middle`.
+
+    Return the first column used, and the column after the last.
+    """
     sign = member.sign if canvas.is_up(member.name) else ""
-    x = canvas.start_of(middle, len(member.name) + 2 + len(sign) + (len(badge) + 1 if badge else 0))
-    end = draw_dim_chip(canvas, x, y, member.name) if member.is_dim else canvas.chip(x, y, member.name, f" {sign}")
+    badge_text = f" {badge}" if badge else ""
+    start = canvas.start_of(middle, len(member.name) + 2 + len(sign) + len(badge_text))
+    if member.is_dim:
+        end = draw_dim_chip(canvas, start, y, member.name)
+    else:
+        end = canvas.chip(start, y, member.name, f" {sign}")
+
     if sign:
         canvas.explain(sign, canvas.colors.text, member.meaning)
-    if member.acts and x:
-        x = mark_acting(canvas, x - 1, y) - 1
-    return x, canvas.text(end, y, f" {badge}") if badge else end
+    if member.acts and start > 0:
+        start = mark_acting(canvas, start - 1, y) - 1
+    if badge_text:
+        end = canvas.text(end, y, badge_text)
+    return start, end
 
 
 def draw_dim_chip(canvas: Canvas, x: int, y: int, name: str) -> int:
-    """A client in a calm picture, where bright chips would outshine the servers. Returns the column after it."""
+    """Draw a muted chip, so that a client does not outshine the servers. Return the column after the chip.
+
+    A machine that is down or paused gets its usual chip.
+    """
     machine = canvas.machines.get(name)
     if machine is not None and (machine.paused or not machine.up):
         return canvas.chip(x, y, name)
+
     canvas.target(x, y, len(name) + 2, "node", name)
-    return canvas.put(x, y, f" {name} ", ink(canvas.colors.text, mix(canvas.ground, canvas.colors.text, 0.14)))
+    background = mix(canvas.ground, canvas.colors.text, 0.14)
+    return canvas.put(x, y, f" {name} ", ink(canvas.colors.text, background))
 
 
 def mark_acting(canvas: Canvas, x: int, y: int) -> int:
-    """Point at the name that follows, and return its column."""
+    """Draw the marker that precedes the name of a machine in the latest step. Return the column after the marker."""
     return canvas.sign(x, y, "»", canvas.colors.gold, "a node involved in the latest step or caption")
 
 
 def draw_timer(canvas: Canvas, x: int, y: int, width: int, member: Member) -> int:
-    """Draw what is left of the member's election timer, and return the column after it."""
-    left = member.timer or 0.0
-    glyphs = canvas.look.glyphs
+    """Draw the member's election timer as a draining bar, and return the column after the bar."""
+    remaining = member.timer or 0.0
+    member_color = canvas.color_of(member.name)
     meaning = "an election timer: heartbeats reset it, and the node starts an election when it expires"
-    canvas.explain(glyphs.bar_full, canvas.color_of(member.name), meaning)
-    return canvas.bar(x, y, width, left, canvas.colors.vermilion if left < NEARLY_OUT else canvas.color_of(member.name))
+    canvas.explain(canvas.look.glyphs.bar_full, member_color, meaning)
+    bar_color = canvas.colors.vermilion if remaining < NEARLY_OUT else member_color
+    return canvas.bar(x, y, width, remaining, bar_color)
 
 
 def countdown_words(left: int, width: int) -> str:
-    """When a server will call a vote, in the longest wording that fits."""
+    """Format the microseconds `left` until a server starts an election, in the longest wording that fits `width`."""
     time = f"{ceil(left / 1_000)} ms" if left < 999_000 else f"{left / 1e6:.1f} s"
-    wordings = (f"vote in {time}", f"vote: {time}", f"vote: {time.replace(' ', '')}")
+    compact_time = time.replace(" ", "")
+    wordings = (f"vote in {time}", f"vote: {time}", f"vote: {compact_time}")
     return next((wording for wording in wordings if len(wording) <= width), time)
 
 
 def draw_countdown(canvas: Canvas, x: int, y: int, words: str, member: Member) -> int:
-    """Write the words on a bar that drains with the member's election timer, and return the column after them."""
-    colors = canvas.colors
-    full = ceil((member.timer or 0.0) * len(words))
-    x = canvas.put(x, y, words[:full], ink(colors.bright, mix(canvas.ground, canvas.color_of(member.name), 0.4)))
-    return canvas.put(x, y, words[full:], ink(colors.text, mix(canvas.ground, canvas.color_of(member.name), 0.1)))
+    """Write `words` on a bar that drains with the member's election timer, and return the column after the text."""
+    member_color = canvas.color_of(member.name)
+    filled_style = ink(canvas.colors.bright, mix(canvas.ground, member_color, 0.4))
+    drained_style = ink(canvas.colors.text, mix(canvas.ground, member_color, 0.1))
+    filled_length = ceil((member.timer or 0.0) * len(words))
+    x = canvas.put(x, y, words[:filled_length], filled_style)
+    return canvas.put(x, y, words[filled_length:], drained_style)
 
 
 def draw_tally(canvas: Canvas, middle: int, y: int, tally: Tally) -> tuple[int, int]:
-    """A dot for each voter, and a line after those that are needed. Returns the first column and the one after it."""
+    """Draw a symbol for each voter, with a line after the number of votes needed to win, centred on `middle`.
+
+    Return the first column used, and the column after the last.
+    """
     colors = canvas.colors
     glyphs = canvas.look.glyphs
-    silent = max(0, tally.voters - len(tally.granted) - len(tally.refused))
-    dots = [
-        *((glyphs.block, canvas.color_of(name)) for name in tally.granted),
-        *[(glyphs.open_block, colors.dim)] * silent,
-        *[("✕", colors.vermilion)] * len(tally.refused),
-    ]
-    dots.insert(tally.needed, (glyphs.separator, colors.bright))
-    gap = " " if len(dots) < 8 else ""
-    x = begin = canvas.start_of(middle, len(dots) * (1 + len(gap)) - len(gap))
-    for sign, color in dots:
-        x = canvas.text(x, y, sign + gap, color)
-    sample = gap.join(sign for sign, _ in dots)
+    pending_count = max(0, tally.voters - len(tally.granted) - len(tally.refused))
+    symbols = [(glyphs.block, canvas.color_of(name)) for name in tally.granted]
+    symbols += [(glyphs.open_block, colors.dim)] * pending_count
+    symbols += [("✕", colors.vermilion)] * len(tally.refused)
+    symbols.insert(tally.needed, (glyphs.separator, colors.bright))
+
+    gap = " " if len(symbols) <= _MAX_SPACED_TALLY else ""
+    start = canvas.start_of(middle, len(symbols) * (1 + len(gap)) - len(gap))
+    x = start
+    for symbol, color in symbols:
+        x = canvas.text(x, y, symbol + gap, color)
+
+    sample = gap.join(symbol for symbol, _ in symbols)
     canvas.explain(sample, colors.text, "votes in the voters' colours; a candidate that reaches the line has won")
-    return begin, x
+    return start, x
 
 
 def draw_voters(row: Canvas, member: Member) -> None:
-    """Who backs a candidate or a new leader, by name, and an open box for each vote that it still needs."""
+    """Draw the names of the servers that have voted for the member, and an empty box for each vote still needed."""
     assert member.tally is not None, f"{member.name} is in no election."
     granted = member.tally.granted
     box = row.look.glyphs.open_block
-    x = row.name(row.text(0, 0, "for "), 0, member.name)
+
+    x = row.text(0, 0, "for ")
+    x = row.name(x, 0, member.name)
     x = row.text(x, 0, ": ")
     for name in granted:
         x = row.chip(x, 0, name, "", "") + 1
@@ -239,11 +316,13 @@ def draw_voters(row: Canvas, member: Member) -> None:
 
 
 def wall_column(canvas: Canvas, x: int, top: int, height: int) -> None:
+    """Draw a network partition as a vertical wall in the column `x`."""
     for y in range(top, top + height):
         canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL)
 
 
 def wall_row(canvas: Canvas, y: int) -> None:
+    """Draw a network partition as a horizontal wall across the row `y`, with a label if there is room."""
     canvas.explain("╳", canvas.colors.vermilion, WALL)
     canvas.text(0, y, "╳" * canvas.width, mix(canvas.ground, canvas.colors.vermilion, 0.8))
     if canvas.width > 14:
@@ -251,51 +330,64 @@ def wall_row(canvas: Canvas, y: int) -> None:
 
 
 def rows_of(scene: Scene, height: int) -> list[str]:
-    """The servers that fit into so many rows, side by side of a partition. An empty name stands for a wall.
+    """Return the servers to list in `height` rows, grouped by side of a partition. An empty name stands for a wall.
 
-    If not all fit, the leader, the selected one and those with a fault come first, and a row counts the others.
+    If rows are short, the walls are omitted first. If the servers still do not fit, the leader, the selected server
+    and those with a fault have priority, and one row is left free to count the others.
     """
     rows: list[str] = []
     for side in scene.topology.sides:
-        rows += [*([""] if rows else []), *side.servers]
-    if len(rows) > height:
-        rows = [name for name in rows if name]
+        if rows:
+            rows.append("")
+        rows += side.servers
     if len(rows) <= height:
         return rows
-    well = [name for name in scene.topology.sides[0].servers if scene.timeline.servers.runs(name)]
-    by_rank = sorted(rows, key=lambda name: (name != scene.timeline.leader, name != scene.selected, name in well))
-    kept = by_rank[: max(0, height - 1)]
-    return [name for name in rows if name in kept]
+
+    servers = [name for name in rows if name]
+    if len(servers) <= height:
+        return servers
+
+    healthy = [name for name in scene.topology.sides[0].servers if scene.timeline.servers.runs(name)]
+    ranked = sorted(servers, key=lambda name: (name != scene.timeline.leader, name != scene.selected, name in healthy))
+    listed = ranked[: max(0, height - 1)]
+    return [name for name in servers if name in listed]
 
 
 def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None]) -> None:
-    """List the servers. `draw` fills the row after a server's name."""
+    """List the servers, one to a row. `draw` is called with the rest of each row and the server's name."""
     servers = scene.moment.servers
-    shown = rows_of(scene, canvas.height)
-    names = max(map(len, servers), default=0) + 1
-    for y, name in enumerate(shown):
+    rows = rows_of(scene, canvas.height)
+    name_width = max(map(len, servers), default=0) + 1
+    for y, name in enumerate(rows):
         if name:
             canvas.name(0, y, name)
-            draw(canvas.part(names, y, canvas.width, 1), name)
+            draw(canvas.part(name_width, y, canvas.width, 1), name)
         else:
             wall_row(canvas, y)
-    if len(shown) < len(servers):
-        canvas.text(0, len(shown), f"and {len(servers) - len(shown)} more" if shown else f"{len(servers)} nodes")
+
+    omitted_count = len(servers) - len(rows)
+    if omitted_count > 0:
+        summary = f"and {omitted_count} more" if rows else f"{len(servers)} nodes"
+        canvas.text(0, len(rows), summary)
 
 
 def draw_state(row: Canvas, member: Member) -> None:
-    """Fill a short row with the member's remark, role or timer, and its term if that leaves room."""
+    """Fill a short row with the member's remark, timer or caption, followed by its short badge if there is room."""
     if row.machines[member.name].paused:
         member = Member(member.name, "paused", member.sign, member.meaning, ill=True)
-    badge_at = row.width - 1 - len(member.short_badge)
+    width = row.width - 1
+    badge_x = width - len(member.short_badge)
+
     if member.remark and not member.tally:
-        x = row.text(0, 0, fitting(member.remark, row.width - 1), member.remark_color(row))
+        x = row.text(0, 0, fitting(member.remark, width), member.remark_color(row))
     elif member.countdown is not None:
-        x = draw_countdown(row, 0, 0, countdown_words(member.countdown, row.width - 1), member)
+        x = draw_countdown(row, 0, 0, countdown_words(member.countdown, width), member)
     elif member.timer is not None:
-        x = draw_timer(row, 0, 0, min(8, badge_at - bool(member.short_badge)), member)
+        badge_gap = 1 if member.short_badge else 0
+        x = draw_timer(row, 0, 0, min(_ROW_TIMER_WIDTH, badge_x - badge_gap), member)
     else:
         x = row.sign(0, 0, member.sign, row.color_of(member.name), member.meaning) if member.sign else 0
-        x = row.text(x, 0, fitting(member.caption, row.width - 1 - x), member.color(row), member.loud)
-    if x < badge_at:
-        row.text(badge_at, 0, member.short_badge)
+        x = row.text(x, 0, fitting(member.caption, width - x), member.color(row), member.loud)
+
+    if x < badge_x:
+        row.text(badge_x, 0, member.short_badge)

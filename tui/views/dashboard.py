@@ -1,4 +1,12 @@
-"""The view of the main screen: which parts it shows, what is enlarged, what has the focus, and its keys and clicks."""
+"""The main screen's view: which parts are shown, which is enlarged and which has the focus, and their keys and clicks.
+
+The dashboard consists of *parts*, each a widget: the header, a *tile* with the picture of each service, the *story* (a
+list of sentences on what has happened), the charts, the event log, and the *inspector* for one machine.
+
+`MainScreen` calls `DashboardView.show` for each frame. The view copies the user's selection into its `Viewpoint`,
+takes a `Picture` of the run from that viewpoint, and repaints the parts, which `tui.dashboard` draws from the picture.
+Keys and clicks change the viewpoint or the selection, and then request a new frame.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +14,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property
 from time import perf_counter
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from textual.actions import SkipAction
 from textual.geometry import Region, Size
@@ -40,17 +48,26 @@ if TYPE_CHECKING:
     from tui.widgets.typing_line import FilterLine
 
 MESSAGE_SECONDS = 8.0
+"""Real seconds for which a status message stays visible. It stays longer if the run is paused and has not changed."""
 
 FAR = 1_000
-"""More rows than a part has."""
+"""A number of rows that scrolls any part to its start or its end."""
+
+
+class _MessageStamp(NamedTuple):
+    """Identifies a status message, and records when it appeared."""
+
+    number: int
+    real_time: float
+    run_position: tuple[int, int]
+    """The run's virtual time and its number of interventions."""
 
 
 class DashboardView:
-    """Keeps the viewpoint, and repaints the parts.
+    """The view of a run as a dashboard. It owns the viewpoint and repaints the parts.
 
-    Its `action_` and `on_` methods come before those of the controllers.
-
-    A lesson adds its text to `widgets`, and wraps `place` to make room for it.
+    Its `action_` and `on_` methods receive keys and messages before those of the controllers do. A lesson adds its text
+    to `widgets`, and replaces `place` to make room for it.
     """
 
     def __init__(self, controls: Controls) -> None:
@@ -60,28 +77,33 @@ class DashboardView:
         run = controls.run
         glyphs = SETS[controls.config.glyphs]
         self._services = tuple(service.name for service in run.session.spec.services)
+
         self.wanted: tuple[str, ...] = ()
-        """The tiles that the user has chosen; empty for as many as look good."""
+        """The services whose tiles the user has chosen; empty for the default tiles."""
         scenario = run.branches.scenario
         description = description_of(scenario) if scenario is not None else ""
         self.viewpoint = Viewpoint(
             (), focus=TILES, title=controls.heading, description=description, keys=controls.key_names
         )
         self.past: LiveRun | None = None
-        """A stand-in that is drawn in place of the run."""
+        """A run at an earlier moment, which is drawn instead of the current run if it is set."""
         self.place: Callable[[int, int, Viewpoint], dict[str, Region]] = regions
-        self._before = ""
-        """The zoom to which the charts and the event log lead back."""
-        self._with_tile = self._selection.service
-        """The last selected service that did not have to take another's tile."""
+        """Returns the region of each visible widget, given the width, the height and the viewpoint."""
+
+        self._previous_zoom = ""
+        """The zoom to restore when the charts or the event log are closed."""
+        self._last_tiled_service = self._selection.service
+        """The last selected service that did not have to displace another service's tile."""
         self._following: Following | None = None
-        self._unfollowed = ""
-        """The zoom from before a request was followed."""
+        self._zoom_before_following = ""
+        """The zoom to restore when the user stops following a request."""
+
         self._board = Board()
         self._picture: Picture | None = None
         self._placed: dict[str, Region] = {}
-        self._said = (0, 0.0, (0, 0))
-        """The number of the status line's latest message, and when it came."""
+        """The regions of the widgets that are currently visible."""
+        self._last_message = _MessageStamp(0, 0.0, (0, 0))
+
         names = (*PAINTERS, *map(layout.tile_id, range(len(self._services))))
         self.parts = {name: Part(name, self._paint, glyphs) for name in names}
         self.widgets: dict[str, Widget] = dict(self.parts)
@@ -92,23 +114,28 @@ class DashboardView:
     @cached_property
     def widget(self) -> Parts:
         """The container of `widgets`."""
-        return Parts(self.widgets, self._regions, self._move)
+        return Parts(self.widgets, self._arrange_parts, self._handle_part_key)
 
     def take_focus(self) -> None:
-        """The header has Textual's focus, because it is the one part that is always in sight."""
+        """Give Textual's focus to the header, the only part that is always visible."""
         self._controls.screen.set_focus(self.parts[layout.HEADER])
 
     def about(self) -> About:
-        """A scenario's description may be cut short on the screen, so help has all of it."""
+        """Return the help text for the focused part.
+
+        For the tiles of a scenario, that is the scenario's full description, which the screen may have truncated.
+        """
         view = self.viewpoint
         about = ABOUTS.get(view.focus, ABOUTS[TILES])
-        if view.focus == TILES and view.zoom == TILE:
+        if view.focus != TILES:
+            return about
+        if view.zoom == TILE:
             run = self._controls.run
             return About(TILES, run.monitor.title(view.service), run.log.displays[view.service].help)
-        return replace(about, text=view.description or about.text) if view.focus == TILES else about
+        return replace(about, text=view.description or about.text)
 
     def text(self) -> str:
-        """The part with the focus, for the clipboard."""
+        """Return the text of the focused part, for the clipboard."""
         view = self.viewpoint
         if view.focus == EVENTS:
             return self.events.text()
@@ -116,127 +143,154 @@ class DashboardView:
         return str(getattr(self.widgets[name], "plain", ""))
 
     def picked_event(self) -> LogLine | None:
-        """The event that `why` explains, if one is selected."""
+        """Return the event that is selected in the story or the event log, for `why` to explain; None if none is."""
         line = self.viewpoint.line
         if line is None:
             return self.events.picked if self.viewpoint.focus == EVENTS else None
-        return LogLine(0, line.at, Sort.NOTE, "".join(line.nodes[:1]), line.text, service=line.service)
+        node = line.nodes[0] if line.nodes else ""
+        return LogLine(0, line.at, Sort.NOTE, node, line.text, service=line.service)
 
     # ------------------------------------------------------------ showing
 
     def show(self, everything: bool) -> None:
-        """Between whole frames, only an enlarged tile and tiles in which something moves are painted."""
+        """Paint a frame. Unless `everything` is set, repaint only the tiles that are enlarged or animated."""
         run = self._controls.run
         view = self.viewpoint
         now = perf_counter()
-        lively = [name for name in view.tiles if view.zoom or run.is_lively(name)]
-        if not everything and not (lively and view.zoom in ("", TILE) and self._controls.screen.is_active):
-            return
-        self._aim(now)
+        animated = [service for service in view.tiles if view.zoom or run.is_lively(service)]
+        if not everything:
+            are_tiles_visible = view.zoom in ("", TILE)
+            if not (animated and are_tiles_visible and self._controls.screen.is_active):
+                return
+
+        self._update_viewpoint(now)
         self._picture = self._board.film(self.past or run, view, now)
         for name in self._placed:
-            if name in self.parts and (everything or service_in(name, view) in lively):
+            if name in self.parts and (everything or service_in(name, view) in animated):
                 self.parts[name].repaint()
 
     def show_message(self) -> None:
-        """Only the message has changed."""
-        self._take_message(perf_counter())
-        if self.viewpoint.staging is not None:  # A scene has rows for a message only while there is one.
+        """Repaint only the status message, when nothing else has changed."""
+        self._update_message(perf_counter())
+        if self.viewpoint.staging is not None:  # A lesson reserves rows for a message only while there is one.
             self.widget.rearrange()
         self.parts[STORY].repaint()
 
     def still(self) -> Picture:
-        """A picture of the present moment."""
-        self._aim(perf_counter())
+        """Return a still picture of the present moment."""
+        self._update_viewpoint(perf_counter())
         return Board().take(self._controls.run, self.viewpoint)
 
-    def _aim(self, now: float) -> None:
+    def _update_viewpoint(self, now: float) -> None:
+        """Bring the viewpoint and the layout up to date with the run and the selection. `now` is in real seconds."""
         view = self.viewpoint
         selection = self._selection
         run = self._controls.run
-        placed = self._placed
+        old_regions = self._placed
+
         if run.following is not self._following and (run.following is None or run.following.shown):
             self._zoom_for(run.following)
         self._controls.touring.aim(view)
-        self._take_message(now)
-        if self._regions(self.widget.size) != placed:
+        self._update_message(now)
+        if self._arrange_parts(self.widget.size) != old_regions:
             self.widget.rearrange()
         run.watched = view.watched
-        shown = self.past or run
-        view.node = selection.node if selection.node in shown.session.world.names else shown.session.spec.nodes[0]
+
+        shown_run = self.past or run
+        session = shown_run.session
+        view.node = selection.node if selection.node in session.world.names else session.spec.nodes[0]
         view.link = selection.link
         view.clicked_cell = selection.cell
         view.is_tile_chosen = selection.is_tile_chosen
         view.everything = selection.everything
-        view.chosen = selection.items(shown)
+        view.chosen = selection.items(shown_run)
         view.pace = run.pace_words()
+
         if EVENTS in self._placed:
-            self.events.update(shown, view.hidden)
+            self.events.update(shown_run, view.hidden)
         if NODE in self._placed:
-            self.inspector.update(shown)
+            self.inspector.update(shown_run)
+
         if self._controls.presenting.is_on:
             view.pace = f"presenting, {view.pace}"
         if len(run.branches.all) > 1:
             view.pace = f"branch {run.branches.current.name}, {view.pace}"
 
     def _zoom_for(self, following: Following | None) -> None:
-        """A followed request gets its service's tile enlarged. Afterwards the zoom is as before."""
+        """Enlarge the tile while the user follows a request, and restore the earlier zoom afterwards."""
         view = self.viewpoint
+        was_following = self._following is not None
         if following is None:
-            view.zoom = self._unfollowed if view.zoom == TILE else view.zoom
-        elif self._following is None or view.zoom != TILE:
-            self._unfollowed = view.zoom if self._following is None else self._unfollowed
+            if view.zoom == TILE:
+                view.zoom = self._zoom_before_following
+        elif not was_following or view.zoom != TILE:
+            if not was_following:
+                self._zoom_before_following = view.zoom
             view.zoom = TILE
             view.focus = TILES
             view.line = None
             view.is_full = False
         self._following = following
 
-    def _take_message(self, now: float) -> None:
-        view = self.viewpoint
+    def _update_message(self, now: float) -> None:
+        """Copy the status message into the viewpoint, unless it has expired; see `MESSAGE_SECONDS`."""
         status = self._controls.status
         run = self._controls.run
-        moment = run.now, len(run.session.interventions)
-        if status.times_said != self._said[0]:
-            self._said = status.times_said, now, moment
-        is_old = now - self._said[1] > MESSAGE_SECONDS and not (run.standing and moment == self._said[2])
-        view.message = "" if is_old else status.plain
-        view.is_refusal = status.is_warning
+        run_position = run.now, len(run.session.interventions)
+        if status.times_said != self._last_message.number:
+            self._last_message = _MessageStamp(status.times_said, now, run_position)
 
-    def _tiles(self, size: Size) -> tuple[str, ...]:
-        """The selected service always has a tile: it takes the last place if it has none."""
-        most = layout.most_tiles(*size) if self.wanted else self._usual_count(size)
-        tiles = (self.wanted or self._usual())[:most]
+        stamp = self._last_message
+        is_old = now - stamp.real_time > MESSAGE_SECONDS
+        has_expired = is_old and not (run.standing and run_position == stamp.run_position)
+        self.viewpoint.message = "" if has_expired else status.plain
+        self.viewpoint.is_refusal = status.is_warning
+
+    def _choose_tiles(self, size: Size) -> tuple[str, ...]:
+        """Return the services that get a tile. The selected service always gets one, if necessary the last."""
+        max_tiles = layout.most_tiles(*size) if self.wanted else self._default_tile_count(size)
+        tiles = (self.wanted or self._default_tiles())[:max_tiles]
         selected = self._selection.service
         if selected not in tiles:
-            return (*tiles[: most - 1], selected)
-        self._with_tile = selected
+            return (*tiles[: max_tiles - 1], selected)
+        self._last_tiled_service = selected
         return tiles
 
-    def _usual_count(self, size: Size) -> int:
+    def _default_tile_count(self, size: Size) -> int:
         return layout.usual_tiles(*size, is_scenario=bool(self.viewpoint.description))
 
-    def _usual(self) -> tuple[str, ...]:
-        """The services, first those that real clients have used."""
+    def _default_tiles(self) -> tuple[str, ...]:
+        """Return all services in their default order, with those that real clients have used first."""
         session = self._controls.run.session
-        used = [name for name in self._services if any(gateway.was_used() for gateway in gateways_of(session, name))]
-        return tuple(dict.fromkeys((*used, *self._services)))
 
-    def _regions(self, size: Size) -> dict[str, Region]:
+        def has_real_clients(service: str) -> bool:
+            return any(gateway.was_used() for gateway in gateways_of(session, service))
+
+        used_services = filter(has_real_clients, self._services)
+        return tuple(dict.fromkeys((*used_services, *self._services)))
+
+    def _arrange_parts(self, size: Size) -> dict[str, Region]:
+        """Choose the parts that fit into `size`, and return their regions."""
         view = self.viewpoint
-        size = size if size.area else self._controls.screen.app.size
-        view.tiles = self._tiles(size)
+        if not size.area:  # The container has not been laid out yet.
+            size = self._controls.screen.app.size
+        view.tiles = self._choose_tiles(size)
         view.service = self._selection.service
         view.is_upright = size.width < layout.UPRIGHT
-        told = view.telling
+
+        previous_telling = view.telling
         choose_telling(view, self.past or self._controls.run, size.width, size.height)
-        if view.telling != told:
-            view.rows_read = 0
+        if view.telling != previous_telling:
+            view.rows_read = 0  # A new text starts at its top.
+
         self._placed = self.place(size.width, size.height, view)
         return self._placed
 
     def _paint(self, name: str, size: Size, look: Look) -> Canvas | None:
-        """Textual also asks between frames, such as after a resize."""
+        """Draw the part called `name`; return None if there is no picture of the current run yet.
+
+        Textual also calls this between frames, for example after a resize, so the picture may have to be taken again.
+        """
         picture = self._picture
         if picture is None or picture.run is not (self.past or self._controls.run):
             return None
@@ -247,16 +301,20 @@ class DashboardView:
     # ------------------------------------------------------------ zoom and focus
 
     def zoom(self, part: str, focus: str = "") -> None:
-        """Enlarge `TILE` or a part, or with an empty name show all tiles. The focus goes there, unless one is given."""
+        """Enlarge a part (`TILE` for the selected service's tile), or show all tiles if `part` is empty.
+
+        The focus moves to `focus`, or by default to what is now shown.
+        """
         view = self.viewpoint
         view.zoom = part
         view.is_full = False
-        self._focus(focus or (part if part in (EVENTS, CHARTS) else TILES))
+        default_focus = part if part in (EVENTS, CHARTS) else TILES
+        self._focus(focus or default_focus)
 
     def action_zoom(self) -> None:
-        """Look closer at what was selected last: a sentence, a row of the inspector, a machine or a tile.
+        """Open what was selected last: a sentence of the story, a row of the inspector, a machine or a tile.
 
-        What is enlarged already gets the whole screen.
+        A sentence takes the run to its moment. A part that is already enlarged toggles full screen.
         """
         view = self.viewpoint
         if (line := view.line) is not None:
@@ -269,7 +327,7 @@ class DashboardView:
             self.zoom(TILE, NODE)
         elif view.zoom:
             view.is_full = not view.is_full
-            self._focus(self._foci()[0] if view.focus in (STORY, TIME) else view.focus)
+            self._focus(self._focus_order()[0] if view.focus in (STORY, TIME) else view.focus)
         else:
             self.zoom(TILE)
 
@@ -280,11 +338,15 @@ class DashboardView:
         selection = self._selection
         if view.focus != TILES or view.is_full:
             return ""
-        return selection.node if selection.is_on_node else "" if view.zoom else view.service
+        if selection.is_on_node:
+            return selection.node
+        return "" if view.zoom else view.service
 
     def action_out(self) -> None:
-        """Give up one thing: the whole screen, the focus, the zoom, the selected item or link, a tile that has taken
-        another's place, the presenter's mode, or the tour.
+        """Back out by one level.
+
+        Leave the first of these that applies: full screen, what the inspector holds, the focus, the zoom, the selected
+        item or link, a tile that has displaced another, presenter mode, and the tour.
         """
         view = self.viewpoint
         selection = self._selection
@@ -292,14 +354,14 @@ class DashboardView:
             view.is_full = False
         elif self.inspector.held is not None:
             self.inspector.action_inspect()
-        elif view.focus != self._foci()[0]:
-            self._focus(self._foci()[0])
+        elif view.focus != self._focus_order()[0]:
+            self._focus(self._focus_order()[0])
         elif view.zoom:
-            self.zoom("" if view.zoom == TILE else self._before)
+            self.zoom("" if view.zoom == TILE else self._previous_zoom)
         elif selection.chosen.pop(selection.service, "") or selection.link:
             selection.link = None
-        elif selection.service != self._with_tile:
-            selection.look_at(self._with_tile)
+        elif selection.service != self._last_tiled_service:
+            selection.look_at(self._last_tiled_service)
         elif self._controls.presenting.is_on:
             self._controls.presenting.action_present()
         else:
@@ -307,56 +369,68 @@ class DashboardView:
         self._voice.paint()
 
     def action_overview(self) -> None:
-        """Show the charts of all services, or go back."""
-        self._toggle(CHARTS)
+        """Toggle the charts of all services."""
+        self._toggle_zoom(CHARTS)
 
     def action_events(self) -> None:
-        """Show the event log, or go back."""
-        self._toggle(EVENTS)
+        """Toggle the event log."""
+        self._toggle_zoom(EVENTS)
 
-    def _toggle(self, part: str) -> None:
+    def _toggle_zoom(self, part: str) -> None:
+        """Enlarge the charts or the event log, or restore the previous zoom if `part` is already enlarged."""
         zoom = self.viewpoint.zoom
         if zoom not in (CHARTS, EVENTS):
-            self._before = zoom
-        self.zoom(self._before if zoom == part else part)
+            self._previous_zoom = zoom
+        self.zoom(self._previous_zoom if zoom == part else part)
 
     def action_filter(self) -> None:
         """Show the event log, and open its filter."""
         if EVENTS not in self._placed:
-            self._toggle(EVENTS)
+            self._toggle_zoom(EVENTS)
         self.events.open_filter()
 
     def on_filter_line_narrowed(self, event: FilterLine.Narrowed) -> None:
-        """The filter applies with every letter. An empty one shows everything."""
+        """Apply the event log's filter after every keystroke. An empty filter shows all events."""
         self._selection.filter = event.text
         self._controls.screen.set_class(not event.left, "filtering")
         if event.left:
             self.take_focus()
         self._voice.paint()
 
-    def _foci(self) -> tuple[str, ...]:
-        """Where the focus can be, in order. The inspector comes into sight when it gets the focus."""
+    def _focus_order(self) -> list[str]:
+        """Return the parts that can take the focus, in tab order, starting with the main part."""
         view = self.viewpoint
-        first = view.zoom if view.zoom in (EVENTS, CHARTS) else TILES
-        below = () if view.is_full else (STORY, TIME)
-        events = (EVENTS,) if EVENTS in self._placed and first != EVENTS else ()
-        others = (name for name in self.widgets if name not in self.parts)
-        return (first, *below, *events, *others, *((NODE,) if view.zoom else ()))
+        main_part = view.zoom if view.zoom in (EVENTS, CHARTS) else TILES
+        order = [main_part]
+        if not view.is_full:
+            order += [STORY, TIME]
+        if EVENTS in self._placed and main_part != EVENTS:
+            order.append(EVENTS)
+        order += [name for name in self.widgets if name not in self.parts]  # Such as a lesson's text.
+        if view.zoom:
+            order.append(NODE)  # The inspector appears when it gets the focus.
+        return order
 
     def action_next_pane(self) -> None:
-        """Move the focus from the tiles to what happened, and on."""
+        """Move the focus to the next part."""
         self._focus_by(1)
 
     def action_previous_pane(self) -> None:
-        """Move the focus the other way."""
+        """Move the focus to the previous part."""
         self._focus_by(-1)
 
     def _focus_by(self, distance: int) -> None:
-        foci = self._foci()
+        """Move the focus by `distance` places in the tab order, wrapping around at the ends."""
+        order = self._focus_order()
         focus = self.viewpoint.focus
-        self._focus(foci[((foci.index(focus) if focus in foci else 0) + distance) % len(foci)])
+        index = order.index(focus) if focus in order else 0
+        self._focus(order[(index + distance) % len(order)])
 
     def _focus(self, focus: str) -> None:
+        """Move the focus to a part, and reset the scrolling of the charts and the event log.
+
+        When the story gets the focus, its latest sentence is selected.
+        """
         view = self.viewpoint
         view.focus = focus
         view.scrolled = 0
@@ -368,130 +442,159 @@ class DashboardView:
 
     # ------------------------------------------------------------ keys within a part
 
-    def _move(self, key: str) -> bool:
-        """See `Parts`."""
+    def _handle_part_key(self, key: str) -> bool:
+        """Pass a key, such as an arrow or Page Down, to the focused part. Return whether the key was used."""
         view = self.viewpoint
         if view.focus == NODE:
             return self.inspector.press(key)
         if key not in MOVES:
             return False
+
+        is_arrow = key in ("up", "down")
         if view.focus == EVENTS:
             self.events.move(key)
-        elif view.focus == CHARTS and key not in ("up", "down"):
+        elif view.focus == CHARTS and not is_arrow:
             view.scrolled += self._rows_moved(CHARTS, key)
-        elif view.telling in (OPENING, RESULT) and key not in ("up", "down"):
+        elif view.telling in (OPENING, RESULT) and not is_arrow:
             view.rows_read += self._rows_moved(STORY, key)
-        elif view.focus == TILES and view.zoom == TILE and key in ("up", "down"):
-            return self._next_item(view.service, -1 if key == "up" else 1)
+        elif view.focus == TILES and view.zoom == TILE and is_arrow:
+            return self._select_item(view.service, -1 if key == "up" else 1)
         else:
             return False
         self._voice.paint()
         return True
 
     def _rows_moved(self, part: str, key: str) -> int:
+        """Return the number of rows by which a paging key scrolls `part`; negative for upwards."""
         page = max(1, self.parts[part].size.height - 3)
         return {"pageup": -page, "pagedown": page, "home": -FAR, "end": FAR}[key]
 
     def action_select_next(self) -> None:
-        """In what happened, select the next sentence."""
-        self._move_line(-1)
+        """Select the next sentence of the story, if the story has the focus."""
+        self._move_story_selection(-1)
 
     def action_select_previous(self) -> None:
-        """In what happened, select the sentence before."""
-        self._move_line(1)
+        """Select the previous sentence of the story, if the story has the focus."""
+        self._move_story_selection(1)
 
-    def _move_line(self, back: int) -> None:
-        if self.viewpoint.focus != STORY:
-            raise SkipAction
+    def _move_story_selection(self, steps_back: int) -> None:
+        """Select the sentence that is `steps_back` places older than the selected one, or newer if that is negative."""
         view = self.viewpoint
-        lines = list(lines_of(self._controls.run, self.viewpoint.watched))
+        if view.focus != STORY:
+            raise SkipAction
+
+        lines = list(lines_of(self._controls.run, view.watched))
         if lines:
-            place = lines.index(view.line) + back if view.line in lines else 0
-            view.line = lines[max(0, min(len(lines) - 1, place))]
+            index = lines.index(view.line) + steps_back if view.line in lines else 0
+            view.line = lines[max(0, min(len(lines) - 1, index))]
         self._voice.paint()
 
     def action_back(self) -> None:
-        """On the timeline, go to the previous event."""
+        """Go to the previous event, if the timeline has the focus."""
         if self.viewpoint.focus != TIME:
             raise SkipAction
         self._voice.attempt(self._controls.travel.go_to_mark_before)
 
     def action_forth(self) -> None:
-        """On the timeline, go to the next event."""
+        """Go to the next event, if the timeline has the focus."""
         if self.viewpoint.focus != TIME:
             raise SkipAction
         self._voice.attempt(self._controls.travel.go_forth)
 
     def action_next_item(self) -> None:
-        """Select the next item, such as a key, of the selected tile, or else of the first that has any."""
+        """Select the next item, such as a key, of the selected tile, or else of the first tile that has items."""
         view = self.viewpoint
-        if not any(self._next_item(service, 1) for service in (view.service, *view.tiles)):
-            self._voice.warn("No tiles have selectable keys.")
+        for service in (view.service, *view.tiles):
+            if self._select_item(service, 1):
+                return
+        self._voice.warn("No tiles have selectable keys.")
 
-    def _next_item(self, service: str, distance: int) -> bool:
-        """Returns False if the service's tile is out of sight, or has no items."""
-        name = layout.tile_id(self.viewpoint.tiles.index(service))
-        marks = self.parts[name].marks if name in self._placed else Marks()
-        drawn = {target.value for target in marks.targets if target.kind == "item"}
-        items = marks.items or sorted(drawn, key=lambda item: (len(item), item))
-        if items:
-            before = self._selection.chosen.get(service, "")
-            item = items[(items.index(before) + distance) % len(items) if before in items else 0]
-            run = self._controls.run
-            self._voice.say(f"Selected {ShortNames(run, service).in_text(item)} of {run.monitor.title(service)}.")
-            self._choose(service, item)
-        return bool(items)
+    def _select_item(self, service: str, distance: int) -> bool:
+        """Move a tile's selection by `distance` items. Return False if the tile is hidden or has none."""
+        tile = layout.tile_id(self.viewpoint.tiles.index(service))
+        marks = self.parts[tile].marks if tile in self._placed else Marks()
+        clickable_items = {target.value for target in marks.targets if target.kind == "item"}
+        items = marks.items or sorted(clickable_items, key=lambda item: (len(item), item))
+        if not items:
+            return False
 
-    def _choose(self, service: str, item: str) -> None:
+        current_item = self._selection.chosen.get(service, "")
+        index = items.index(current_item) + distance if current_item in items else 0
+        item = items[index % len(items)]
+
+        run = self._controls.run
+        short_name = ShortNames(run, service).in_text(item)
+        self._voice.say(f"Selected {short_name} of {run.monitor.title(service)}.")
+        self._choose_item(service, item)
+        return True
+
+    def _choose_item(self, service: str, item: str) -> None:
+        """Select a service and one of its items. An empty `item` clears the selected item."""
         self._selection.look_at(service)
         self._selection.choose(item, self.past or self._controls.run)
         self._voice.paint()
 
     def action_choose_tiles(self) -> None:
-        """Open a menu in which each service's digit shows or hides its tile."""
-        choices = tuple(
-            Choice(str(place), f"{'Hide' if name in self.viewpoint.tiles else 'Show'} {name}", name)
-            for place, name in enumerate(self._services[:9], 1)
-        )
-        self._controls.menus.open("tiles", (*choices, Choice("u", "Restore the default tiles", "")), self._toggle_tile)
+        """Open a menu in which a digit shows or hides the tile of each of the first nine services."""
+        choices = []
+        for digit, service in enumerate(self._services[:9], 1):
+            verb = "Hide" if service in self.viewpoint.tiles else "Show"
+            choices.append(Choice(str(digit), f"{verb} {service}", service))
+        choices.append(Choice("u", "Restore the default tiles", ""))
+        self._controls.menus.open("tiles", tuple(choices), self._toggle_tile)
 
     def _toggle_tile(self, choice: Choice) -> None:
-        shown = self.viewpoint.tiles
-        name = choice.command
+        """Apply a choice from the menu of tiles: hide a tile, show one, or restore the defaults."""
+        tiles = self.viewpoint.tiles
+        service = choice.command
         size = self.widget.size
-        if name in shown:
-            self.wanted = tuple(tile for tile in shown if tile != name) or shown
+        if service in tiles:
+            remaining = tuple(tile for tile in tiles if tile != service)
+            self.wanted = remaining or tiles  # The last tile cannot be hidden.
+        elif service:
+            max_tiles = layout.most_tiles(size.width, size.height)
+            self.wanted = (*tiles[: max_tiles - 1], service)
         else:
-            self.wanted = (*shown[: layout.most_tiles(size.width, size.height) - 1], name) if name else ()
-        if self._selection.service not in (self.wanted or self._usual()[: self._usual_count(size)]):
-            self._selection.look_at((self.wanted or self._usual())[0])
+            self.wanted = ()
+
+        # The selected service always has a tile, so it must be one of the new tiles.
+        new_tiles = self.wanted or self._default_tiles()[: self._default_tile_count(size)]
+        if self._selection.service not in new_tiles:
+            self._selection.look_at((self.wanted or self._default_tiles())[0])
         self.zoom("")
 
     # ------------------------------------------------------------ the mouse
 
     def on_part_clicked(self, event: PartClicked) -> None:
-        """A click selects what is under it, and a double click acts like Enter."""
+        """Select what is under the pointer. A double click also acts like Enter."""
         view = self.viewpoint
-        service = event.service
         selection = self._selection
-        kind = event.target.kind if event.target is not None else ""
-        if kind != "key" and view.focus != NODE:
-            view.focus = event.part if event.part == EVENTS else self._foci()[0]
-            view.line = None
-        if kind != "key" and (service or kind == "service"):
-            selection.pick_tile(service or selection.service)
-        # After the first click of two has healed a link, the line of another may have taken its place.
-        if event.target is not None and kind == "cell":
-            at, _, name = event.target.value.partition(" ")
-            selection.pick_cell(int(at), name)
-        elif event.target is not None and not (event.is_double and kind == "broken link"):
-            self._pick(event.target, service, event.x)
+        service = event.service
+        target = event.target
+        kind = target.kind if target is not None else ""
+
+        if kind != "key":  # A click on the hint for a key only presses that key.
+            if view.focus != NODE:
+                view.focus = EVENTS if event.part == EVENTS else self._focus_order()[0]
+                view.line = None
+            if service or kind == "service":
+                selection.pick_tile(service or selection.service)
+
+        # The first click of a double click heals a link, and another link's line may then be under the pointer.
+        would_heal_twice = event.is_double and kind == "broken link"
+        if target is not None and kind == "cell":
+            action_time, _, cell_service = target.value.partition(" ")
+            selection.pick_cell(int(action_time), cell_service)
+        elif target is not None and not would_heal_twice:
+            self._click_target(target, service, event.x)
+
         is_zoomable = kind in ("node", "line") or (service and not view.zoom)
         if event.is_double and is_zoomable and view.focus != NODE:
             self.action_zoom()
         self._voice.paint()
 
-    def _pick(self, target: Target, service: str, x: int) -> None:
+    def _click_target(self, target: Target, service: str, x: int) -> None:
+        """Act on a click on `target`, in the column `x`. `service` is the service of the clicked tile, if any."""
         controls = self._controls
         view = self.viewpoint
         value = target.value
@@ -501,7 +604,8 @@ class DashboardView:
             case "service":
                 self._selection.look_at(value)
             case "item":
-                self._choose(service, "" if self._selection.chosen.get(service) == value else value)
+                is_selected = self._selection.chosen.get(service) == value
+                self._choose_item(service, "" if is_selected else value)
             case "link":
                 controls.faults.open_link(*value.split())
             case "broken link":
@@ -509,7 +613,7 @@ class DashboardView:
             case "message":
                 self.inspector.open_message(int(value))
             case "key":
-                self._press(value)
+                self._press_hinted_key(value)
             case "row":
                 view.inspector.select(int(value))
                 self.inspector.open_row()
@@ -520,21 +624,23 @@ class DashboardView:
                 view.focus = STORY
                 view.line = next((line for line in lines if f"{line.at} {line.text}" == value), None)
             case "instant":
-                at = min(controls.run.end, int(value) * (x - target.x) // target.width)
+                time_span = int(value)
+                at = min(controls.run.end, time_span * (x - target.x) // target.width)
                 self._voice.attempt(lambda: controls.travel.go_to_moment(at))
 
-    def _press(self, shown: str) -> None:
-        """Press the key that a hint names."""
-        actions = {name: action for action, name in self._controls.key_names.items()}
-        if action := actions.get(shown) or actions.get(shown.lower()):
+    def _press_hinted_key(self, key_name: str) -> None:
+        """Press the key that a clicked hint names."""
+        action_by_key = {name: action for action, name in self._controls.key_names.items()}
+        action = action_by_key.get(key_name) or action_by_key.get(key_name.lower())
+        if action:
             self._controls.press(action)
-        elif shown.endswith("PgDn"):
-            self._move("pagedown")
-        elif shown == "PgUp":
-            self._move("pageup")
+        elif key_name.endswith("PgDn"):
+            self._handle_part_key("pagedown")
+        elif key_name == "PgUp":
+            self._handle_part_key("pageup")
 
     def on_part_scrolled(self, event: PartScrolled) -> None:
-        """The wheel scrolls the event log, the charts, the inspector, and a scenario's description and result."""
+        """Scroll the part under the mouse wheel: the event log, inspector, charts, or a scenario's text."""
         view = self.viewpoint
         if event.part == EVENTS:
             self.events.scroll_back(-event.rows)
@@ -545,5 +651,5 @@ class DashboardView:
         elif event.part == CHARTS:
             view.focus = event.part
             view.line = None
-            view.scrolled = view.scrolled + event.rows
+            view.scrolled += event.rows
         self._voice.paint()

@@ -1,4 +1,12 @@
-"""What the screen shows during a lesson: one slide of the page, below a picture of what it speaks of."""
+"""The view during a lesson: a picture of the cluster, above a caption with one slide of the current page.
+
+`LessonControl` creates a `LessonView` and calls `show` for every frame. The view does not draw the cluster itself. It
+adjusts the dashboard (the *board*) to show what the page is about, and adds the `Tutor` widget for the caption.
+
+A lesson's *page* is divided into *slides*, of which the last holds the page's question or goal, if any. A *walk* shows
+a page's run step by step, with one caption per step. The picture is *staged* when it stands alone, without the rest of
+the dashboard. In *free play*, the reader experiments with the cluster outside the lesson's script.
+"""
 
 from __future__ import annotations
 
@@ -31,13 +39,14 @@ from tui.views.lesson_stage import choose_pane, hide_details, staging_of
 from tui.widgets.tutor import Captions, Passages, Tutor
 
 MOST_EARLIER = 4
-"""Captions that stay in view."""
+"""The maximum number of earlier captions that stay visible above the current one."""
 
 
 class LessonView:
-    """Aims the `board` at what each page speaks of, and puts the present slide below it.
+    """Points the dashboard at the subject of each page, and shows the current slide below it.
 
-    `turned` is called when the page or the stage has changed. `closing_words` gives what ends the page's last slide.
+    `turned` is called when the page or its stage has changed. `closing_words` returns the passages to append to the
+    page's last slide.
     """
 
     def __init__(
@@ -53,27 +62,34 @@ class LessonView:
         self._selection = controls.selection
         self._board = board
         self.player = player
-        self._turned = turned
-        self._closing_words = closing_words
+        self._on_turned = turned
+        self._closing_passages = closing_words
         self.tutor = Tutor(controls.config.glyphs == "ascii", id="tutor")
+
         self.is_reading = True
-        """Whether the scene is shown, and not the whole dashboard."""
-        self._in_words = True
-        """Whether a run is told in sentences, and not as its commands."""
+        """Whether the lesson's view is shown, as opposed to the full dashboard."""
+        self._narrates_run = True
+        """Whether a page's run is described in sentences, as opposed to listed as commands."""
         self._command_keys = {form: controls.key_names[action] for form, action in ACTION_OF_FORM.items()}
-        self._state = (0, Stage.READING)
+
+        # The player's state at the last synchronization, for detecting changes.
+        self._last_visit = 0
+        self._last_stage = Stage.READING
+        self._scene = player.scene
+        self._seen_command_count = 0
+
         self._slides = [Slide("text", ())]
         self.index = 0
-        """Which of the page's slides is shown, from 0."""
-        self._shown = self._slides[0]
-        """The slide or the step on the screen."""
-        self._shown_at: tuple[int, ...] = ()
+        """The index of the page's current slide."""
+        self._shown_slide = self._slides[0]
+        """The slide, or the step of a walk, that is on the screen."""
+        self._caption_key: tuple[int, ...] = ()
+        """Identifies the caption on the screen, to distinguish a new caption from an update of the same one."""
         self._staging: Staging | None = None
         self._band_rows = cache(partial(lesson_layout.band_rows, player.lesson))
-        self._commands = 0
-        self._scene = player.scene
         self._earlier_step = 0
         """The step of a walk that the reader has gone back to; 0 if none."""
+
         board.widgets[TUTOR] = self.tutor
         board.place = self._place
         board.viewpoint.zoom = layout.TILE
@@ -82,7 +98,7 @@ class LessonView:
 
     @property
     def run(self) -> LessonRun:
-        """The current scene."""
+        """The live run of the lesson's current cluster."""
         run = self._controls.run
         assert isinstance(run, LessonRun), "A lesson's screen shows only its scenes."
         return run
@@ -91,26 +107,32 @@ class LessonView:
 
     @property
     def later(self) -> int:
-        """How many slides of the page are still to come. Its question or goal is the last."""
+        """The number of slides on this page after the current one."""
         return len(self._slides) - 1 - self.index
 
     @property
     def has_more(self) -> bool:
-        """Whether the page has more to read."""
+        """Whether the page has more to read: further slides, or text below the visible part of this one."""
         return bool(self.later) or (self.is_open and self.tutor.has_more)
 
     @property
     def is_at_open_goal(self) -> bool:
-        return self.player.stage is Stage.TRYING and not (self.later or self.player.has_strayed or self.run.walk)
+        """Whether the slide on the screen is a goal that the reader can work on now."""
+        if self.player.stage is not Stage.TRYING:
+            return False
+        return not (self.later or self.player.has_strayed or self.run.walk)
 
     @property
     def actions_for_goal(self) -> list[str]:
-        """The dashboard's actions that give a command of the goal's solution."""
+        """The dashboard's actions that issue the commands of the goal's solution; empty if the page has no goal."""
         forms = forms_in(self.player.goal.solution) if self.player.goal is not None else ()
         return [ACTION_OF_FORM[form] for form in forms if form in ACTION_OF_FORM]
 
     def turn(self, distance: int) -> None:
-        """Go so many slides forth or back within the page. One that is too long for its pane is scrolled first."""
+        """Move `distance` slides forwards or backwards within the page.
+
+        A move by one first scrolls a slide that is too long for its pane.
+        """
         index = max(0, min(len(self._slides) - 1, self.index + distance))
         can_scroll = self.tutor.has_more if distance > 0 else self.tutor.is_scrolled
         if index == self.index or (can_scroll and abs(distance) == 1):
@@ -120,150 +142,198 @@ class LessonView:
             self._controls.voice.paint()
 
     def skip_to_task(self) -> None:
-        """Show the page's last slide in the next frame."""
+        """Show the page's last slide, which has its question or goal, in the next frame."""
         self.index = len(self._slides) - 1
 
     # ------------------------------------------------------------ showing
 
     def show(self, show_board: Callable[[bool], None], everything: bool) -> None:
-        """Choose the slide, and update the board with `show_board`."""
+        """Paint one frame: choose the slide, update the dashboard with `show_board`, and update the caption.
+
+        `everything` requests a full frame. A change of page or stage forces one.
+        """
         run = self.run
-        view = self._board.viewpoint
         if run.closed:
             return
+
         walk = run.walk if run.walk is not None and run.walk.step else None
         self._show_earlier_step(walk)
-        if walk is None or not (run.is_page_held or self._state[1] is Stage.RUNNING):
-            everything |= self._follow_player()
+        keeps_page = walk is not None and (run.is_page_held or self._last_stage is Stage.RUNNING)
+        if not keeps_page:
+            if self._sync_with_player():
+                everything = True
             if everything:
-                self._take_slide()
+                self._prepare_slide()
         if walk is not None:
-            self._take_step(walk)
-        view.staging = self._staging if self._is_staged else None
+            self._prepare_step(walk)
+
+        self._board.viewpoint.staging = self._staging if self._is_staged else None
         show_board(everything)
         if everything or walk is not None:
             self._show_caption(walk)
 
-    def _follow_player(self) -> bool:
-        """Returns whether the page or its stage has changed."""
+    def _sync_with_player(self) -> bool:
+        """Catch up with the player's page, stage and cluster. Return whether the page or the stage has changed."""
         run = self.run
         player = self.player
         view = self._board.viewpoint
-        is_new = player.visits != self._state[0]
-        has_turned = (player.visits, player.stage) != self._state
-        self._state = player.visits, player.stage
+        is_new_page = player.visits != self._last_visit
+        is_new_stage = player.stage != self._last_stage
+        self._last_visit = player.visits
+        self._last_stage = player.stage
         self._follow_commands()
-        if is_new:
+
+        if is_new_page:
             self._slides = slides_of(player)
+            # The modulo turns a `first_slide` of -1 into the last index.
             self.index = min(run.taught.first_slide, len(self._slides) - 1) % len(self._slides)
             run.taught.first_slide = 0
-        if (is_new or player.scene is not self._scene) and player.stage is not Stage.OVER:
+        if (is_new_page or player.scene is not self._scene) and player.stage is not Stage.OVER:
             self._aim_at_page()
         self._scene = player.scene
-        if player.goal is not None and (player.stage is Stage.RUNNING or (has_turned and not is_new)):
+
+        has_page_progressed = is_new_stage and not is_new_page
+        if player.goal is not None and (player.stage is Stage.RUNNING or has_page_progressed):
             self.skip_to_task()
+        has_turned = is_new_page or is_new_stage
         if has_turned:
             self.is_reading = True
-            self._turned()
-        if not run.standing:  # What happens now matters more than pictures of the past.
+            self._on_turned()
+
+        if not run.standing:  # While time runs, the present matters more than views of the past.
             self._board.past = None
-            view.zoom = layout.TILE if view.zoom == layout.DIAGRAM else view.zoom
+            if view.zoom == layout.DIAGRAM:
+                view.zoom = layout.TILE
         return has_turned
 
-    def _take_slide(self) -> None:
+    def _prepare_slide(self) -> None:
+        """Rebuild the current slide, and set up the picture that goes with it."""
         player = self.player
         view = self._board.viewpoint
-        self._slides = slides_of(player, self._in_words, self._command_keys)
+        self._slides = slides_of(player, self._narrates_run, self._command_keys)
         slide = self._slides[self.index]
         player.is_before_goal = bool(self.later)
+
         if player.has_strayed:
-            service = self._selection.service
-            caption = ShortNames(self.run, service).in_text(self.run.taught.experiment.caption(service))
-            slide = Slide("play", tuple(free_play(player, [caption])))
-        self._shown = slide if self.later or player.has_strayed else slide.followed_by(*self._closing_words())
+            slide = self._free_play_slide()
+        if self.later or player.has_strayed:
+            self._shown_slide = slide
+        else:
+            self._shown_slide = slide.followed_by(*self._closing_passages())
+
         self._staging = staging_of(player, slide, self.later)
         offers_keys = self.is_at_open_goal and self.actions_for_goal and not player.hides_commands
         if self._selection.is_on_node or offers_keys:
-            # Nothing else in a scene says which node the keys would act on.
+            # Nothing else in a staged picture indicates which node the keys would act on.
             view.spotlight = Spotlight(self._selection.service, ("node", self._selection.node))
         hide_details(view, player, slide)
         if player.stage is Stage.OVER and not self.is_reading:
             view.hidden = frozenset()
 
-    def _take_step(self, walk: PageWalk) -> None:
-        """The step is the caption. All else stays as it was when the run began."""
+    def _free_play_slide(self) -> Slide:
+        """Return the slide that describes the reader's experiment on the selected service."""
+        service = self._selection.service
+        caption = ShortNames(self.run, service).in_text(self.run.taught.experiment.caption(service))
+        return Slide("play", tuple(free_play(self.player, [caption])))
+
+    def _prepare_step(self, walk: PageWalk) -> None:
+        """Make the walk's current step the caption. The rest of the view stays as it was when the run started."""
         view = self._board.viewpoint
-        # The tile's sentence would repeat the step.
         view.modulo = ()
-        view.hidden = view.hidden | {"captions"}
-        step = _step(walk.following.steps[walk.step - 1], walk.step, self.player.say)
-        self._shown = Slide("step", (step,), question=_bets(self._slides[-1].passages))
+        view.hidden = view.hidden | {"captions"}  # The tile's own sentence would repeat the step.
+
+        passage = _step_passage(walk.following.steps[walk.step - 1], walk.step, self.player.say)
+        self._shown_slide = Slide("step", (passage,), question=_format_bets(self._slides[-1].passages))
         if self._staging is not None:
             self._staging = self._staging._replace(names=(), messages=(), case=(), has_events=False)
 
     def _show_caption(self, walk: PageWalk | None) -> None:
-        at = self._state[0], self.index, walk.step if walk is not None else 0, self.is_open
+        """Pass the caption to the tutor widget: in full if it is open, and otherwise as a summary."""
+        step_number = walk.step if walk is not None else 0
+        caption_key = self._last_visit, self.index, step_number, self.is_open
         if self.is_open:
-            captions = Captions(self._shown.passages, self._earlier(walk)[-MOST_EARLIER:], self._colors())
+            earlier = self._earlier_captions(walk)[-MOST_EARLIER:]
+            captions = Captions(self._shown_slide.passages, earlier, self._name_colors())
         else:
-            captions = Captions(_gist(self._shown))
-        self.tutor.show(captions, is_new=at != self._shown_at)
-        self._shown_at = at
+            captions = Captions(_summarize(self._shown_slide))
+        self.tutor.show(captions, is_new=caption_key != self._caption_key)
+        self._caption_key = caption_key
 
-    def _earlier(self, walk: PageWalk | None) -> tuple[Passages, ...]:
-        """What stays in view above the caption. On a low screen, that is only what the caption depends on."""
+    def _earlier_captions(self, walk: PageWalk | None) -> tuple[Passages, ...]:
+        """Return the captions that may stay visible above the current one, oldest first.
+
+        A short screen keeps only what the current caption depends on.
+        """
         player = self.player
-        slide = self._shown
+        slide = self._shown_slide
         is_tall = self._screen.app.size.height >= lesson_layout.TALL
-        question = ((Passage("plain", slide.question),),) if slide.question else ()
-        if walk is not None:
-            steps = walk.following.steps[: walk.step - 1] if is_tall else ()
-            return (*question, *((_step(step, number, player.say),) for number, step in enumerate(steps, 1)))
-        if question or slide.kind in ("score", "play"):
-            return question
-        pages = player.lesson.pages[player.lesson.opening(player.number) : player.number]
-        own = [slide.text for slide in self._slides[: self.index]]
-        if is_tall:
-            return (*(paragraph.text for page in pages for paragraph in paragraphs_of(page.text)), *own)
-        if own and lesson_layout.depends_on(slide, self._slides[self.index - 1], self._board.viewpoint):
-            return (own[-1],)
-        return ()
 
-    def _colors(self) -> dict[str, str]:
-        """A name has the colour in the caption that it has in the picture. One letter may be an ordinary word."""
+        captions: list[Passages] = []
+        if slide.question:
+            captions.append((Passage("plain", slide.question),))
+        if walk is not None:
+            earlier_steps = walk.following.steps[: walk.step - 1] if is_tall else ()
+            captions += [(_step_passage(step, number, player.say),) for number, step in enumerate(earlier_steps, 1)]
+            return tuple(captions)
+        if slide.question or slide.kind in ("score", "play"):
+            return tuple(captions)
+
+        earlier_slides = self._slides[: self.index]
+        if is_tall:
+            for page in player.lesson.pages[player.lesson.opening(player.number) : player.number]:
+                captions += [paragraph.text for paragraph in paragraphs_of(page.text)]
+            captions += [earlier_slide.text for earlier_slide in earlier_slides]
+        elif earlier_slides and lesson_layout.depends_on(slide, self._slides[self.index - 1], self._board.viewpoint):
+            captions.append(earlier_slides[-1].text)
+        return tuple(captions)
+
+    def _name_colors(self) -> dict[str, str]:
+        """Return the colour of each name to highlight in the caption, matching its colour in the picture."""
         look = self._board.parts[layout.HEADER].look
-        colors = dict.fromkeys(self._staging.names if self._staging is not None else (), look.palette.gold)
+        highlighted_names = self._staging.names if self._staging is not None else ()
+        colors = dict.fromkeys(highlighted_names, look.palette.gold)
         for name, machine in machines_of(self.run.session).items():
             if machine.hue is not None:
                 colors[name] = look.node_hue(machine.hue)
+
+        # A one-letter name could also be an ordinary word.
         colors = {name: color for name, color in colors.items() if len(name) > 1}
-        return colors | {self.player.page.focus.press: look.palette.gold}
+        colors[self.player.page.focus.press] = look.palette.gold
+        return colors
 
     def _show_earlier_step(self, walk: PageWalk | None) -> None:
+        """Show the cluster as it was at the step that the reader has gone back to, or else as it is now."""
         step = walk.step if walk is not None and walk.back else 0
         if step != self._earlier_step:
             self._earlier_step = step
             self._board.past = self.run.as_of_step(walk) if walk is not None and step else None
 
     def _follow_commands(self) -> None:
-        """Look at the service of the last request, unless the page names one."""
-        given = self.run.session.interventions
-        new = given[self._commands :]
-        self._commands = len(given)
-        if new:
+        """Return to the present after a new command, and select the service of the latest new request.
+
+        The selection stays if the page names a service and its script is running.
+        """
+        commands = self.run.session.interventions
+        new_commands = commands[self._seen_command_count :]
+        self._seen_command_count = len(commands)
+        if new_commands:
             self._board.past = None
-        asked = (
-            command.service for intervention in reversed(new) if isinstance(command := parse(intervention.text), Ask)
-        )
-        is_named = self.player.page.focus.service and self.player.is_running
-        if (service := next(asked, None)) and not is_named:
-            self._selection.look_at(service)
+
+        is_service_fixed = self.player.page.focus.service and self.player.is_running
+        for intervention in reversed(new_commands):
+            command = parse(intervention.text)
+            if isinstance(command, Ask):
+                if command.service and not is_service_fixed:
+                    self._selection.look_at(command.service)
+                return
 
     def _aim_at_page(self) -> None:
+        """Select the service, pane, node, moment and key that the page's focus names, and highlight them."""
         focus = self.player.page.focus
         selection = self._selection
         board = self._board
-        view = self._board.viewpoint
+        view = board.viewpoint
+
         selection.look_at(focus.service or selection.service)
         selection.filter = focus.events
         selection.is_on_node = False
@@ -271,16 +341,23 @@ class LessonView:
         board.wanted = tuple(self.run.log.services) if focus.pane == "overview" else ()
         if focus.node is not None:
             selection.node = self.player.scene.node(focus.node) or selection.node
-        board.past = (
-            None if focus.moment is None or self.player.is_explaining else self.run.as_of(moment_of(self.player))
-        )
+
+        if focus.moment is None or self.player.is_explaining:
+            board.past = None
+        else:
+            board.past = self.run.as_of(moment_of(self.player))
+
+        subject = None
         if focus.key:
             selection.choose(focus.key, board.past or self.run)
-        named = ("item", focus.key) if focus.key else ("node", selection.node) if focus.node is not None else None
-        view.spotlight = Spotlight(selection.service, named) if focus.service or named else Spotlight()
+            subject = ("item", focus.key)
+        elif focus.node is not None:
+            subject = ("node", selection.node)
+        view.spotlight = Spotlight(selection.service, subject) if focus.service or subject else Spotlight()
 
     def _forget_commands(self, _: LiveRun) -> None:
-        self._commands = 0
+        """Reset the state that refers to the current run, which is about to be replaced."""
+        self._seen_command_count = 0
         self._board.past = None
 
     # ------------------------------------------------------------ the layout
@@ -291,68 +368,75 @@ class LessonView:
 
     @property
     def _is_staged(self) -> bool:
-        """Whether the picture stands alone. The rest of the dashboard returns when the reader turns to a part of it."""
+        """Whether the picture stands alone. The rest of the dashboard returns when the reader focuses a part of it."""
         view = self._board.viewpoint
         follows_own_request = self.run.following is not None and self.run.walk is None
         return self.is_reading and not (view.is_full or follows_own_request or view.focus in (layout.STORY, TIME))
 
     @property
     def is_open(self) -> bool:
-        """Whether the whole caption is in sight."""
+        """Whether the caption is shown in full, as opposed to being collapsed into a summary."""
         view = self._board.viewpoint
         if view.is_full:
             return view.focus == TUTOR
         return self.is_reading and not (self._is_small and self._screen.has_class("typing"))
 
     def open(self) -> None:
-        """Bring the whole caption into sight."""
+        """Show the caption in full, leaving the console and any full-screen part."""
         self._screen.remove_class("typing")
         self._board.take_focus()
         self.is_reading = True
         self._board.viewpoint.is_full = False
 
     def _place(self, width: int, height: int, view: Viewpoint) -> dict[str, Region]:
-        """The header spans the screen. Below it, the cluster gets what the lesson leaves."""
-        band = self._band_rows(width, self._screen.app.size.height - 1)
+        """Return the region of each widget. The header spans the screen, and the cluster gets what the text leaves."""
+        band_rows = self._band_rows(width, self._screen.app.size.height - 1)
         if not self.is_open:
-            rows = min(lesson_layout.STRIP, lesson_layout.rows_of(_gist(self._shown), width))
-            found = lesson_layout.with_strip(width, height, view, rows)
+            summary_rows = lesson_layout.rows_of(_summarize(self._shown_slide), width)
+            regions = lesson_layout.with_strip(width, height, view, min(lesson_layout.STRIP, summary_rows))
         elif view.is_full:
-            found = lesson_layout.alone(width, height)
+            regions = lesson_layout.alone(width, height)
         else:
-            before = self._slides[self.index - 1] if self.index else None
-            found = lesson_layout.for_slide(width, height, view, band, self._shown, before)
+            previous_slide = self._slides[self.index - 1] if self.index else None
+            regions = lesson_layout.for_slide(width, height, view, band_rows, self._shown_slide, previous_slide)
+
         has_events = self._staging is not None and self._staging.has_events
         if has_events and view.staging is None and not view.is_full and view.zoom != layout.EVENTS:
-            found = with_events(found)
-        return found | {layout.HEADER: Region(0, 0, width, 1)}
+            regions = with_events(regions)
+        return regions | {layout.HEADER: Region(0, 0, width, 1)}
 
     # ------------------------------------------------------------ keys
 
     def action_commands(self) -> None:
-        """Alternate between a run's sentences and its commands."""
-        self._in_words = not self._in_words
+        """Toggle between describing a page's run in sentences and listing its commands."""
+        self._narrates_run = not self._narrates_run
         self._controls.voice.paint()
 
     def action_out(self) -> None:
-        """A lesson with one service has no other tiles to go back to."""
+        """Ignore the key if it would zoom out of the lesson's only tile. Otherwise leave it to the dashboard."""
         view = self._board.viewpoint
-        if (view.zoom, view.focus, view.is_full) != (layout.TILE, TILES, False) or len(self.run.log.services) > 1:
+        would_zoom_out = view.zoom == layout.TILE and view.focus == TILES and not view.is_full
+        if not would_zoom_out or len(self.run.log.services) > 1:
             raise SkipAction
 
 
-def _step(step: Step, number: int, say: Phrases) -> Passage:
-    return Passage("bad" if step.tone == "bad" else "ask", step.text, say("walk-step", number))
+def _step_passage(step: Step, number: int, phrases: Phrases) -> Passage:
+    """Return the caption for a step of a walk, labelled with its number."""
+    return Passage("bad" if step.tone == "bad" else "ask", step.text, phrases("walk-step", number))
 
 
-def _bets(task: Passages) -> str:
-    """The open questions with the reader's bets."""
+def _format_bets(task: Passages) -> str:
+    """Join the open questions of a slide and the reader's answers (bets) into one line."""
     return " ".join(f"{passage.label} {passage.text}".strip() for passage in task if passage.tone in ("ask", "chosen"))
 
 
-def _gist(slide: Slide) -> Passages:
-    """What matters most while the reader types or looks around: of a goal, its conditions and its hints."""
+def _summarize(slide: Slide) -> Passages:
+    """Return the passages for a collapsed caption. For a goal, those are its results, conditions and hints."""
     if slide.kind != "goal":
         return slide.passages
-    order = (("bad",), ("good",), ("met", "unmet"), ("plain",), ("muted",))
-    return tuple(passage for tones in order for passage in slide.passages if passage.tone in tones)
+
+    tones_by_priority = (("bad",), ("good",), ("met", "unmet"), ("plain",), ("muted",))
+    passages: list[Passage] = []
+    for tones in tones_by_priority:
+        passages += [passage for passage in slide.passages if passage.tone in tones]
+    return tuple(passages)

@@ -1,4 +1,12 @@
-"""The broker's picture: the table of partitions, to which a large tile adds the brokers' graph, notes and logs."""
+"""Lays out the dashboard's picture (*tile*) of a broker cluster, which is modelled on Kafka.
+
+`draw_tile` is the entry point. Every tile has a *panel* with the table of partitions. As far as space allows, the
+panel adds notes on consumers, the replicas' logs of one *featured* partition, and a legend. A large tile also shows the
+brokers as a graph beside or above the panel, or else as a *strip* of one row. Sibling modules draw these elements.
+
+The layout also depends on the `Scene`. A *calm* scene omits details, and a *staged* one belongs to a lesson. The user
+may *follow* a request step by step, or follow the cluster's reaction to a fault, which is called a *walk*.
+"""
 
 from __future__ import annotations
 
@@ -24,199 +32,291 @@ from tui.tiles.graph import Graph, draw_graph, draw_strip, fits, rows_of_strip
 from tui.tiles.replicas import DETAILED
 
 PANEL = 66
-"""The least columns for the partitions, if the graph stands beside them."""
+"""The minimum width of the panel when the graph is beside it."""
 
 FEW = 2
-"""With at most so many partitions, what happens is seen in their logs, so even a small tile shows those."""
+"""Up to this number of partitions, even a small tile shows logs, because that is where the activity is visible."""
 
 USUAL_PARTITIONS = 6
-"""The table keeps a row for so many partitions, even if the notes then lack room."""
+"""The number of partitions that keep their row in the table, even if the notes then lack room."""
 BELOW_TABLE = 3
-"""Rows for the usual notes and the key."""
+"""Rows for the usual notes and the legend."""
 SHORT_TABLE = 4
-"""The least rows to which the table shrinks for the sake of a partition's logs."""
+"""The height to which the table may shrink to make room for a partition's logs."""
 LOGS = 7
-"""Rows for a partition's logs with three replicas, and for the notes."""
+"""Rows for the logs of a partition with three replicas, and for the notes."""
+
+_MIN_GRAPH_WIDTH = 36
+"""The minimum width of a graph beside the panel."""
+_MAX_GRAPH_WIDTH = 64
+_MIN_GRAPH_HEIGHT = 9
+"""The minimum height of a graph above the panel."""
+_GRAPH_GAP = 3
+"""Columns between the graph and the panel."""
+_MIN_SPLIT_WIDTH = 72
+"""The tile width from which a lesson or a followed request gets a graph beside the panel, despite `PANEL`."""
+_MIN_HEIGHT_FOR_STRIP = 12
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
-    """Draw one broker cluster. Internal topics are left out unless the user asks for everything."""
+    """Draw one broker cluster. Internal topics are omitted unless the user has asked to see everything."""
     if _draw_for_lesson(canvas, scene):
         return
+
     wants_details = scene.followed is not None or scene.chosen or scene.everything
     if scene.is_calm and not wants_details and len(scene.timeline.shards) > FEW:
-        scene.steady(canvas, "panel", lambda own: _panel(own, scene, is_detailed=False))
+        scene.steady(canvas, "panel", lambda panel: _draw_panel(panel, scene, is_detailed=False))
         return
-    width, height = canvas.width, canvas.height
-    count, graph = scene.lately(canvas, lambda: _take(canvas, scene))
-    left = min(64, width - PANEL - 3, width * 2 // 5 - 3)
-    above = min(height - count - LOGS - 2, height * 2 // 5 + 2)
-    if scene.moment.aim.is_staged and not count and fits(scene, width, height):
+
+    partition_count, graph = scene.lately(canvas, lambda: _count_and_graph(canvas, scene))
+    if scene.moment.aim.is_staged and not partition_count and fits(scene, canvas.width, canvas.height):
         draw_graph(canvas, scene, graph)
         return
-    if scene.moment.aim.is_staged and left < 36 and width >= 72:  # As in a walk, so that it keeps its shape.
-        left = max(40, width * 2 // 5)
-    elif scene.followed is not None and left < 36:  # The way of the request matters more than the table.
-        left = width // 2 + 2 if width >= 72 else 0
-        above = min(height - LOGS, 13)
-        if not scene.followed.topic:  # The table shows who reads what, so it must be whole.
-            above = min(above, height - min(count, LOGS) - 5)
-    if left >= 36 and fits(scene, left, height):
-        draw_graph(canvas.part(0, 0, left, height), scene, graph)
-        panel = canvas.part(left + 3, 0, width, height)
-    elif above >= 9 and fits(scene, width, above):
-        draw_graph(canvas.part(0, 0, width, above - (above > 11)), scene, graph)
-        panel = canvas.part(0, above, width, height)
-    elif scene.is_walk or (height >= 12 and (width >= DETAILED or scene.followed is not None)):
-        draw_strip(canvas.part(0, 0, width, rows_of_strip(scene)), scene, graph)
-        panel = canvas.part(0, rows_of_strip(scene), width, height)
-    else:
-        panel = canvas
-    scene.steady(panel, "panel", lambda own: _panel(own, scene, is_detailed=width >= DETAILED))
+
+    free_area = _draw_brokers(canvas, scene, graph, partition_count)
+    is_detailed = canvas.width >= DETAILED
+    scene.steady(free_area, "panel", lambda panel: _draw_panel(panel, scene, is_detailed))
+
+
+def _draw_brokers(canvas: Canvas, scene: Scene, graph: Graph, partition_count: int) -> Canvas:
+    """Draw the brokers as a graph or a strip, if either fits. Return the area that is left for the panel."""
+    width = canvas.width
+    height = canvas.height
+    columns_beside, rows_above = _room_for_graph(canvas, scene, partition_count)
+
+    if columns_beside >= _MIN_GRAPH_WIDTH and fits(scene, columns_beside, height):
+        draw_graph(canvas.part(0, 0, columns_beside, height), scene, graph)
+        return canvas.part(columns_beside + _GRAPH_GAP, 0, width, height)
+
+    if rows_above >= _MIN_GRAPH_HEIGHT and fits(scene, width, rows_above):
+        blank_rows = 1 if rows_above > 11 else 0
+        draw_graph(canvas.part(0, 0, width, rows_above - blank_rows), scene, graph)
+        return canvas.part(0, rows_above, width, height)
+
+    wants_strip = width >= DETAILED or scene.followed is not None
+    if scene.is_walk or (wants_strip and height >= _MIN_HEIGHT_FOR_STRIP):
+        strip_rows = rows_of_strip(scene)
+        draw_strip(canvas.part(0, 0, width, strip_rows), scene, graph)
+        return canvas.part(0, strip_rows, width, height)
+    return canvas
+
+
+def _room_for_graph(canvas: Canvas, scene: Scene, partition_count: int) -> tuple[int, int]:
+    """Return the columns that the graph could have beside the panel, and the rows that it could have above it."""
+    width = canvas.width
+    height = canvas.height
+    columns = min(_MAX_GRAPH_WIDTH, width - PANEL - _GRAPH_GAP, width * 2 // 5 - _GRAPH_GAP)
+    rows = min(height - partition_count - LOGS - 2, height * 2 // 5 + 2)
+    if columns >= _MIN_GRAPH_WIDTH:
+        return columns, rows
+
+    can_split = width >= _MIN_SPLIT_WIDTH
+    if scene.moment.aim.is_staged and can_split:
+        # A lesson's picture must keep its shape when a walk starts or ends.
+        columns = max(40, width * 2 // 5)
+    elif scene.followed is not None:
+        # The path of the followed request matters more than the table.
+        columns = width // 2 + 2 if can_split else 0
+        rows = min(height - LOGS, 13)
+        if not scene.followed.topic:  # The table shows which consumer reads which partition, so it must be complete.
+            rows = min(rows, height - min(partition_count, LOGS) - 5)
+    return columns, rows
 
 
 def _draw_for_lesson(canvas: Canvas, scene: Scene) -> bool:
-    """Draw a simpler picture if a lesson hides the brokers or the table and it fits. Says whether it has."""
+    """Draw a simpler picture if a lesson hides the brokers or the table. Return False if none applies or fits."""
     if scene.shows("brokers") and scene.shows("table"):
         return False
-    state = _state(scene)
+
+    state = _broker_state(scene)
     partitions = partitions_of(state, with_internal=False, down=scene.down)
     if scene.shows("brokers"):
-        return len(partitions) == 1 and scene.followed is None and draw_partition(canvas, scene, state, partitions[0])
+        if len(partitions) != 1 or scene.followed is not None:
+            return False
+        return draw_partition(canvas, scene, state, partitions[0])
+
     if not topic_fits(canvas, partitions, with_records=scene.shows("logs")):
         return False
     TopicPicture(canvas, scene, state, partitions).draw()
     return True
 
 
-def _state(scene: Scene) -> BrokerState:
+def _broker_state(scene: Scene) -> BrokerState:
     state = scene.state
     assert isinstance(state, BrokerState), f"{scene.spec.name} is a broker cluster with the state of another kind."
     return state
 
 
-def _take(canvas: Canvas, scene: Scene) -> tuple[int, Graph]:
-    """The number of partitions, and the graph."""
-    state = _state(scene)
+def _count_and_graph(canvas: Canvas, scene: Scene) -> tuple[int, Graph]:
+    """Return the number of partitions to list, and the graph of the brokers."""
+    state = _broker_state(scene)
     count = len(state.image.partitions if scene.everything else state.partitions)
     return count, graph_of(canvas, scene, state)
 
 
-def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
-    """From the top: the table, the notes, one partition's logs, and the key to the signs."""
-    state = _state(scene)
+def _draw_panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
+    """Draw, from top to bottom, the table, the notes, the featured partition's logs, and the legend."""
+    state = _broker_state(scene)
     width = canvas.width
     height = canvas.height
     partitions = partitions_of(state, scene.everything, scene.down)
     if not partitions:
         Flow(canvas.part(0, height // 2, width, height)).say("No topic is known.")
         return
-    canvas.marks.items += [partition.name for partition in partitions]
+
+    canvas.marks.items += [partition.name for partition in partitions]  # Makes them selectable by key.
     groups = groups_of(scene, state)
-    shown = _in_full(scene, partitions, is_detailed or len(partitions) <= FEW)
-    room = _share_out(canvas, scene, len(partitions), groups, shown, is_detailed)
+    featured = _featured_partition(scene, partitions, needs_one=is_detailed or len(partitions) <= FEW)
+    budget = _allocate_rows(canvas, scene, len(partitions), groups, featured, is_detailed)
+
     y = 0
-    if room.table:
+    if budget.table:
         listed = partitions
         if not scene.shows("status"):
             listed = [partition._replace(trouble=(), is_down=False, away=()) for partition in partitions]
-        chosen = shown.name if shown and room.logs else scene.chosen
+        highlighted = featured.name if featured and budget.logs else scene.chosen
         table = Table(scene, state, listed, groups[0] if groups else NOBODY)
-        y = table.draw(canvas.part(0, 0, width, room.table), chosen)
-        y += draw_notes(canvas.part(0, y, width, height - y - room.logs), scene, state, partitions, groups)
-    if shown is not None and room.logs:
-        if y and height - y > room.logs + 1:
-            y += 1
-        below = canvas.part(0, y, width, max(room.logs, height - y - 1))
-        y += _logs(below, scene, state, partitions, shown, groups)
+        y = table.draw(canvas.part(0, 0, width, budget.table), highlighted)
+        y += draw_notes(canvas.part(0, y, width, height - y - budget.logs), scene, state, partitions, groups)
+
+    if featured is not None and budget.logs:
+        if y and height - y > budget.logs + 1:
+            y += 1  # A blank row above the logs.
+        logs_area = canvas.part(0, y, width, max(budget.logs, height - y - 1))
+        y += _draw_logs(logs_area, scene, state, partitions, featured, groups)
+
     draw_key(canvas.part(0, y, width, height), scene)
 
 
-class _Room(NamedTuple):
-    """The most rows that the table may take, and those that are kept for the logs. With 0, a part is left out."""
+class _RowBudget(NamedTuple):
+    """The most rows that the table may use, and the rows reserved for the logs. An element with 0 rows is omitted."""
 
     table: int
     logs: int
 
 
-def _share_out(
-    canvas: Canvas, scene: Scene, count: int, groups: Sequence[Group], shown: Partition | None, is_detailed: bool
-) -> _Room:
-    """Share the rows among the table of `count` partitions, the notes, and the logs of the partition `shown`."""
-    height = canvas.height
-    logs = rows_of_logs(shown) if shown is not None else 0
-    if scene.followed is not None and scene.followed.topic and 0 < logs <= height:
-        return _Room(table=0, logs=logs)
-    group = groups[0] if groups else NOBODY
-    table = min(count, USUAL_PARTITIONS) + 1
-    members = rows_of_members(scene, group, canvas.width)
-    notes = len(waiting_of(group, lists_members=members > 0))
-    if members:  # Each group gets a row too, as far as the table leaves room.
-        notes += members
-        notes += max(0, min(len(groups), height - table - notes))
-    if logs and scene.chosen:
-        notes = 0
-    if logs and (scene.chosen or (is_detailed and not members)):
-        table = min(table, SHORT_TABLE)  # A small tile has the whole table already, and only a zoom has the logs.
-    if table + notes + logs > height:
-        logs = 0
-    # More rows are kept free than the notes and logs usually need, so that the table's spacing outlasts their changes.
-    spacious = height - max(notes + logs + 1, BELOW_TABLE + (LOGS + 1 if logs else 0))
-    whole = min(count + 1, height - logs - max(notes, 0 if scene.is_calm else 1))
-    least = min(height - logs, max(3, min(table, height - logs - notes)))
-    return _Room(table=max(spacious, whole, least), logs=logs)
-
-
-def _logs(
-    canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition], shown: Partition,
+def _allocate_rows(
+    canvas: Canvas,
+    scene: Scene,
+    partition_count: int,
     groups: Sequence[Group],
-) -> int:  # fmt: skip
-    """The logs of the `shown` partition, and of its neighbours if there is room. Returns the rows used."""
-    least = rows_of_logs(shown)
+    featured: Partition | None,
+    is_detailed: bool,
+) -> _RowBudget:
+    """Divide the panel's rows among the table, the notes, and the logs of the `featured` partition."""
+    height = canvas.height
+    log_rows = rows_of_logs(featured) if featured is not None else 0
+    follows_partition = scene.followed is not None and scene.followed.topic
+    if follows_partition and 0 < log_rows <= height:
+        return _RowBudget(table=0, logs=log_rows)
+
+    table_rows = min(partition_count, USUAL_PARTITIONS) + 1  # With the heading.
+    group = groups[0] if groups else NOBODY
+    member_rows = rows_of_members(scene, group, canvas.width)
+    note_rows = len(waiting_of(group, lists_members=member_rows > 0))
+    if member_rows:
+        note_rows += member_rows
+        # Each group also gets a row, as far as the table leaves room.
+        note_rows += max(0, min(len(groups), height - table_rows - note_rows))
+
+    # The logs displace other content only for a selected partition, or in a detailed tile. In the second case, the
+    # user can still see the whole table in the small tile.
+    if log_rows and scene.chosen:
+        note_rows = 0
+        table_rows = min(table_rows, SHORT_TABLE)
+    elif log_rows and is_detailed and not member_rows:
+        table_rows = min(table_rows, SHORT_TABLE)
+    if table_rows + note_rows + log_rows > height:
+        log_rows = 0
+
+    # Reserve more rows than the notes and logs usually need, so that their changes do not alter the table's spacing.
+    usual_reserve = BELOW_TABLE + LOGS + 1 if log_rows else BELOW_TABLE
+    spacious_table = height - max(note_rows + log_rows + 1, usual_reserve)
+
+    rows_above_logs = height - log_rows
+    min_note_rows = 0 if scene.is_calm else 1
+    complete_table = min(partition_count + 1, rows_above_logs - max(note_rows, min_note_rows))
+    table_above_notes = min(table_rows, rows_above_logs - note_rows)
+    minimal_table = min(rows_above_logs, max(3, table_above_notes))
+    return _RowBudget(table=max(spacious_table, complete_table, minimal_table), logs=log_rows)
+
+
+def _draw_logs(
+    canvas: Canvas,
+    scene: Scene,
+    state: BrokerState,
+    partitions: Sequence[Partition],
+    featured: Partition,
+    groups: Sequence[Group],
+) -> int:
+    """Draw the logs of the `featured` partition, and of its neighbours if there is room. Return the rows used."""
+    min_rows = rows_of_logs(featured)
+    spare_rows = canvas.height - min_rows
+    # The heading names one topic, so the neighbours must belong to that topic.
+    siblings = [partition for partition in partitions if partition.key.topic == featured.key.topic]
+
     y = 0
-    spare = canvas.height - least
-    partitions = [
-        partition for partition in partitions if partition.key.topic == shown.key.topic
-    ]  # The heading names one topic.
-    if canvas.width >= DETAILED and spare > 1 and scene.shows("commit") and scene.shows("notes"):
-        _about(canvas, shown, partitions)
-        y = 2 if spare > 4 else 1
-    rows = least + (spare > y)
-    count = max(1, (canvas.height - y) // (rows + 1)) if scene.followed is None else 1
-    first = partitions.index(shown) // count * count
-    for partition in partitions[first : first + count]:
-        draw_logs(canvas.part(0, y, canvas.width, rows), scene, state, partition, groups)
-        y += rows + (spare - y > 2 or count > 1)
+    has_room_for_heading = canvas.width >= DETAILED and spare_rows > 1
+    if has_room_for_heading and scene.shows("commit") and scene.shows("notes"):
+        _draw_topic_heading(canvas, featured, siblings)
+        y = 2 if spare_rows > 4 else 1
+
+    rows_each = min_rows + 1 if spare_rows > y else min_rows
+    page_size = max(1, (canvas.height - y) // (rows_each + 1)) if scene.followed is None else 1
+    page_start = siblings.index(featured) // page_size * page_size
+    for partition in siblings[page_start : page_start + page_size]:
+        draw_logs(canvas.part(0, y, canvas.width, rows_each), scene, state, partition, groups)
+        blank_rows = 1 if spare_rows - y > 2 or page_size > 1 else 0
+        y += rows_each + blank_rows
     return y
 
 
-def _in_full(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> Partition | None:
-    """The followed partition or the selected one. If the picture `needs_one` anyway, it prefers one in trouble."""
+def _featured_partition(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> Partition | None:
+    """Return the partition whose logs are drawn: the followed one, or else the selected one; None for no logs.
+
+    If there is no such partition, but `needs_one` is set or a request is followed, one is picked automatically.
+    """
     if not scene.shows("logs"):
         return None
-    named = {partition.name: partition for partition in partitions}
-    followed = scene.followed if scene.followed is not None and scene.followed.topic else None
-    wanted = scene.chosen if followed is None else f"{followed.topic}/{followed.partition}"
-    if wanted in named or not (needs_one or followed):
-        return named.get(wanted)
-    ailing = [
-        name
-        for name, partition in named.items()
-        if len(partition.record.in_sync_replicas) < len(partition.record.replicas)
-    ]
-    troubled = [name for name, partition in named.items() if partition.trouble]
-    candidates = [name for name in troubled if not named[name].is_led] or troubled or ailing or [*named]
+
+    by_name = {partition.name: partition for partition in partitions}
+    requested = scene.chosen
+    if scene.followed is not None and scene.followed.topic:
+        requested = f"{scene.followed.topic}/{scene.followed.partition}"
+        needs_one = True
+    if requested in by_name or not needs_one:
+        return by_name.get(requested)
+
+    # Keep the previous pick for as long as it qualifies, so that the picture does not jump between partitions.
+    candidates = [partition.name for partition in _least_healthy(partitions)]
     if scene.memory.item not in candidates:
         scene.memory.item = candidates[0]
-    return named[scene.memory.item]
+    return by_name[scene.memory.item]
 
 
-def _about(canvas: Canvas, partition: Partition, of_topic: Sequence[Partition]) -> None:
-    """A partition that moves has its old and its new replicas, so the topic may have no single number."""
-    fewest, *_, most = sorted(len(sibling.record.replicas) for sibling in (partition, *of_topic))
-    replicas = f"{f'{fewest} to ' if fewest < most else ''}{counted(most, 'replica')}"
-    flow = Flow(canvas.part(0, 0, canvas.width, 1)).say(visible(partition.key.topic), canvas.colors.text, bold=True)
-    which = "" if all(sibling.needs == partition.needs for sibling in of_topic) else f" in p{partition.key.partition}"
-    rule = f"acks=all{which} needs {partition.needs} in sync"
-    options = (f"has {replicas} per partition; {rule}", f"has {replicas}; {rule}", f"has {replicas}")
-    flow.say(next((option for option in options if flow.x + len(option) <= canvas.width), ""))
+def _least_healthy(partitions: Sequence[Partition]) -> Sequence[Partition]:
+    """Return the partitions with the most severe problem that occurs, or all of them if they are healthy."""
+    degraded = [partition for partition in partitions if partition.trouble]
+    leaderless = [partition for partition in degraded if not partition.is_led]
+    under_replicated = [
+        partition for partition in partitions if len(partition.record.in_sync_replicas) < len(partition.record.replicas)
+    ]
+    return leaderless or degraded or under_replicated or partitions
+
+
+def _draw_topic_heading(canvas: Canvas, partition: Partition, siblings: Sequence[Partition]) -> None:
+    """Draw a row with the topic's name, its replication factor, and the in-sync replicas that acks=all requires."""
+    # During a reassignment a partition has both its old and its new replicas, so the counts may differ.
+    replica_counts = [len(sibling.record.replicas) for sibling in (partition, *siblings)]
+    replicas = counted(max(replica_counts), "replica")
+    if min(replica_counts) < max(replica_counts):
+        replicas = f"{min(replica_counts)} to {replicas}"
+
+    is_uniform = all(sibling.needs == partition.needs for sibling in siblings)
+    scope = "" if is_uniform else f" in p{partition.key.partition}"
+    rule = f"acks=all{scope} needs {partition.needs} in sync"
+
+    flow = Flow(canvas.part(0, 0, canvas.width, 1))
+    flow.say(visible(partition.key.topic), canvas.colors.text, bold=True)
+    wordings = (f"has {replicas} per partition; {rule}", f"has {replicas}; {rule}", f"has {replicas}")
+    flow.say(next((wording for wording in wordings if flow.x + len(wording) <= canvas.width), ""))

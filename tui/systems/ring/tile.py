@@ -1,4 +1,15 @@
-"""Shares the room of the ring's tile. A small one has the ring and its bars; larger ones add a key and the messages."""
+"""Lays out the dashboard's picture (*tile*) of a ring store, a key-value store that uses consistent hashing.
+
+`draw_tile` picks one of the layouts of `_TileLayout`, which only divides the canvas. Sibling modules draw the elements:
+
+- the hash *ring*, and a *bar* for the data on each node, which even a small tile has;
+- the *key panel*, with the replicas of one key, and *sentences* on the latest membership change;
+- the machines and their messages, as a *graph* or as a *strip* of two rows;
+- the chunks of a *file*, if the store holds one.
+
+All of them read a `Spread`, a snapshot of how the keys are distributed. A *calm* scene omits details. In a *walk*, the
+user follows the store's reaction to an action step by step.
+"""
 
 from __future__ import annotations
 
@@ -22,277 +33,326 @@ from tui.tiles.remarks import REMARK_ROWS, draw_remarks
 from tui.tiles.replicas import DETAILED
 
 GRAPH = 40
+"""The minimum width of a graph that includes the clients."""
 PANEL = 36
-"""The least columns for the graph with its clients, and for the bars and sentences if the ring can spare them."""
+"""The width of the bars and sentences, if the ring can spare that many columns."""
 
 LEAST_RING = 36
-"""Columns for the ring, if only the graph stands beside it."""
-
+"""The minimum width of the ring when only the graph is beside it."""
 LOWEST_RING = 7
-"""Rows. Above a file's chunks, a lower ring is left out of a walk."""
+"""The height below which the ring is not worth drawing."""
 
 TALLEST = 27
-"""Rows of the bars and sentences."""
-
+"""The maximum height of the bars and sentences beside a graph."""
 CHANGE_ROWS = 5
-"""For the shortest sentences on a rebalance."""
+"""Rows for the shortest description of a rebalance."""
 
 BELOW = 8
+"""Rows for the sentences and the messages below the bars, in the upright layout."""
 LEAST_BELOW = 6
-"""Rows for the sentences and the messages below the bars; and for those of a store with few keys."""
+"""Like `BELOW`, for a store with few keys."""
 
 PLAIN = (104, 22)
-"""The most columns and rows of a lesson's plain picture."""
-
+"""The maximum size, in columns and rows, of a lesson's simplified picture."""
 STRIP = 51
-"""Columns for all chunks of the file that the playground makes up."""
+"""The width that shows all chunks of the built-in sample file."""
+
+_STRIP_ROWS = 2
+"""The height of the strip of machines and messages."""
+_MIN_STRIP_WIDTH = 16
+_WIDE_TILE = 70
+"""The width from which a file's chunks fit beside the ring."""
+_DEFAULT_NODE_COUNT = 5
+"""The number of nodes on the first screen that a user sees."""
+_HOT_KEY_LENGTH = 12
+"""The number of trailing characters by which a hot key is named."""
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
-    """Draw one ring store."""
-    # The figures are taken anew with those of the tile's line, or the two would differ for a moment.
-    edition = scene.lately(canvas, object), scene.sentence
-    spread = scene.cached("spread", edition, lambda: take_spread(scene.moment, scene.spec))
+    """Draw one ring store, in the layout that suits the canvas and the scene."""
+    # Refresh the spread whenever the tile's sentence changes, or their numbers would disagree for a moment.
+    # `lately` returns a new object each time that its cache expires.
+    cache_key = scene.lately(canvas, object), scene.sentence
+    spread = scene.cached("spread", cache_key, lambda: take_spread(scene.moment, scene.spec))
     file = scene.cached("file", spread, lambda: file_of(scene))
     canvas.marks.items += spread.keys
 
     followed = scene.followed
     is_detailed = _is_detailed(canvas) and not scene.is_calm
     is_upright = is_detailed and _is_upright(canvas, spread)
-    is_plain = not scene.shows("table") and followed is None
+    is_simplified = not scene.shows("table") and followed is None
     follows_command = followed is not None and not followed.key and file is None  # Such as `add node`.
     is_walk = scene.is_walk or follows_command
-    has_room_for_key = not spread.is_moving or (is_detailed and not is_upright)
-    needs_key = has_room_for_key and file is None and not (is_walk or is_plain or scene.is_calm)
+    follows_in_small_tile = followed is not None and not is_detailed and canvas.height >= 12
 
-    tile = _Tile(scene, spread, needs_key)
-    if is_plain:
-        tile.for_a_lesson(canvas, file)
-    elif is_walk or (followed is not None and not is_detailed and canvas.height >= 12):
-        tile.in_a_walk(canvas, file)
+    has_room_for_key = not spread.is_moving or (is_detailed and not is_upright)
+    omits_example_key = file is not None or is_walk or is_simplified or scene.is_calm
+    layout = _TileLayout(scene, spread, needs_key=has_room_for_key and not omits_example_key)
+
+    if is_simplified:
+        layout.draw_for_lesson(canvas, file)
+    elif is_walk or follows_in_small_tile:
+        layout.draw_for_walk(canvas, file)
     elif file is not None and canvas.height >= rows_of_file(scene):
-        tile.with_file(canvas, file)
+        layout.draw_with_file(canvas, file)
     elif not scene.shows("statistics"):
-        tile.with_graph(canvas)
+        layout.draw_with_graph(canvas)
     elif is_upright:
-        tile.upright(canvas)
+        layout.draw_upright(canvas)
     elif is_detailed:
-        tile.wide(canvas)
+        layout.draw_wide(canvas)
     else:
-        tile.compact(canvas)
+        layout.draw_compact(canvas)
 
 
 def _is_detailed(canvas: Canvas) -> bool:
-    """Whether there is room for more than the ring and its bars."""
+    """Return whether the canvas has room for more than the ring and its bars."""
     if canvas.height >= 14:
         return canvas.width >= DETAILED
     return canvas.height >= 9 and canvas.width >= 46
 
 
 def _is_upright(canvas: Canvas, spread: Spread) -> bool:
-    """Whether the ring is larger above the rest than beside it."""
+    """Return whether the ring would be larger above the other elements than beside them."""
     rows_above = canvas.height - _rows_below(spread) - len(spread.stored) - 2
-    return 2 * rows_above > max(24, canvas.width - PANEL)
+    width_if_above = 2 * rows_above  # A cell is about twice as tall as it is wide.
+    width_if_beside = max(24, canvas.width - PANEL)
+    return width_if_above > width_if_beside
 
 
 def _rows_below(spread: Spread) -> int:
+    """Return the rows that the upright layout reserves below the bars."""
     return LEAST_BELOW if spread.is_named else BELOW
 
 
-class _Tile:
-    """The arrangements of the parts, for one frame."""
+class _TileLayout:
+    """The possible layouts of the tile for one frame. Each public method draws one of them.
+
+    With `needs_key`, the key panel shows an example key if the user has neither selected nor followed one.
+    """
 
     def __init__(self, scene: Scene, spread: Spread, needs_key: bool) -> None:
         self._scene = scene
         self._spread = spread
         self._key = key_in_full(scene, spread, needs_key)
-        self._core = RingAndBars(scene, spread, self._key)
-        # The first screen has five nodes. With a row for a sixth bar, the ring stays in place when that node joins.
-        self._spare_rows = 1 if len(spread.stored) == 5 else 0
+        self._ring_and_bars = RingAndBars(scene, spread, self._key)
+        # Reserve a row for one more bar, so that the ring stays in place when a new user first adds a node.
+        self._spare_rows = 1 if len(spread.stored) == _DEFAULT_NODE_COUNT else 0
 
-    # ------------------------------------------------------------ arrangements
+    # ------------------------------------------------------------ layouts
 
-    def compact(self, canvas: Canvas) -> None:
-        """The ring and its bars, above a note. A calm tile has that only for a chosen key or a stale read."""
+    def draw_compact(self, canvas: Canvas) -> None:
+        """Draw the ring and its bars above a one-row note. A calm tile has a note only for a key or a stale read."""
         last_row = canvas.part(0, canvas.height - 1, canvas.width, 1)
         if self._key is not None or not self._scene.is_calm:
             self._draw_note(last_row)
-        elif read := stale_read_of(self._scene, self._spread):
-            draw_stale_row(last_row, read)
+        elif stale_read := stale_read_of(self._scene, self._spread):
+            draw_stale_row(last_row, stale_read)
         else:
-            self._core.draw(canvas, spare_rows=self._spare_rows)
+            self._ring_and_bars.draw(canvas, spare_rows=self._spare_rows)
             return
-        self._core.draw(canvas.part(0, 0, canvas.width, canvas.height - 1))
+        self._ring_and_bars.draw(canvas.part(0, 0, canvas.width, canvas.height - 1))
 
-    def upright(self, canvas: Canvas) -> None:
-        """From the top: the ring, the bars, the key beside the sentences, and a strip for the messages."""
+    def draw_upright(self, canvas: Canvas) -> None:
+        """Draw, from top to bottom, the ring, the bars, the key panel beside the sentences, and the strip."""
         width = canvas.width
-        below = _rows_below(self._spread)
-        top = canvas.height - below
-        self._core.draw(canvas.part(0, 0, width, top), is_detailed=True, spare_rows=self._spare_rows)
-        words = canvas.part(0, top + 1, width, below - 3)
-        if self._key is not None:
-            left = width * 2 // 5
-            self._draw_key(words.part(0, 0, left, words.height))
-            words = words.part(left + 1, 0, width, words.height)
-        self._draw_sentences(words, with_headline=False)
-        self._draw_machines(canvas.part(0, canvas.height - 2, width, 2))
+        rows_below = _rows_below(self._spread)
+        top_rows = canvas.height - rows_below
+        self._ring_and_bars.draw(canvas.part(0, 0, width, top_rows), is_detailed=True, spare_rows=self._spare_rows)
 
-    def wide(self, canvas: Canvas) -> None:
-        """From the left: the ring, the bars above the sentences, and the graph or else a strip for the messages."""
+        text_area = canvas.part(0, top_rows + 1, width, rows_below - _STRIP_ROWS - 1)
+        if self._key is not None:
+            key_width = width * 2 // 5
+            self._draw_key(text_area.part(0, 0, key_width, text_area.height))
+            text_area = text_area.part(key_width + 1, 0, width, text_area.height)
+        self._draw_sentences(text_area, with_headline=False)
+
+        self._draw_machines(canvas.part(0, canvas.height - _STRIP_ROWS, width, _STRIP_ROWS))
+
+    def draw_wide(self, canvas: Canvas) -> None:
+        """Draw, from left to right, the ring, the bars above the sentences, and the graph.
+
+        If the bars and the graph do not both fit, the graph either replaces the bars or shrinks to a strip.
+        """
         scene = self._scene
         height = canvas.height
-        left = self._columns_for_ring(canvas)
-        gap = 2 if canvas.width > 70 else 1
-        right = canvas.part(left + gap, 0, canvas.width, height)
-        ring_rows = height
-        graph = min(60, right.width - PANEL - 2, max(GRAPH, right.width // 2))
-        below = rows_of_key(self._key) if height >= 16 else 1
-        if graph >= GRAPH and fits(scene, graph, height):
-            self._draw_figures(right.part(0, (height - TALLEST) // 2, right.width - graph - 2, TALLEST))
-            self._draw_machines(right.part(right.width - graph, 0, graph, height))
-        elif self._is_about_messages() and fits(scene, right.width, height - below):
-            self._draw_machines(right.part(0, 0, right.width, height - below))
-            self._draw_key(right.part(0, height - below, right.width, below))
+        ring_width = self._columns_for_ring(canvas)
+        ring_height = height
+        gap = 2 if canvas.width > _WIDE_TILE else 1
+        panel = canvas.part(ring_width + gap, 0, canvas.width, height)
+        graph_width = min(60, panel.width - PANEL - 2, max(GRAPH, panel.width // 2))
+        key_rows = rows_of_key(self._key) if height >= 16 else 1
+
+        if graph_width >= GRAPH and fits(scene, graph_width, height):
+            graph_x = panel.width - graph_width
+            self._draw_bars_and_text(panel.part(0, (height - TALLEST) // 2, graph_x - 2, TALLEST))
+            self._draw_machines(panel.part(graph_x, 0, graph_width, height))
+        elif self._prefers_graph() and fits(scene, panel.width, height - key_rows):
+            self._draw_machines(panel.part(0, 0, panel.width, height - key_rows))
+            self._draw_key(panel.part(0, height - key_rows, panel.width, key_rows))
         else:
-            strip = 2 if height >= 13 or scene.followed is not None else 0
-            spacing = 1 if height >= 19 else 0
-            self._draw_figures(right.part(0, 0, right.width, height - strip - spacing))
-            if right.width >= 30:
-                self._draw_machines(right.part(0, height - strip, right.width, strip))
-            else:
-                ring_rows -= strip
-                self._draw_machines(canvas.part(0, ring_rows, canvas.width, strip))
-        self._core.draw_ring(canvas.part(0, 0, left, ring_rows))
+            strip_rows = _STRIP_ROWS if height >= 13 or scene.followed is not None else 0
+            blank_rows = 1 if height >= 19 else 0
+            strip_y = height - strip_rows
+            self._draw_bars_and_text(panel.part(0, 0, panel.width, strip_y - blank_rows))
+            if panel.width >= 30:
+                self._draw_machines(panel.part(0, strip_y, panel.width, strip_rows))
+            else:  # The panel is too narrow for the strip, which therefore also runs below the ring.
+                ring_height = strip_y
+                self._draw_machines(canvas.part(0, strip_y, canvas.width, strip_rows))
+
+        self._ring_and_bars.draw_ring(canvas.part(0, 0, ring_width, ring_height))
 
     def _columns_for_ring(self, canvas: Canvas) -> int:
+        """Return the width of the ring in the wide layout."""
         width = canvas.width
-        wanted = shape_of(self._scene, self._spread, width, canvas.height).columns
+        preferred_width = shape_of(self._scene, self._spread, width, canvas.height).columns
         if self._spread.settings.placement == "modulo":
-            wanted = max(wanted, LEAST_RING)
-        panel = min(PANEL, max(20, width * 3 // 7))
-        columns = min(wanted, width - panel - 1)
-        beside_graph = width - GRAPH - PANEL - 4
-        if beside_graph >= min(columns, 34):  # A somewhat smaller ring leaves room for the graph.
-            return min(columns, beside_graph)
-        return columns
+            preferred_width = max(preferred_width, LEAST_RING)
+        panel_width = min(PANEL, max(20, width * 3 // 7))
+        ring_width = min(preferred_width, width - panel_width - 1)
 
-    def _is_about_messages(self) -> bool:
-        """Whether the graph matters more than the bars, where only one of them fits."""
+        # Accept a somewhat smaller ring if that leaves room for the graph.
+        width_with_graph = width - GRAPH - PANEL - 4
+        if width_with_graph >= min(ring_width, 34):
+            return min(ring_width, width_with_graph)
+        return ring_width
+
+    def _prefers_graph(self) -> bool:
+        """Return whether the graph matters more than the bars, for a tile that has room for only one of them."""
         scene = self._scene
         return not self._spread.is_moving and (scene.followed is not None or not scene.topology.is_whole)
 
-    def with_graph(self, canvas: Canvas) -> None:
-        """The ring above a note, and beside it the graph if there is room for one. Only a rebalance has bars here."""
-        if self._has_graph(canvas):
-            graph = max(GRAPH, canvas.width * 2 // 5)
-            self._draw_machines(canvas.part(canvas.width - graph, 0, graph, canvas.height))
-            canvas = canvas.part(0, 0, canvas.width - graph - 1, canvas.height)
-        above = canvas.part(0, 0, canvas.width, canvas.height - 1)
+    def draw_with_graph(self, canvas: Canvas) -> None:
+        """Draw the ring above a note, and the graph beside them if it fits.
+
+        The ring gets its bars only if no key is shown and the scene includes statistics.
+        """
+        if self._has_room_for_graph(canvas):
+            graph_width = max(GRAPH, canvas.width * 2 // 5)
+            self._draw_machines(canvas.part(canvas.width - graph_width, 0, graph_width, canvas.height))
+            canvas = canvas.part(0, 0, canvas.width - graph_width - 1, canvas.height)
+
+        ring_area = canvas.part(0, 0, canvas.width, canvas.height - 1)
         if self._key is None and self._scene.shows("statistics"):
-            self._core.draw(above)
+            self._ring_and_bars.draw(ring_area)
         else:
-            self._core.draw_ring(above)
+            self._ring_and_bars.draw_ring(ring_area)
         self._draw_note(canvas.part(0, canvas.height - 1, canvas.width, 1))
 
-    def _has_graph(self, canvas: Canvas) -> bool:
+    def _has_room_for_graph(self, canvas: Canvas) -> bool:
         return canvas.width >= GRAPH + LEAST_RING and fits(self._scene, GRAPH, canvas.height)
 
-    def in_a_walk(self, canvas: Canvas, file: File | None) -> None:
-        """The messages and the remarks take the place of the sentences.
+    def draw_for_walk(self, canvas: Canvas, file: File | None) -> None:
+        """Draw the ring with the graph, or with the machines' remarks if the graph does not fit.
 
-        A file's chunks come before the ring, unless the steps are about another key.
+        A file's chunks have priority over the ring, unless the followed key is not one of the chunks.
         """
         scene = self._scene
         width = canvas.width
-        height = canvas.height
+        free_rows = canvas.height  # Elements are stacked from the bottom.
+
         key = scene.followed.key if scene.followed is not None else ""
         is_about_file = not key or CHUNK.match(key)
-        if file is not None and is_about_file and height >= rows_of_file(scene) + REMARK_ROWS:
-            height -= rows_of_file(scene)
-            draw_file(canvas.part(0, height, width, canvas.height), scene, self._spread, file)
-        if not self._has_graph(canvas.part(0, 0, width, height)):
-            height = max(0, height - REMARK_ROWS)
-            draw_remarks(canvas.part(0, height, width, REMARK_ROWS), scene)
-        if height > LOWEST_RING:
-            self.with_graph(canvas.part(0, 0, width, height))
+        if file is not None and is_about_file and free_rows >= rows_of_file(scene) + REMARK_ROWS:
+            free_rows -= rows_of_file(scene)
+            draw_file(canvas.part(0, free_rows, width, canvas.height), scene, self._spread, file)
 
-    def with_file(self, canvas: Canvas, file: File) -> None:
-        """The file's strip has the full width if that leaves a ring above it. Otherwise it stands beside the ring."""
+        if not self._has_room_for_graph(canvas.part(0, 0, width, free_rows)):
+            free_rows = max(0, free_rows - REMARK_ROWS)
+            draw_remarks(canvas.part(0, free_rows, width, REMARK_ROWS), scene)
+
+        if free_rows > LOWEST_RING:
+            self.draw_with_graph(canvas.part(0, 0, width, free_rows))
+
+    def draw_with_file(self, canvas: Canvas, file: File) -> None:
+        """Draw a file's chunks below the ring if there are enough rows, or else beside it, or else on their own."""
         width = canvas.width
         height = canvas.height
-        rows = rows_of_file(self._scene)
-        above = height - rows
-        strip = canvas
-        if above >= 10 or (width < 70 and above >= LOWEST_RING):
-            strip = canvas.part(0, above, width, rows)
-            left = width
-            if width >= DETAILED:
-                left = max(2 * min(above, width // 5), width // 3) + 4
-            self._core.draw_ring(canvas.part(0, 0, left, above))
-            self._draw_machines(canvas.part(left + 2, 0, width, above))
-        elif width >= 70:
-            left = 2 * min(height, width // 6)
-            strip = canvas.part(left + 2, above, width, rows)
-            self._core.draw_ring(canvas.part(0, 0, left, height))
-            self._draw_machines(canvas.part(left + 2, 0, width, above))
-        self._scene.steady(strip, "strip", lambda own: draw_file(own, self._scene, self._spread, file))
+        file_rows = rows_of_file(self._scene)
+        rows_above = height - file_rows
 
-    def for_a_lesson(self, canvas: Canvas, file: File | None) -> None:
-        """What each node holds, and beside that the ring, if there is one and it has room."""
+        if rows_above >= 10 or (width < _WIDE_TILE and rows_above >= LOWEST_RING):
+            file_area = canvas.part(0, rows_above, width, file_rows)
+            ring_width = width
+            if width >= DETAILED:
+                ring_width = max(2 * min(rows_above, width // 5), width // 3) + 4
+            self._ring_and_bars.draw_ring(canvas.part(0, 0, ring_width, rows_above))
+            self._draw_machines(canvas.part(ring_width + 2, 0, width, rows_above))
+        elif width >= _WIDE_TILE:
+            ring_width = 2 * min(height, width // 6)
+            file_area = canvas.part(ring_width + 2, rows_above, width, file_rows)
+            self._ring_and_bars.draw_ring(canvas.part(0, 0, ring_width, height))
+            self._draw_machines(canvas.part(ring_width + 2, 0, width, rows_above))
+        else:
+            file_area = canvas
+
+        self._scene.steady(file_area, "strip", lambda area: draw_file(area, self._scene, self._spread, file))
+
+    def draw_for_lesson(self, canvas: Canvas, file: File | None) -> None:
+        """Draw a simplified picture of what each node stores, beside the ring if the store uses one and it fits."""
         scene = self._scene
         spread = self._spread
-        width = min(canvas.width, PLAIN[0])
-        height = min(canvas.height, PLAIN[1])
+        max_width, max_height = PLAIN
+        width = min(canvas.width, max_width)
+        height = min(canvas.height, max_height)
         canvas = canvas.part((canvas.width - width) // 2, (canvas.height - height) // 2, width, height)
-        left = width - (2 * BOX if file is None else STRIP)
-        is_ring = spread.settings.placement == "ring"
-        if is_ring and left >= 3 * LOWEST_RING:
-            self._core.draw_ring(canvas.part(0, 0, left - 1, height))
-            canvas = canvas.part(left, 0, width, height)
+
+        contents_width = 2 * BOX if file is None else STRIP
+        ring_width = width - contents_width
+        uses_ring = spread.settings.placement == "ring"
+        if uses_ring and ring_width >= 3 * LOWEST_RING:
+            self._ring_and_bars.draw_ring(canvas.part(0, 0, ring_width - 1, height))
+            canvas = canvas.part(ring_width, 0, width, height)
+
         if file is not None:
-            pitch = 2 if height >= 2 * rows_of_file(scene) - 1 else 1
-            top = (height + 1 - pitch * rows_of_file(scene)) // 2
-            draw_file(canvas.part(0, top, width, height), scene, spread, file, pitch)
-        elif is_ring and not spread.is_named:
-            draw_key_counts(canvas, spread, self._core.bars)
+            file_rows = rows_of_file(scene)
+            line_spacing = 2 if height >= 2 * file_rows - 1 else 1
+            top = (height + 1 - line_spacing * file_rows) // 2
+            draw_file(canvas.part(0, top, width, height), scene, spread, file, line_spacing)
+        elif uses_ring and not spread.is_named:
+            draw_key_counts(canvas, spread, self._ring_and_bars.bars)
         else:
             draw_boxes(canvas, spread, has_numbers=scene.shows("statistics"))
 
-    # ------------------------------------------------------------ parts
+    # ------------------------------------------------------------ elements
 
     def _draw_note(self, row: Canvas) -> None:
-        """One row on the key that the user has asked for, or else on the latest change, or else on any key."""
+        """Draw one row on the key that the user has picked, or else on the latest change, or else on an example key."""
         scene = self._scene
         spread = self._spread
-        is_asked_for = bool(scene.chosen or (scene.followed and scene.followed.key))
-        if not is_asked_for and spread.moves and scene.shows("statistics"):
+        has_picked_key = scene.chosen or (scene.followed and scene.followed.key)
+        if not has_picked_key and spread.moves and scene.shows("statistics"):
             draw_headline(row, spread)
         elif self._key is not None:
             draw_key_row(row, self._key, has_walk=spread.settings.placement == "ring")
 
-    def _draw_figures(self, canvas: Canvas) -> None:
-        """The bars above the key and the sentences, which get the rows that are left."""
+    def _draw_bars_and_text(self, canvas: Canvas) -> None:
+        """Draw the bars, and in the remaining rows the key panel and the sentences."""
         width = canvas.width
         change_rows = CHANGE_ROWS if self._spread.moves else 0
         key_rows = rows_of_key(self._key)
-        count = len(self._spread.stored)
-        y = min(count, canvas.height - 1)
-        if canvas.height - count > (change_rows or key_rows):
-            y += 1  # For the heading.
-        self._core.draw_bars(canvas.part(0, 0, width, y), is_detailed=True)
-        if canvas.height - y > key_rows + change_rows:
-            y += 1
-        if y + key_rows + change_rows > canvas.height:
+        node_count = len(self._spread.stored)
+
+        y = min(node_count, canvas.height - 1)
+        if canvas.height - node_count > (change_rows or key_rows):
+            y += 1  # There is room for a heading above the bars.
+        self._ring_and_bars.draw_bars(canvas.part(0, 0, width, y), is_detailed=True)
+
+        spare_rows = canvas.height - y - key_rows - change_rows
+        if spare_rows > 0:
+            y += 1  # A blank row.
+        elif spare_rows < 0:
             key_rows = min(key_rows, 1)
         self._draw_key(canvas.part(0, y, width, key_rows))
         y += key_rows
+
         if key_rows and canvas.height - y > change_rows:
-            y += 1
+            y += 1  # A blank row.
         self._draw_sentences(canvas.part(0, y, width, canvas.height), with_headline=True)
 
     def _draw_key(self, canvas: Canvas) -> None:
-        """The key in full, or in one row if the canvas is too low."""
+        """Draw the key panel, if a key is shown, or its one-row form if the canvas is too short."""
         if self._key is None:
             return
         if canvas.height >= rows_of_key(self._key):
@@ -301,51 +361,70 @@ class _Tile:
             draw_key_row(canvas.part(0, 0, canvas.width, 1), self._key)
 
     def _draw_sentences(self, canvas: Canvas, with_headline: bool) -> None:
-        """The latest change, and notes in the rows that are left."""
+        """Describe the latest membership change, or else the store, and warn of nodes that disagree on the members."""
         spread = self._spread
         if not self._scene.shows("notes"):
             return
-        rows = draw_change(canvas, spread, self._core.move, with_headline)
-        flow = Flow(canvas.part(0, rows + 1 if rows else 0, canvas.width, canvas.height))
+
+        change_rows = draw_change(canvas, spread, self._ring_and_bars.move, with_headline)
+        top = change_rows + 1 if change_rows else 0
+        flow = Flow(canvas.part(0, top, canvas.width, canvas.height))
         if not spread.is_moving:
+            # The first group has the membership list that is drawn. Name up to two groups that have another.
             for names in spread.believers[1:3]:
-                flow.line(2).say(f"{they(names, 'has', 'have')} a different membership list.", canvas.colors.gold)
-        if rows:
-            return
+                subject = they(names, "has", "have")
+                flow.line(2).say(f"{subject} a different membership list.", canvas.colors.gold)
+        if not change_rows:
+            self._draw_store_facts(flow, canvas.width)
+
+    def _draw_store_facts(self, flow: Flow, width: int) -> None:
+        """Add sentences on the quorum sizes and the hottest keys, as far as they fit."""
+        spread = self._spread
         settings = spread.settings
-        note_rows = 60 // max(1, canvas.width) + 1
-        if flow.line().rows_left >= note_rows and self._scene.followed is None:
-            noun = "node" if settings.sloppy_quorum and settings.hinted_handoff else "replica"  # Stand-ins count, too.
+        rows_per_sentence = 60 // max(1, width) + 1  # A sentence has about 60 characters.
+
+        flow.line()
+        if flow.rows_left >= rows_per_sentence and self._scene.followed is None:
+            counts_fallback_nodes = settings.sloppy_quorum and settings.hinted_handoff
+            noun = "node" if counts_fallback_nodes else "replica"
             flow.say(f"By default, a write waits for {counted(settings.w, noun)}, and a read for {settings.r}.")
-        if flow.gap(2).rows_left >= note_rows and spread.hottest and not spread.is_named:
-            flow.say(f"Hottest keys: {', '.join(visible(key[-12:]) for key in spread.hottest)}.")
+
+        flow.gap(2)
+        if flow.rows_left >= rows_per_sentence and spread.hottest and not spread.is_named:
+            hot_keys = ", ".join(visible(key[-_HOT_KEY_LENGTH:]) for key in spread.hottest)
+            flow.say(f"Hottest keys: {hot_keys}.")
 
     def _draw_machines(self, canvas: Canvas) -> None:
-        """The graph of the messages, or the machines in one row."""
-        members = [self._member(name) for name in self._scene.moment.servers]
-        graph = Graph(members, wording=_words, has_mesh=True)
+        """Draw the machines and their messages as a graph, or else as a strip, or not at all if neither fits."""
+        members = [self._server_member(name) for name in self._scene.moment.servers]
+        graph = Graph(members, wording=_label_message, has_mesh=True)
         if fits(self._scene, canvas.width, canvas.height):
             draw_graph(canvas, self._scene, graph)
-        elif canvas.height >= 2 and canvas.width >= 16:
-            draw_strip(canvas.part(0, 0, canvas.width, 2), self._scene, graph)
+        elif canvas.height >= _STRIP_ROWS and canvas.width >= _MIN_STRIP_WIDTH:
+            draw_strip(canvas.part(0, 0, canvas.width, _STRIP_ROWS), self._scene, graph)
 
-    def _member(self, name: str) -> Member:
-        """A server of the graph, with its copies, and with its hints or its part in a rebalance."""
+    def _server_member(self, name: str) -> Member:
+        """Return a server's appearance in the graph: its number of keys, and its hints or its part in a rebalance."""
         spread = self._spread
         if name in spread.idle:
             return Member(name, spread.idle[name], ill=True)
+
         caption = ""
         if name not in spread.ring.everyone:
             caption = "non-member"
         elif self._scene.shows("statistics"):
             caption = counted(len(spread.stored[name]), "key")
+
         remark = ""
         if spread.hints[name]:
             remark = counted(spread.hints[name], "hint")
-        elif spread.is_moving and spread.beats is not None and spread.beats.subject[0] == name:
-            remark = spread.beats.subject[1]
+        elif spread.is_moving and spread.beats is not None:
+            changing_node, activity = spread.beats.subject
+            if changing_node == name:
+                remark = activity
         return Member(name, caption, remark=remark, tone="waiting")
 
 
-def _words(flight: Flight) -> str:
+def _label_message(flight: Flight) -> str:
+    """Return the label for a message in flight, with the names of a file's chunks abbreviated."""
     return visible(with_short_chunks(flight.words))
