@@ -1,7 +1,8 @@
 """The simulated world that machines run in: agenda, network, disks, clocks and faults, and its Trio host.
 
 Start with `world`, which takes the next item from the `agenda` and gives a machine its turn. `environment` carries out
-the effects of that turn, and reports them as the values in `observation`. In production, messages travel over `tcp`.
+the effects of that turn, and reports them as the values in `observation`. `injection` applies the `faults`. In
+production, messages travel over `tcp`.
 
 The same world, seed and interventions give the same history. Only `host` knows Trio.
 """

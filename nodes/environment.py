@@ -1,16 +1,17 @@
-"""The environment of the machines: it performs their effects and reports what happens to the observers.
+"""The machines' environment: the layer of the `World` that performs effects and reports events to observers.
 
-A machine does no I/O. Each *turn* (one call of its `handle`) returns *effects*, such as `Send`, `SetTimer` and `Save`.
-`Environment._perform` turns them into items on the *agenda*, the queue of future events: a packet's arrival, a timer's
-expiry, the end of a sync. `World`, in `world.py`, takes the items off the agenda again. Start reading at `_perform`.
+A *machine*, the state machine of one service on one node, does no I/O. Each *turn* (one call of its `handle`) returns
+*effects*, such as `Send`, `SetTimer` and `Save`. `Environment._perform` converts them into items on the *agenda*, the
+queue of future events: a packet's arrival, a timer's expiry, the end of a disk sync. Start reading at `_perform`.
 
-Timers take effect at once. Sends, answers and writes of one machine keep their order, and whatever follows a synced
-write waits until the disk has synced it: the write puts a `Fence` into the service's queue `Node.waiting`. One sync
-covers everything that a service has written when it begins, as in a database's group commit.
+Timers take effect immediately. The sends, responses and writes of one machine keep their order, and whatever follows a
+synced write waits until the disk has synced it: the write puts a `Fence` into the service's queue in `Node.waiting`.
+One sync covers everything that the service has written when the sync starts, as in a database's group commit.
 
-A node's *life* lasts from a boot until it goes down. `Environment.end` drops all that belongs to it.
+An *incarnation* of a node lasts from a boot until the node goes down, when `Environment.end` discards its state.
+*Client requests* are those submitted from outside the simulation with `World.ask`. Times are microseconds.
 
-This code runs for every packet, so a few functions repeat a helper's lines to save the call. Comments mark them.
+This code runs for every packet, so a few functions inline a helper to save the call. Comments mark those places.
 """
 
 from __future__ import annotations
@@ -57,98 +58,101 @@ if TYPE_CHECKING:
 
 
 class Wiring(Protocol):
-    """Connects the machines of different services on one node, which messages cannot. It is pickled with the world."""
+    """A link between the machines of different services on one node, which cannot exchange messages.
+
+    Implementations must be picklable, because they are pickled with the world.
+    """
 
     def carry(self, node: str, message: Record) -> None:
-        """Take the result of an `Answer` that no request from outside waits for."""
+        """Handle the result of an `Answer` from `node` that no client request is waiting for."""
 
     def follow(self, fault: Fault | None) -> None:
-        """React to a fault. `fault` is None after a node has ended its own life, or has booted after its start time."""
+        """React to a fault. `fault` is None after a node has crashed, or has booted at the end of its start time."""
 
 
 class Environment:
-    """Simulates the network, timers and disks for the machines' effects.
+    """The simulated network, timers and disks on which the machines' effects act.
 
-    It is the lower half of a `World`, which adds the nodes' turns.
+    This is the lowest layer of a `World`, whose other layers add faults and the main loop.
     """
 
     def __init__(self, seed: int | str, latency: Latency, shuffle_ties: bool) -> None:
         self.seed = seed
         self.now = 0
-        """True time (us). A node's own clock may differ from it."""
+        """The true virtual time. A node's own clock may differ from it."""
         self.messages = 0
-        """How many messages were sent."""
+        """The number of messages sent so far."""
         self.syncs = 0
-        """How many syncs the disks have finished."""
+        """The number of disk syncs completed so far."""
 
         self.agenda = Agenda(seed if shuffle_ties else None)
         self.network = Network(latency, seed)
         self.nodes: dict[str, Node] = {}
         self.transport: Transport | None = None
-        """TCP, for the services that have it. Set it before the first boot."""
+        """The TCP simulation, for the services that use it. Set it before the first boot."""
         self.held: list[Arrival] = []
-        """Packets that a fault holds back, in the order in which they were sent."""
+        """The packets that a fault is holding back, in the order in which they were sent."""
 
         self.outcomes: dict[int, Record] = {}
-        """By request from outside: its result, until the caller takes it."""
+        """The results of client requests, by request id. The caller removes them."""
         self.answered_at: dict[int, int] = {}
-        """By request from outside: when it ended. The host drops the entry with the result."""
-        self._duplicated: dict[str, None] = {}
-        """The nodes of which the network has duplicated a packet."""
+        """The completion times of client requests, by request id. The host removes each with its result."""
+        self._duplicated_senders: dict[str, None] = {}
+        """The nodes that have sent a packet which the network duplicated (an ordered set)."""
         self.woken: list[int] = []
-        """Keys of wakes that are due and ids of requests that were answered, until the host takes them."""
+        """The keys of due `Wake` items and the ids of completed requests. The Trio host (`nodes.host`) drains it."""
 
         self.draws: Draws | None = None
-        """Overrules the random choices. Set it before the first boot."""
+        """Overrides for the random choices, if any. Set it before the first boot."""
         self.wiring: Wiring | None = None
         self.replans_lifted_faults = True
-        """Whether work that is under way gets its speed back when a fault is lifted (`nodes/lifted_faults.py`)."""
-        self._audience = ObserverSet()
-        """The observers, with what each of them wants to see."""
+        """Whether lifting a fault also speeds up the work that is already in progress (see `lifted_faults.py`)."""
+        self._observer_set = ObserverSet()
+        """The observers, indexed by what they subscribe to."""
 
     # ------------------------------------------------------------ observers
 
     def add_observer(self, observer: Observer | Watch) -> None:
-        """Pass every observation to `observer` from now on, or what a `Watch` wants. It must not change the world."""
+        """Register an observer for all observations, or a `Watch` for some. Observers must not modify the world."""
         watch = observer if isinstance(observer, Watch) else Watch(observer)
-        self._audience = ObserverSet((*self._audience.watches, watch))
+        self._observer_set = ObserverSet((*self._observer_set.watches, watch))
 
     def remove_observer(self, observer: Observer) -> None:
-        """Pass nothing more to `observer`."""
-        remaining = tuple(watch for watch in self._audience.watches if watch.observer != observer)
-        self._audience = ObserverSet(remaining)
+        """Unregister an observer. Do nothing if it is not registered."""
+        remaining = tuple(watch for watch in self._observer_set.watches if watch.observer != observer)
+        self._observer_set = ObserverSet(remaining)
 
     @property
     def observers(self) -> tuple[Observer, ...]:
         """All observers, in the order in which they were added."""
-        return tuple(watch.observer for watch in self._audience.watches)
+        return tuple(watch.observer for watch in self._observer_set.watches)
 
     def end_faults(self) -> None:
-        """Tell the observers that the faults of one command are complete."""
-        for watch in self._audience.watches:
+        """Notify the observers that all faults of one command have been injected."""
+        for watch in self._observer_set.watches:
             if watch.after_faults is not None:
                 watch.after_faults()
 
     def _report(self, observation: Observation) -> None:
         """Pass an observation other than a turn to all observers."""
-        for watch in self._audience.watches:
+        for watch in self._observer_set.watches:
             watch.observer(observation)
 
     def lose(self, packet: Arrival, reason: str) -> None:
-        """Report that the packet will not arrive."""
+        """Report to the observers that a packet is lost."""
         if type(packet.message) is Disconnected:
-            return  # Mostly the other end has closed the connection too, and nobody misses it.
+            return  # Usually the other end has closed the connection too, so the loss does not matter.
 
-        if self._audience.tap is not None:
-            self._audience.tap(packet, reason)
-        observers = self._audience.of_losses
+        if self._observer_set.tap is not None:
+            self._observer_set.tap(packet, reason)
+        observers = self._observer_set.of_losses
         if observers:
             lost = Lost(self.now, packet.sent, packet.source, packet.target, packet.service, packet.message, reason)
             for observer in observers:
                 observer(lost)
 
     def lose_on_link(self, packet: Arrival, reason: str) -> None:
-        """Lose a packet on its way. Its message is lost too, unless TCP sends it again."""
+        """Lose a packet in transit. Its message is lost too, unless TCP retransmits it."""
         if packet.socket and self.transport is not None:
             self.transport.miss(packet, reason)
         else:
@@ -157,7 +161,7 @@ class Environment:
     # ------------------------------------------------------------ effects
 
     def _perform(self, node: Node, service: str, effects: Sequence[Effect]) -> None:
-        """Perform the effects of one turn. If the disk fails, the node crashes and the rest is dropped."""
+        """Perform the effects of one turn. If a write fails, drop the remaining effects."""
         waiting = node.waiting[service]
         needs_sync = False
         for effect in effects:
@@ -190,23 +194,23 @@ class Environment:
             self._sync(node, service)
 
     def send_for(self, node: Node, service: str, effect: Send) -> None:
-        """Send a packet of a node's operating system, which outlives a process that is killed."""
+        """Send a packet on behalf of a service, outside its turns, as the operating system of a dead process does."""
         self._send(node, service, effect)
 
     def _send(self, node: Node, service: str, effect: Send) -> None:
-        """Put a packet on its link. It leaves when the turn's service time is over."""
+        """Put a message on its link. The packet leaves when the turn's service time has elapsed."""
         if self.transport is not None and self.transport.send(node, service, effect):
-            return  # TCP has taken it over.
+            return  # TCP will deliver the message.
 
-        # This is `packet_of`, written out to save a call for each packet.
+        # This is `packet_of`, inlined to save a call for each packet.
         self.messages += 1
         source = node.name
         target = effect.target
         packet = Arrival(source, target, service, effect.message, self.now, self.messages)
-        if self._audience.tap is not None:
-            self._audience.tap(packet, effect)
+        if self._observer_set.tap is not None:
+            self._observer_set.tap(packet, effect)
 
-        # `Network.link` makes a link when it is first used. Looking it up here saves that call for later packets.
+        # `Network.link` creates a link on first use. The direct lookup saves that call for later packets.
         link = self.network.links_from[source].get(target)
         if link is None and target != source and target in self.network.links_from:
             link = self.network.link(source, target)
@@ -217,64 +221,70 @@ class Environment:
                 self.agenda.push(link.passes(service, leaves_at), packet)
             else:
                 self.put_on_link(link, leaves_at, (packet,))
-        elif target == source:  # A message to oneself has no link, but must not overtake an earlier one.
+        elif target == source:  # A loopback message has no link, but must not overtake an earlier one.
             node.self_due = max(leaves_at, node.self_due)
             self.agenda.push(node.self_due, packet)
         else:
             self.lose(packet, NO_TARGET)
 
     def packet_of(self, source: str, service: str, effect: Send, socket: int = 0, sequence: int = 0) -> Arrival:
-        """Wrap a message that is sent in a packet, which gets the next message number."""
+        """Wrap an outgoing message in a packet with the next message number, and pass it to the tap, if any."""
         self.messages += 1
         packet = Arrival(source, effect.target, service, effect.message, self.now, self.messages, socket, sequence)
-        if self._audience.tap is not None:
-            self._audience.tap(packet, effect)
+        if self._observer_set.tap is not None:
+            self._observer_set.tap(packet, effect)
         return packet
 
     def put_on_link(self, link: Link, leaves: int, packets: Sequence[Arrival]) -> None:
-        """Send packets over a link that may have faults, at the time `leaves`. All share the fate of the first."""
-        # The fate is the reason of a loss, or the times of arrival: none if it is held, several if it is duplicated.
+        """Send packets at the time `leaves` over a link that may have faults.
+
+        The link decides only about the first packet. The others are lost, held, delayed or duplicated with it.
+        """
+        # The outcome is the reason for a loss, or the arrival times: none if held, and several if duplicated.
         first = packets[0]
         if self.draws is None:
-            fate = link.carry(first.service, leaves, first.message, first.number)
+            outcome = link.carry(first.service, leaves, first.message, first.number)
         else:
-            fate = self.draws.carry(link, leaves, first)
+            outcome = self.draws.carry(link, leaves, first)
 
         for packet in packets:
-            if isinstance(fate, str):
-                self.lose_on_link(packet, fate)
-            elif not fate:
+            if isinstance(outcome, str):
+                self.lose_on_link(packet, outcome)
+            elif not outcome:
                 self.held.append(packet)
             else:
-                if len(fate) > 1 and not packet.socket:
-                    self._duplicated[packet.source] = None
-                for arrives_at in fate:
+                if len(outcome) > 1 and not packet.socket:
+                    self._duplicated_senders[packet.source] = None
+                for arrives_at in outcome:
                     self.agenda.push(arrives_at, packet)
 
     def _reply(self, node: Node, effect: Answer) -> None:
-        """Pass a result to the caller outside. The operations of a workload have no caller."""
+        """Complete the client request that an `Answer` belongs to.
+
+        The operations of a workload are not client requests. Their results go to the `wiring`, if there is one.
+        """
         service = node.asked.pop(effect.request_id, None)
         if service is None:
             if self.wiring is not None:
                 self.wiring.carry(node.name, effect.result)
             return
 
-        result = self._in_hindsight(node, service, effect)
-        self._answer(effect.request_id, result)
+        result = self._refine_result(node, service, effect)
+        self._complete_request(effect.request_id, result)
 
-        agrees_to_terminate = effect.request_id in node.terminating and type(effect.result) is Ok
-        if agrees_to_terminate:
+        accepts_terminate = effect.request_id in node.terminating and type(effect.result) is Ok
+        if accepts_terminate:
             self.agenda.push(self.now, Exit(node.name, service, node.life))
 
-    def _in_hindsight(self, node: Node, service: str, answer: Answer) -> Record:
-        """Return the answer's result, or a better account of an unknown outcome if the client has one."""
+    def _refine_result(self, node: Node, service: str, answer: Answer) -> Record:
+        """Return the answer's result, replacing an `Unknown` by a more precise outcome if the client has kept one."""
         hindsight = getattr(node.machines.get(service), "hindsight", None)
         if isinstance(hindsight, Hindsight) and type(answer.result) is Unknown:
-            return hindsight.outcome(answer.request_id, answer.result, node.name in self._duplicated)
+            return hindsight.outcome(answer.request_id, answer.result, node.name in self._duplicated_senders)
         return answer.result
 
-    def _answer(self, request_id: int, result: Record) -> None:
-        """End a request from outside: store its result, and have the host wake whoever waits for it."""
+    def _complete_request(self, request_id: int, result: Record) -> None:
+        """Store the result of a client request, and have the host wake the task that is waiting for it."""
         self.outcomes[request_id] = result
         self.answered_at[request_id] = self.now
         self.woken.append(request_id)
@@ -282,11 +292,11 @@ class Environment:
     # ------------------------------------------------------------ timers
 
     def _set_timer(self, node: Node, service: str, effect: SetTimer) -> None:
-        """Set a timer, measured by the node's own clock.
+        """Set or reset a timer, whose duration is measured by the node's own clock.
 
-        Removing an item from a heap is slow, so the agenda item of the last timer with this name is reused if it comes
-        early enough; `World._look_at_timer` then moves it on. It gets the ticket that a new item would have got now, so
-        the order of turns is the same.
+        Removing an item from a heap is slow, so the agenda item of the previous timer with this name is reused if it is
+        due early enough, and `World._look_at_timer` later moves it to the right time. The item gets the ticket (the
+        tiebreaker within an instant) that a new item would get now, so the reuse does not change the order of turns.
         """
         key = (service, effect.name)
 
@@ -302,24 +312,25 @@ class Environment:
             duration = node.clock.duration(duration)
         due = self.now + duration
 
-        # A timer that is only put off needs no change on the agenda: the world sees the new `due` when it looks.
+        # Postponing a timer leaves the agenda unchanged: `World._look_at_timer` will find the new `due`.
         timer = node.timers.get(key)
         if timer is None or due < timer.looked_at:
             if timer is None:
                 timer = node.cancelled.pop(key, None)
-            if timer is not None and timer.item_at <= due:
+            if timer is not None and timer.item_at <= due:  # The old item is early enough to reuse.
                 timer.ticket = self.agenda.ticket(due, timer.item)
                 timer.looked_at = due
             else:
                 item = TimerDue(node.name, service, effect.name)
-                timer = Timer(item, self.now, due, due, due)  # `looked_at` and `item_at` begin equal to `due`.
+                timer = Timer(item, self.now, due, due, due)  # `looked_at` and `item_at` start out as `due`.
                 self.agenda.push(due, item)
             node.timers[key] = timer
+
         timer.set_at = self.now
         timer.due = due
 
     def _move_timer(self, node: Node, fault: TimerFault) -> None:
-        """Postpone a timer or let it fire now, if it is set."""
+        """Postpone a timer or make it fire now. Do nothing if the timer is not set."""
         timer = node.timers.get((fault.service, fault.timer))
         if timer is None:
             return
@@ -329,7 +340,7 @@ class Environment:
             self._set_timer(node, fault.service, SetTimer(fault.timer, 0, 0))
 
     def advance_timer(self, node: Node, service: str, name: str, due: int) -> None:
-        """Let a timer that is set run out earlier, at the true time `due`."""
+        """Make a timer that is set expire earlier, at the true time `due`."""
         set_at = node.timers[service, name].set_at
         item = TimerDue(node.name, service, name)
         node.timers[service, name] = Timer(item, set_at, due, looked_at=due, item_at=due)
@@ -344,29 +355,32 @@ class Environment:
             rng = BatchedStream(self.seed, "timer", node.name, service, first_word)
             node.timer_rngs[key] = rng
 
-        if not name[-1].isdigit():  # Numbered names, such as `try 17`, would fill this cache without end.
+        if not name[-1].isdigit():  # Numbered names, such as `try 17`, would grow this cache without bound.
             node.timer_rngs[service, name] = rng
         return rng
 
     # ------------------------------------------------------------ disks
 
     def _write(self, node: Node, service: str, effect: Save | Append | Trim | Erase) -> bool:
-        """Pass a write to the disk; a synced one puts a fence into the queue. Returns False if the disk has failed."""
-        # The fate is the reason of a crash, or how many writes must be synced before later effects; 0 if none must.
-        fate = node.disk.attempt(service, effect)
-        if isinstance(fate, str):
-            self._crash(node, fate)
+        """Pass a write to the disk, and queue a `Fence` if later effects must wait for it.
+
+        Return False if the write has crashed the node, or has halted the service because the disk is full.
+        """
+        # The outcome is the reason for a crash, or the number of writes that later effects must wait for (0 for none).
+        outcome = node.disk.attempt(service, effect)
+        if isinstance(outcome, str):
+            self._crash(node, outcome)
             return False
         if node.disk.full and node.must_halt(service):
             self.agenda.push(self.now, Exit(node.name, service, node.life))
             return False
 
-        if fate:
-            node.waiting[service].append(Fence(fate))
+        if outcome:
+            node.waiting[service].append(Fence(outcome))
         return True
 
     def _sync(self, node: Node, service: str) -> None:
-        """Start a sync. While one is under way, later writes wait for the next."""
+        """Start a sync, unless one is in progress. In that case the new writes wait for the next sync."""
         file = node.disk.file(service)
         if node.disk.latency == 0:
             self._finish_sync(node, service, file.written)
@@ -379,9 +393,9 @@ class Environment:
         self.agenda.push(self.now + node.disk.latency, Synced(node.name, service, node.life, file.written))
 
     def _finish_sync(self, node: Node, service: str, writes: int) -> None:
-        """Make the service's first `writes` writes durable, and release what waited for them.
+        """Make the service's first `writes` writes durable, and release the effects that were waiting for them.
 
-        A paused process notices the sync only when it resumes.
+        A paused process releases its effects only when it resumes.
         """
         self.syncs += 1
         node.disk.sync(service, writes)
@@ -389,7 +403,7 @@ class Environment:
             self._release(node, service)
 
     def _release(self, node: Node, service: str) -> None:
-        """Perform the effects whose writes are synced. Start another sync if some still wait."""
+        """Perform the waiting effects whose writes are synced. Start another sync if any effects remain."""
         waiting = node.waiting[service]
         file = node.disk.file(service)
         while waiting:
@@ -406,17 +420,18 @@ class Environment:
             self._start_sync(node, service, file)
 
     def _disturb_disk(self, node: Node, fault: DiskFault) -> None:
-        """Carry out a fault or a repair of a disk, and let the work go on that the old state held up."""
+        """Apply a disk fault or repair, and unblock the syncs that a slow or full disk was delaying."""
         assert not (node.up and type(fault) is WipeDisk), f"{node.name} is up; its disk cannot be wiped."
         disk = node.disk
         was_full = disk.full
         old_latency = disk.latency
         disk.disturb(fault, RandomStream(self.seed, "corrupt", node.name, node.life))
 
-        # A sync that is under way was planned with the old latency.
-        is_quicker = disk.latency < old_latency and self.transport is not None  # Runs without TCP keep their digests.
+        # A sync in progress was scheduled with the old latency. Without TCP only a long one is rescheduled, so that
+        # such runs keep their digests (the hashes of their histories).
+        is_faster_with_tcp = disk.latency < old_latency and self.transport is not None
         ends_long_sync = self.replans_lifted_faults and is_cut_short(old_latency, disk.latency)
-        if is_quicker or ends_long_sync:
+        if is_faster_with_tcp or ends_long_sync:
             self.agenda.hurry(Synced, node.name, self.now + disk.latency)
 
         if was_full and not disk.full:
@@ -424,16 +439,16 @@ class Environment:
             for service in blocked_services:
                 self._sync(node, service)
 
-    # ------------------------------------------------------------ the end of a life
+    # ------------------------------------------------------------ stopping nodes and services
 
     def end(self, node: Node, reason: str) -> None:
-        """End a node's life. Its timers, its inbox and its waiting effects are lost.
+        """End a node's incarnation, discarding its timers, its inbox and its waiting effects.
 
-        Unless the power is gone, its operating system goes on, and resets the connections.
+        Unless `reason` is `LOST_POWER`, the operating system keeps running and resets the connections.
         """
-        # `Node.clear` drops these, and they are needed below.
+        # Keep what is needed below, because `Node.clear` discards it.
         inbox = node.inbox
-        open_requests = list(node.asked)
+        pending_requests = list(node.asked)
         machines = node.machines
         refusals = node.refusals
         node.clear()
@@ -441,15 +456,16 @@ class Environment:
         for file in node.disk.files.values():
             file.blocked.clear()
 
-        # Packets to other nodes stay in flight. Those to itself never left the node.
+        # Packets to other nodes stay in flight. Loopback packets never left the node, so they are lost.
         for service in node.work:
             self._lose_work(node, service, WENT_DOWN)
         self._lose_inbox(inbox)
-        is_to_itself = partial(is_between, node.name, node.name)
-        for packet in self.agenda.take_arrivals(is_to_itself):
+        is_loopback = partial(is_between, node.name, node.name)
+        for packet in self.agenda.take_arrivals(is_loopback):
             self.lose(packet, WENT_DOWN)
-        for request_id in open_requests:
-            self._answer(request_id, Unknown(CLIENT_WENT_DOWN.format(node.name)))
+
+        for request_id in pending_requests:
+            self._complete_request(request_id, Unknown(CLIENT_WENT_DOWN.format(node.name)))
 
         if self.transport is not None:
             self.transport.end_processes(node)
@@ -460,9 +476,9 @@ class Environment:
             self._close_connections(node, service, machine)
 
     def _close_connections(self, node: Node, service: str, machine: Machine) -> None:
-        """Act as the operating system of a process that has ended: refuse new packets, and reset its connections.
+        """Act as the operating system of a process that has exited: refuse new packets, and reset its connections.
 
-        This is for a machine that imitates its connections, as the keeper's does, and any without TCP.
+        This applies to machines that model their own connections, such as the keeper's, and to those without TCP.
         """
         if isinstance(machine, Listens):
             refusal = machine.refusal_after_exit()
@@ -473,18 +489,33 @@ class Environment:
                 self._send(node, service, reset)
 
     def _crash(self, node: Node, reason: str) -> None:
-        """End a node's life because of its own failure, such as a bad disk, and tell the observers."""
+        """Take a node down because of its own failure, such as a bad disk, and notify the observers."""
         self.end(node, reason)
         self._report(Crashed(self.now, node.name, reason))
         if self.wiring is not None:
             self.wiring.follow(None)
 
-    def _stop(self, node: Node, service: str) -> None:
-        """End the machine of one service. Its timers, its part of the inbox and its waiting effects are lost."""
+    def _stop_service(self, node: Node, service: str) -> None:
+        """Stop one service, discarding its timers, its part of the inbox and its waiting effects."""
         machine = node.machines.pop(service)
         node.timers = {(owner, name): timer for (owner, name), timer in node.timers.items() if owner != service}
         node.waiting[service].clear()
         node.disk.file(service).blocked.clear()
+
+        self._lose_incoming(node, service)
+
+        pending_requests = [request_id for request_id, owner in node.asked.items() if owner == service]
+        for request_id in pending_requests:
+            del node.asked[request_id]
+            self._complete_request(request_id, Unknown(f"{service} was stopped on {node.name}"))
+
+        if self.transport is not None:
+            self.transport.end_processes(node)
+        if isinstance(machine, Listens):
+            self._close_connections(node, service, machine)
+
+    def _lose_incoming(self, node: Node, service: str) -> None:
+        """Discard what a stopped service has not handled: its work queue, inbox items and packets to itself."""
         if service in node.work:
             self._lose_work(node, service, SERVICE_STOPPED)
 
@@ -497,33 +528,23 @@ class Environment:
             else:
                 node.inbox.append(item)
 
-        def is_to_itself(packet: Arrival) -> bool:
+        def is_loopback(packet: Arrival) -> bool:
             return packet.service == service and is_between(node.name, node.name, packet)
 
-        for packet in self.agenda.take_arrivals(is_to_itself):
+        for packet in self.agenda.take_arrivals(is_loopback):
             self.lose(packet, SERVICE_STOPPED)
 
-        open_requests = [request_id for request_id, asked_service in node.asked.items() if asked_service == service]
-        for request_id in open_requests:
-            del node.asked[request_id]
-            self._answer(request_id, Unknown(f"{service} was stopped on {node.name}"))
-
-        if self.transport is not None:
-            self.transport.end_processes(node)
-        if isinstance(machine, Listens):
-            self._close_connections(node, service, machine)
-
     def _lose_work(self, node: Node, service: str, reason: str) -> None:
-        """Empty the queue of a process that has ended, and report its packets as lost."""
+        """Clear the work queue of a process that has exited, and report the queued packets as lost."""
         queue = node.work[service]
         for packet in queue.packets():
             self.lose(packet, reason)
         queue.clear()
 
     def _lose_inbox(self, inbox: deque[Item]) -> None:
-        """Report the packets of an inbox as lost. Its requests have failed for certain, as no machine saw them."""
+        """Report the packets in an inbox as lost, and fail its requests, which no machine has seen."""
         for item in inbox:
             if isinstance(item, Arrival):
                 self.lose(item, WENT_DOWN)
             elif isinstance(item, Question):
-                self._answer(item.request_id, Failed(CLIENT_WENT_DOWN.format(item.node)))
+                self._complete_request(item.request_id, Failed(CLIENT_WENT_DOWN.format(item.node)))

@@ -17,8 +17,10 @@ A new fault declares its `TOUCH`, and joins the union of its group. `SlowDisk` a
 | --- | --- | --- |
 | `DiskFault` | `Disk.disturb`; `Disk.attempt` decides what becomes of a write | `Disk.mend` |
 | `LinkFault` | `Link.disturb`, which sets a slot, and `Link._carry`, which reads it | `Link.mend` |
-| `ClockFault` | `World._disturb_timing` and `Clock.disturb` | `World._calm` |
-| `LifeFault` | `World._disturb_process`; end a life with `_crash`, which tells the observers | `World._calm` |
+| `ClockFault` | `FaultInjector._disturb_timing` and `Clock.disturb` | `FaultInjector._calm` |
+| `LifeFault` | `FaultInjector._disturb_process` | `FaultInjector._calm` |
+
+`FaultInjector` is in `injection.py`. A fault that crashes a node calls `_crash`, which notifies the observers.
 
 A fault of links also joins the union in `OfKind`, and must count in `Link.disordered`, or packets take the fast path
 past it. Readers of a link ask its properties, such as `loss_share` and `delays_packets`, so it counts in those too.

@@ -1,15 +1,21 @@
-"""Directed links, and what they do to packets.
+"""The simulated network: directed links, and the faults that delay, lose, duplicate and reorder their packets.
 
-The packets of one service keep their order on a link, as if it had a TCP connection of its own, unless a fault reorders
-them. The n-th packet of a service on a link draws the same latency whatever happened to the packets before it, so that
-two histories can be compared. A message whose type says `has_own_channel` does not wait in the queue of a limited link.
+`Network` holds a `Link` for each ordered pair of nodes. For each packet, the world calls `Link.passes` (the fast path)
+or `Link.carry` to find out when it arrives. Scheduling that arrival is the caller's job. Times are microseconds.
+
+A *lane* carries the packets of one service on one link. They keep their order, as on a TCP connection, unless a fault
+reorders them. The n-th packet of a lane draws the same latency whatever happened to the packets before it, so that two
+histories can be compared.
+
+A fault that affects only one kind of message (`OfKind`) is kept on a *kind link*: a second `Link` that those messages
+cross after the main one. A link with a bandwidth limit has a queue, which messages with `has_own_channel` bypass.
 """
 
 from __future__ import annotations
 
 from collections import deque
-from itertools import permutations
-from typing import NamedTuple, assert_never
+from itertools import chain, permutations
+from typing import Final, NamedTuple, assert_never
 
 import msgspec
 
@@ -40,16 +46,24 @@ from nodes.losses import BY_CHANCE, IS_CUT, IS_PARTITIONED, QUEUE_FULL
 from nodes.random_streams import BatchedStream, RandomStream
 
 NO_TIME = Constant(0)
+"""The usual latency of a kind link. Any other latency there replaces that of the main link."""
 
 RETRANSMISSIONS = (200_000, 400_000, 800_000, 1_600_000)
-"""How long TCP waits before each further try to send a packet, microseconds. Linux begins with 200 ms as well."""
+"""How long TCP waits before each retransmission of a packet. Linux also starts with 200 ms."""
 
 LONG_TAIL = 5
-"""An exponential latency exceeds this many times its mean for fewer than one packet in a hundred."""
+"""The multiple of its mean that an exponential latency exceeds for fewer than 1% of packets."""
+
+_NEVER: Final = -1
+"""The `Link.met_at` of a link whose faults have not seen a packet yet."""
 
 
 class Queued(NamedTuple):
-    """A packet in the queue of a limited link: when it joins the queue, and when its first and last bytes leave."""
+    """A packet in the queue of a link with a bandwidth limit.
+
+    `number` is its `Arrival.number`. It joins the queue at `enters`. Its first byte is sent at `starts`, and its last
+    at `leaves`.
+    """
 
     number: int
     enters: int
@@ -58,26 +72,30 @@ class Queued(NamedTuple):
 
 
 class Lane(BatchedStream):
-    """The packets of one service on one link. The lane itself is the stream of their latencies."""
+    """The state of one service's packets on one link. The lane is also the random stream of their latencies."""
 
     __slots__ = ("disorder", "last_due")
 
     def __init__(self, *key: object) -> None:
         super().__init__(*key, "latency")
         self.disorder = RandomStream(*key, "disorder")
-        """Decides which packets are lost, duplicated and delayed."""
+        """The random stream that decides which packets are lost, duplicated and reordered."""
         self.last_due = LONG_AGO
-        """When the last packet arrives. Later ones do not overtake it."""
+        """The arrival time of the lane's last packet, which later packets must not overtake."""
 
 
 NO_KINDS: dict[str, Link] = {}
-"""Shared and never changed: a thousand nodes have up to a million links, and an empty dict takes 64 bytes."""
+"""The shared, never modified `Link.kinds` of all links without kind links.
+
+A thousand nodes have up to a million links, and an empty dict for each would take 64 bytes.
+"""
 
 
 class Link:
-    """The link from one node to another. On a `plain` link no fault is active, and `passes` is enough.
+    """The link from one node to another, with its active faults. `usual` is its latency without faults.
 
-    On a `tcp` link a lost packet is sent again, a second copy is dropped, and a late packet holds up those behind it.
+    A `tcp` link approximates TCP: it retransmits lost packets, drops duplicates, and lets a late packet delay those
+    behind it.
     """
 
     __slots__ = (
@@ -94,70 +112,92 @@ class Link:
         self._seed = seed
         self._lanes: dict[str, Lane] = {}
         self.kinds: dict[str, Link] = NO_KINDS
-        """By kind of message: a second link, which its packets cross after this one, with the faults of that kind."""
+        """The kind links, by the name of the kind of message whose faults they hold."""
         self.has_lost = False
-        """Whether chance has ever taken a packet."""
-        self.met_at = -1
-        """When a fault of this link last had a packet to act on."""
+        """Whether random loss has ever dropped a packet."""
+        self.met_at = _NEVER
+        """The last time at which a packet was exposed to this link's faults."""
         self.empty()
         self.mend()
 
+    # ------------------------------------------------------------ faults and packet order
+
     def mend(self) -> None:
-        """Restore the initial state."""
-        self.cut = self.parted = self.held = False
+        """Lift all faults, including those for single kinds of messages."""
+        self.cut = False
+        self.parted = False
+        """Whether a partition separates the two nodes."""
+        self.held = False
+        """Whether packets are held back until a `Release`."""
         self.kinds = NO_KINDS
         self.extra = 0
-        self.loss = self.duplicate = self.reorder = 0.0
-        self.window = self.limit = self.queue = 0
+        """The delay that `Slow` adds to every packet."""
+
+        # The probabilities per packet.
+        self.loss = 0.0
+        self.duplicate = 0.0
+        self.reorder = 0.0
+
+        self.window = 0
+        """The maximum extra delay of a reordered packet."""
+        self.limit = 0
+        """The bandwidth in bytes per second, or 0 if it is unlimited."""
+        self.queue = 0
+        """The capacity of the bandwidth queue, in bytes."""
         self.set_latency(self.usual)
 
     def empty(self) -> None:
-        """Note that no packet is under way any more, so that the next one need not wait for any."""
+        """Record that no packets are in flight or queued any more, so that the next packet does not wait for any."""
         self.sent_until = LONG_AGO
+        """The time at which the last queued byte leaves, if the bandwidth is limited."""
         self.backlog: deque[Queued] | None = None
-        """The packets in the queue of a limit, and perhaps some that have just left it."""
+        """The packets in the bandwidth queue, possibly including some that have already left it."""
         self.forget_order()
         for link in self.kinds.values():
             link.empty()
 
     def forget_order(self) -> None:
-        """Let the next packet of each lane arrive as if no other were under way."""
+        """Let the next packet of each lane arrive as if no others were in flight."""
         for lane in self._lanes.values():
             lane.last_due = LONG_AGO
         for link in self.kinds.values():
             link.forget_order()
 
     def is_in_order(self, packet: Arrival, arrives: int) -> bool:
-        """Whether later packets of its lane wait for this packet, which is planned for the instant `arrives`."""
+        """Return whether later packets of the lane wait for this packet, whose arrival time is `arrives`."""
         if getattr(packet.message, "has_own_channel", False):
             return False
-        return arrives <= self._lane_of(packet).last_due
+        return arrives <= self._lane_for_packet(packet).last_due
 
     def line_up(self, packet: Arrival, arrives: int) -> int:
-        """Put a packet at the end of its lane. Returns when it arrives there: at `arrives`, or later."""
-        lane = self._lane_of(packet)
+        """Put a packet at the end of its lane, and return its arrival time, which is `arrives` or later."""
+        lane = self._lane_for_packet(packet)
         lane.last_due = max(lane.last_due, arrives)
         return lane.last_due
 
-    def _lane_of(self, packet: Arrival) -> Lane:
-        link = self._link_of_kind(packet.message) or self
-        return link._lanes.get(packet.service) or link._lane(packet.service)
+    def _lane_for_packet(self, packet: Arrival) -> Lane:
+        """Return the last lane that the packet crosses, which is on its kind link if it has one."""
+        link = self._kind_link_for(packet.message) or self
+        return link._lanes.get(packet.service) or link._create_lane(packet.service)
 
-    def _link_of_kind(self, message: Record) -> Link | None:
+    def _kind_link_for(self, message: Record) -> Link | None:
+        """Return the first kind link that matches the message, or None if none does."""
         for kind, link in self.kinds.items():
             if is_of_kind(message, kind):
                 return link
         return None
 
     def set_limit(self, bytes_per_second: int, queue: int) -> None:
-        """Limit the bandwidth; 0 is no limit. `lifted_faults.replan_link` then moves the waiting packets to the
-        queue."""
+        """Limit the bandwidth, with a queue of `queue` bytes. A `bytes_per_second` of 0 removes the limit.
+
+        Packets that are already queued are rescheduled separately, by `lifted_faults.replan_link`.
+        """
         self.limit = bytes_per_second
         self.queue = queue
         self.sent_until = LONG_AGO
 
     def disturb(self, fault: LinkFault) -> None:
-        """Carry out a fault."""
+        """Apply a fault or a repair to this link."""
         match fault:
             case Cut():
                 self.cut = True
@@ -175,20 +215,22 @@ class Link:
             case Limit(_, _, bytes_per_second, queue):
                 self.set_limit(bytes_per_second, queue)
             case Hold() | Release():
-                self._hold(fault)
+                self._set_held(fault)
             case HealLink():
                 self.mend()
-            case OfKind(kind, of_kind):
-                self._disturb_kind(kind, of_kind)
+            case OfKind(kind, kind_fault):
+                self._disturb_kind(kind, kind_fault)
             case _:
                 assert_never(fault)
         self.update_plain()
 
     def has(self, fault: LinkFault) -> bool:
-        """Whether the link is already as this fault would leave it."""
+        """Return whether the link is already in the state that this fault would put it in."""
         if isinstance(fault, OfKind):
-            of_kind = self.kinds.get(fault.kind) or Link(self.source, self.target, NO_TIME, 0)
-            return of_kind.has(fault.fault)
+            kind_link = self.kinds.get(fault.kind) or Link(self.source, self.target, NO_TIME, 0)
+            return kind_link.has(fault.fault)
+
+        # List the faults that would change nothing, and look for this one among them.
         ends = self.source, self.target
         latency = None if self.latency == self.usual else self.latency
         in_effect: list[LinkFault] = [
@@ -204,28 +246,36 @@ class Link:
             in_effect.append(Hold(*ends))
         elif not self.kinds:
             in_effect.append(Release(*ends))
-        if not self.limit:  # In the first fault edition, even the same limit again empties the queue.
+        if not self.limit:  # With the first `fault_edition`, even repeating a limit empties the queue.
             in_effect.append(Limit(*ends, 0))
         if not (self.blocked or self.is_disturbed):
             in_effect.append(HealLink(*ends))
         return fault in in_effect
 
-    def _hold(self, fault: Hold | Release) -> None:
-        """A release ends the holds of single kinds, too."""
+    def _set_held(self, fault: Hold | Release) -> None:
+        """Start or stop holding packets back. A `Release` also applies to all kind links."""
         self.held = isinstance(fault, Hold)
-        for kind in () if self.held else tuple(self.kinds):
-            self._disturb_kind(kind, fault)
+        if not self.held:
+            for kind in tuple(self.kinds):
+                self._disturb_kind(kind, fault)
 
     def _disturb_kind(self, kind: str, fault: LinkFault) -> None:
-        link = self.kinds.get(kind) or Link(self.source, self.target, NO_TIME, f"{self._seed} {kind}", self.tcp)
-        link.disturb(fault)
+        """Apply a fault to the kind link for `kind`, which is kept only as long as it has a fault."""
+        kind_link = self.kinds.get(kind)
+        if kind_link is None:
+            kind_link = Link(self.source, self.target, NO_TIME, f"{self._seed} {kind}", self.tcp)
+        kind_link.disturb(fault)
+
+        # Build a new dict, because the current one may be the shared `NO_KINDS`.
         self.kinds = {name: link for name, link in self.kinds.items() if name != kind}
-        if not link.plain or link.latency != NO_TIME:
-            self.kinds[kind] = link
+        if not kind_link.plain or kind_link.latency != NO_TIME:
+            self.kinds[kind] = kind_link
 
     def set_latency(self, latency: Latency) -> None:
-        """Use this latency from now on."""
+        """Use this latency distribution for future packets."""
         self.latency = latency
+
+        # A latency is `_floor` plus a uniform draw below `_span`, or plus an exponential draw with the mean `_mean`.
         match latency:
             case Constant(time):
                 self._floor = time
@@ -242,19 +292,22 @@ class Link:
         self.update_plain()
 
     def update_plain(self) -> None:
-        """Update `plain` and `is_disturbed`. Call it after every change."""
+        """Recompute `plain` and `is_disturbed`. Call this after every change to the link's faults."""
         self.plain = not (self.blocked or self.disordered or self._mean)
+        """Whether packets can take the fast path, `passes`."""
         self.is_disturbed = self.disordered or self.latency != self.usual
-        """Whether a fault is active, other than a cut or a partition."""
+        """Whether any fault is active other than a cut or a partition."""
+
+    # ------------------------------------------------------------ inspection
 
     @property
     def disordered(self) -> bool:
-        """Whether a fault is active, other than a cut, a partition or another latency."""
+        """Whether any fault is active other than a cut, a partition or a changed latency."""
         return bool(self.is_slow or self.loss_share or self.duplicate or self.reorder or self.held or self.kinds)
 
     @property
     def loss_share(self) -> float:
-        """The share of its packets that chance takes."""
+        """The fraction of packets that is lost at random."""
         return self.loss
 
     @property
@@ -264,48 +317,53 @@ class Link:
 
     @property
     def delays_packets(self) -> bool:
-        """Whether a fault may make a packet late."""
+        """Whether a fault may delay a packet."""
         return bool(self.is_slow or self.reorder or self.held or self.latency != self.usual)
 
     @property
     def undelivered(self) -> float:
-        """The chance that one transmission is lost or held, whatever it carries. The screen and the checks go by it.
+        """The probability that one transmission is lost or held. The dashboard and the checks rely on it.
 
-        It leaves out what depends on the traffic: `kinds`, a full queue, and that TCP sends again.
+        This ignores whatever depends on the traffic: kind links, a full queue and TCP retransmissions.
         """
         return 1.0 if self.blocked or self.held else self.loss_share
 
     @property
     def blocked(self) -> bool:
-        """Whether no packet passes."""
+        """Whether a cut or a partition blocks all packets."""
         return self.cut or self.parted
 
     @property
     def is_lossy(self) -> bool:
-        """Whether any packet can get lost, whatever it carries."""
+        """Whether a packet of any kind can be lost."""
         return self.blocked or self.loss_share > 0
 
     @property
     def loses_packets(self) -> bool:
-        """Whether it delivers nothing, or has a loss that has shown."""
-        return self.undelivered >= 1 or (self.loss_share > 0 and self.has_lost)
+        """Whether the link delivers nothing, or has a random loss and has actually lost a packet."""
+        if self.undelivered >= 1:
+            return True
+        return self.loss_share > 0 and self.has_lost
 
     @property
     def has_touched_packets(self) -> bool:
-        """Whether its present faults may have lost, delayed or doubled a packet yet."""
-        if self.has_lost or self.latency != self.usual or any(link.has_touched_packets for link in self.kinds.values()):
+        """Whether the current faults may already have lost, delayed or duplicated a packet."""
+        if self.has_lost or self.latency != self.usual:
             return True
-        touches_all = self.blocked or self.held or self.extra or self.limit or self.duplicate or self.reorder
-        return bool(touches_all) and self.met_at >= 0
+        if any(kind_link.has_touched_packets for kind_link in self.kinds.values()):
+            return True
+
+        has_fault = self.blocked or self.held or self.extra or self.limit or self.duplicate or self.reorder
+        return bool(has_fault) and self.met_at > _NEVER
 
     @property
     def one_way(self) -> int:
-        """How long a packet takes on average, without the time in a queue (us)."""
+        """The mean one-way delay of a packet, excluding the time spent in a queue."""
         return self._floor + self._span // 2 + self._mean + self.extra
 
     @property
     def longest_delay(self) -> int:
-        """About the longest that a packet can hold up later ones, without the time in a queue (us)."""
+        """The approximate maximum time for which a packet can delay later ones, excluding the time in a queue."""
         longest = 0
         for link in (self, *self.kinds.values()):
             longest += link._floor + link._span + LONG_TAIL * link._mean + link.extra
@@ -314,125 +372,171 @@ class Link:
         return longest
 
     def shortest_delay(self, message: Record) -> int:
-        """The least time that a packet with this message takes (us)."""
+        """Return the minimum one-way delay of a packet with this message."""
         shortest = self._floor + self.extra
-        of_kind = self._link_of_kind(message)
-        if of_kind is None:
+        kind_link = self._kind_link_for(message)
+        if kind_link is None:
             return shortest
-        if of_kind.latency != NO_TIME:
+        if kind_link.latency != NO_TIME:
             shortest = self.extra  # The kind's latency replaces the link's.
-        return shortest + of_kind.shortest_delay(message)
+        return shortest + kind_link.shortest_delay(message)
+
+    # ------------------------------------------------------------ carrying packets
 
     def lets_through(self, service: str, at: int) -> bool:
-        """Draw whether a packet without a message arrives, such as an acknowledgement."""
+        """Draw whether a packet without a message, such as a TCP acknowledgement, gets through at the time `at`."""
         if not self.undelivered:
             return True
         self.met_at = at
-        lane = self._lanes.get(service) or self._lane(service)
+        lane = self._lanes.get(service) or self._create_lane(service)
         arrives = lane.disorder.random() >= self.undelivered
-        self.has_lost |= not arrives and self.undelivered < 1
+        if not arrives and self.undelivered < 1:
+            self.has_lost = True
         return arrives
 
-    def _lane(self, service: str) -> Lane:
-        lane = self._lanes[service] = Lane(self._seed, "link", self.source, self.target, service)
+    def _create_lane(self, service: str) -> Lane:
+        """Create and store a service's lane. Callers look in `_lanes` first, which saves a call for each packet."""
+        lane = Lane(self._seed, "link", self.source, self.target, service)
+        self._lanes[service] = lane
         return lane
 
     def passes(self, service: str, leaves: int) -> int:
-        """When a packet that leaves at `leaves` arrives. The link must be plain."""
-        lane = self._lanes.get(service) or self._lane(service)
+        """Draw the arrival time of a packet that is sent at `leaves`. This fast path requires a `plain` link."""
+        lane = self._lanes.get(service) or self._create_lane(service)
         due = leaves + self._floor
         if self._span:
             due += lane.below(self._span)
-        if due < lane.last_due:
+
+        if due < lane.last_due:  # Do not overtake the previous packet.
             return lane.last_due
         lane.last_due = due
         return due
 
     def reseed(self, seed: int | str) -> None:
-        """Let the streams of services that have not used the link yet come from another seed."""
+        """Use another seed for the lanes that do not exist yet."""
         self._seed = seed
 
     def carry(self, service: str, at: int, message: Record, number: int = 0) -> tuple[int, ...] | str:
-        """The times at which a packet that leaves at `at` arrives, none if it is held, or the reason why it is lost.
+        """Decide what happens to a packet that is sent at the time `at`, taking all faults into account.
 
-        `number` is `Arrival.number`, by which the packet is found again if the bandwidth changes while it waits.
+        `number` is the packet's `Arrival.number`, which identifies it if the bandwidth changes while it is queued.
+
+        Return its arrival times (none if it is held, several if it is duplicated), or the reason why it is lost.
         """
-        of_kind = self._link_of_kind(message)
-        if of_kind is not None:
-            return self._carry_with(of_kind, service, at, message, number)
+        kind_link = self._kind_link_for(message)
+        if kind_link is not None:
+            return self._carry_with_kind_link(kind_link, service, at, message, number)
         return self._carry(service, at, message, number)
 
-    def _carry_with(self, link: Link, service: str, at: int, message: Record, number: int) -> tuple[int, ...] | str:
-        """The packet crosses this link, and then the `link` of its kind."""
-        carried = self._carry(service, at, message, number, at_once=link.latency != NO_TIME)
-        if isinstance(carried, str):
-            return carried
-        further = [link.carry(service, due, message, number) for due in carried]
-        lost = [outcome for outcome in further if isinstance(outcome, str)]
-        arrives = tuple(due for outcome in further if not isinstance(outcome, str) for due in outcome)
-        if self.tcp and arrives:
-            self._lanes[service].last_due = max(self._lanes[service].last_due, arrives[0])
-        return lost[0] if lost and not arrives else arrives
+    def _carry_with_kind_link(
+        self, kind_link: Link, service: str, at: int, message: Record, number: int
+    ) -> tuple[int, ...] | str:
+        """Carry a packet over this link and then over `kind_link`. The result is as for `carry`."""
+        first_hop = self._carry(service, at, message, number, skip_latency=kind_link.latency != NO_TIME)
+        if isinstance(first_hop, str):
+            return first_hop
+
+        arrivals: list[int] = []
+        loss_reasons: list[str] = []
+        for due in first_hop:
+            second_hop = kind_link.carry(service, due, message, number)
+            if isinstance(second_hop, str):
+                loss_reasons.append(second_hop)
+            else:
+                arrivals.extend(second_hop)
+
+        if loss_reasons and not arrivals:
+            return loss_reasons[0]
+        if self.tcp and arrivals:  # Over TCP, a delayed message also delays later messages of other kinds.
+            lane = self._lanes[service]
+            lane.last_due = max(lane.last_due, arrivals[0])
+        return tuple(arrivals)
 
     def _carry(
-        self, service: str, at: int, message: Record, number: int, at_once: bool = False
+        self, service: str, at: int, message: Record, number: int, skip_latency: bool = False
     ) -> tuple[int, ...] | str:
-        """`at_once` leaves out the latency, because messages of this kind have one of their own."""
+        """Carry a packet over this link alone, ignoring its kind links. The result is as for `carry`.
+
+        `skip_latency` omits this link's latency, for a message whose kind link has a latency of its own.
+        """
         self.met_at = at
-        lane = self._lanes.get(service) or self._lane(service)
-        takes = self._time(lane)
-        if at_once:
-            takes = 0
+        lane = self._lanes.get(service) or self._create_lane(service)
+
+        # Draw a latency even if it goes unused, so that faults do not shift the latencies of later packets.
+        delay = self._draw_latency(lane)
+        if skip_latency:
+            delay = 0
+
         if self.blocked:
             return IS_CUT if self.cut else IS_PARTITIONED
         if self.loss:
-            retransmitting = self._retransmitting(lane)
-            if retransmitting is None:
+            retransmission_delay = self._retransmitting(lane)
+            if retransmission_delay is None:
                 return BY_CHANCE
-            takes += retransmitting
-        if self.limit and not self.held and getattr(message, "has_own_channel", False):
-            return (at + takes + self.extra,)
-        leaves = self._leaves(at, message, number) if self.limit else at
-        if leaves is None:
-            return QUEUE_FULL
+            delay += retransmission_delay
+
+        leaves_at = at
+        if self.limit:
+            if not self.held and getattr(message, "has_own_channel", False):
+                return (at + delay + self.extra,)
+            last_byte_at = self._queue_for_bandwidth(at, message, number)
+            if last_byte_at is None:
+                return QUEUE_FULL
+            leaves_at = last_byte_at
         if self.held:
             return ()
-        first = self._due(lane, leaves + takes)
+
+        arrives_at = self._arrival_time(lane, leaves_at + delay)
         if self.duplicate and not self.tcp and lane.disorder.random() < self.duplicate:
-            return first, self._due(lane, leaves + self._time(lane.disorder))
-        return (first,)
+            duplicate_delay = self._draw_latency(lane.disorder)
+            return arrives_at, self._arrival_time(lane, leaves_at + duplicate_delay)
+        return (arrives_at,)
 
     def _retransmitting(self, lane: Lane) -> int | None:
-        """The time that losses add to a packet's way; None if no try gets through."""
-        waited = 0
-        for wait in (*RETRANSMISSIONS, 0) if self.tcp else (0,):
+        """Draw the delay that retransmissions add to a packet, or return None if every attempt is lost.
+
+        Without TCP there is only one attempt.
+        """
+        # Each attempt has the timeout that follows if it is lost. Nothing follows the last attempt.
+        timeouts = (*RETRANSMISSIONS, 0) if self.tcp else (0,)
+        delay = 0
+        for timeout in timeouts:
             if lane.disorder.random() >= self.loss:
-                return waited
+                return delay
             self.has_lost = True
-            waited += wait
+            delay += timeout
         return None
 
-    def _time(self, rng: RandomStream) -> int:
-        """A latency for the next packet."""
+    def _draw_latency(self, rng: RandomStream) -> int:
+        """Draw a latency from the link's current distribution."""
         if self._mean:
             return self._floor + int(rng.exponential() * self._mean)
-        return self._floor + rng.below(self._span) if self._span else self._floor
+        if self._span:
+            return self._floor + rng.below(self._span)
+        return self._floor
 
-    def _leaves(self, at: int, message: Record, number: int) -> int | None:
-        """When the last byte has left a link with a limit; None if the queue has no room for the message.
+    def _queue_for_bandwidth(self, at: int, message: Record, number: int) -> int | None:
+        """Queue a message behind the bandwidth limit. Return when its last byte leaves, or None if the queue is full.
 
-        With an empty queue any message passes. Otherwise one that is larger than the queue would be lost every time.
-        A message may name contents instead of holding them, such as a chunk of a file; `payload` is their size.
+        An empty queue accepts any message, because one that is larger than the queue would otherwise never pass.
         """
-        start = max(at, self.sent_until)
-        size = len(later_fields().left_out(msgspec.msgpack.encode(message))) + getattr(message, "payload", 0)
-        if start > at and not self.tcp and (start - at) * self.limit // SECOND + size > self.queue:
-            return None
-        self.enqueue(Queued(number, at, start, start + size * SECOND // self.limit))
+        # Newer fields do not count while they have their defaults, so that stored runs keep their timing.
+        encoded = later_fields().left_out(msgspec.msgpack.encode(message))
+        # A message may stand for contents that it does not hold, such as a file chunk. `payload` is their size.
+        size = len(encoded) + getattr(message, "payload", 0)
+
+        starts_at = max(at, self.sent_until)
+        if starts_at > at and not self.tcp:
+            queued_bytes = (starts_at - at) * self.limit // SECOND
+            if queued_bytes + size > self.queue:
+                return None
+
+        leaves_at = starts_at + size * SECOND // self.limit
+        self.enqueue(Queued(number, at, starts_at, leaves_at))
         return self.sent_until
 
     def enqueue(self, packet: Queued) -> None:
-        """Put a packet at the end of the limit's queue, and forget those that have left."""
+        """Append a packet to the bandwidth queue, and forget the packets that have already left it."""
         if self.backlog is None:
             self.backlog = deque()
         while self.backlog and self.backlog[0].leaves < packet.enters:
@@ -440,90 +544,110 @@ class Link:
         self.backlog.append(packet)
         self.sent_until = packet.leaves
 
-    def _due(self, lane: Lane, due: int) -> int:
+    def _arrival_time(self, lane: Lane, due: int) -> int:
+        """Return when a packet that is `due` really arrives, after `extra`, reordering and the packets ahead of it."""
         due += self.extra
         if self.reorder and lane.disorder.random() < self.reorder:
             due += lane.disorder.below(self.window + 1)
             if not self.tcp:
-                return due
-        lane.last_due = due = max(due, lane.last_due)
-        return due
+                return due  # The lane's order is bypassed, so later packets may overtake this one.
+
+        lane.last_due = max(due, lane.last_due)
+        return lane.last_due
 
 
 class Network:
-    """The links between the nodes. Each is made when it is first needed, because most in a large cluster never are."""
+    """The links between all nodes. Links are created on first use, because a large cluster never uses most."""
 
     def __init__(self, usual: Latency, seed: int | str) -> None:
         self.usual = usual
+        """The latency of a link without faults."""
         self._seed = seed
         self.links_from: dict[str, dict[str, Link]] = {}
-        """The store behind `link` and `links`, by source and target. It has every node in order, but not every link."""
+        """The links created so far, by source and target. Every node is a key, in the order of `add`."""
         self.tcp_nodes: tuple[str, ...] = ()
-        """The nodes whose links behave like TCP. Set it before they are added."""
+        """The nodes whose links behave like TCP. Set this before they are added."""
         self.zoning: Zoning = ()
+        """The assignment of nodes to zones. Set this and `between_zones` before any link is used."""
         self.between_zones = usual
-        """The usual latency between nodes that are in different zones. Set both before a link is used."""
+        """The latency without faults between nodes in different zones."""
 
     def add(self, node: str) -> None:
-        """Link `node` with all others, in both directions."""
+        """Add a node, which can then exchange packets with all others."""
         self.links_from[node] = {}
 
     def link(self, source: str, target: str) -> Link:
-        """The link from `source` to another node `target`. Both must exist."""
+        """Return the link from `source` to `target`. Raise KeyError if either is unknown, or if they are equal."""
         links = self.links_from[source]
         if target not in links:
             if target == source or target not in self.links_from:
                 raise KeyError(target)
             tcp = source in self.tcp_nodes or target in self.tcp_nodes
-            links[target] = Link(source, target, self._usual_between(source, target), self._seed, tcp)
+            links[target] = Link(source, target, self._usual_latency(source, target), self._seed, tcp)
         return links[target]
 
-    def _usual_between(self, source: str, target: str) -> Latency:
+    def _usual_latency(self, source: str, target: str) -> Latency:
+        """Return the latency between two nodes without faults, which depends on their zones."""
         if not self.zoning:
             return self.usual
-        one = zone_in(self.zoning, source)
-        other = zone_in(self.zoning, target)
-        return self.between_zones if one and other and one != other else self.usual
+
+        source_zone = zone_in(self.zoning, source)
+        target_zone = zone_in(self.zoning, target)
+        if source_zone and target_zone and source_zone != target_zone:
+            return self.between_zones
+        return self.usual
 
     def links(self) -> list[Link]:
-        """The links made so far, in the order of their nodes. No fault has touched the others."""
-        place = {node: number for number, node in enumerate(self.links_from)}.__getitem__
-        return [links[target] for links in self.links_from.values() for target in sorted(links, key=place)]
+        """List the links created so far, in the order of their nodes. The others have no faults."""
+        positions = {node: position for position, node in enumerate(self.links_from)}
+        position_of = positions.__getitem__
+
+        links = []
+        for links_by_target in self.links_from.values():
+            for target in sorted(links_by_target, key=position_of):
+                links.append(links_by_target[target])
+        return links
 
     def reseed(self, seed: int | str) -> None:
-        """Let the streams that have not been used yet come from another seed."""
+        """Use another seed for the random streams that have not been used yet."""
         self._seed = seed
         for link in self.links():
             link.reseed(seed)
 
     def heal(self) -> None:
-        """Restore all links to their initial state."""
+        """Lift the faults of all links."""
         for link in self.links():
             link.mend()
 
     def blocked(self, source: str, target: str) -> bool:
-        """Whether a cut or a partition is between two nodes."""
+        """Return whether a cut or a partition blocks the link from `source` to `target`."""
         link = self.links_from[source].get(target)
         return link is not None and link.blocked
 
     def carries(self, source: str, target: str) -> bool:
-        """Whether packets can arrive: the link is neither blocked nor held, and does not lose them all."""
+        """Return whether packets can arrive: the link is neither blocked nor held, and does not lose them all."""
         link = self.links_from[source].get(target)
         return link is None or link.plain or link.undelivered < 1
 
     def partition(self, groups: tuple[tuple[str, ...], ...]) -> list[Link]:
-        """Separate the nodes named in `groups`. Returns the links that this blocks."""
-        named = [node for node in self.links_from if any(node in group for group in groups)]
-        parted = [
-            self.link(source, target)
-            for source, target in permutations(named, 2)
-            if not any(source in group and target in group for group in groups)
-        ]
-        changed = [link for link in parted if not link.blocked]
+        """Replace the current partition by one between `groups`, and return the links that are newly blocked.
+
+        Two nodes are separated if they share no group. Nodes that are in no group can still reach all others.
+        """
+        members = set(chain.from_iterable(groups))
+        ordered_members = [node for node in self.links_from if node in members]
+
+        parted_links = []
+        for source, target in permutations(ordered_members, 2):
+            share_a_group = any(source in group and target in group for group in groups)
+            if not share_a_group:
+                parted_links.append(self.link(source, target))
+        newly_blocked = [link for link in parted_links if not link.blocked]
+
         for link in self.links():
             link.parted = False
             link.update_plain()
-        for link in parted:
+        for link in parted_links:
             link.parted = True
             link.update_plain()
-        return changed
+        return newly_blocked

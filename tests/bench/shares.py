@@ -32,7 +32,7 @@ PARTS = {
     "RingMachine.handle": "servers",
     "BrokerMachine.handle": "servers",
     "World.run_until": "world",
-    "World.inject": "world",
+    "FaultInjector.inject": "world",
 }
 """The innermost of these functions on the stack names the part. `checkers` includes histories, ledgers and
 statistics."""

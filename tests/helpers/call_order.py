@@ -14,13 +14,14 @@ from nodes import is_compiled
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "design" / "architecture.md").read_text(encoding="utf-8")
 OURS = tuple(str(ROOT / package) for package in ("algorithms", "nodes", "playground", "tui"))
+WORLD_CLASSES = ("World.", "FaultInjector.", "Environment.")
 
 
 def functions_named(heading: str) -> list[str]:
     """The functions in a section of the page, in order. The calls of a compiled world cannot be followed."""
     section = PAGE.partition(f"## {heading}\n")[2].partition("\n## ")[0]
     named = re.findall(r"`([\w.]+)\(\)`", section)
-    return [name for name in named if not (is_compiled() and name.startswith(("World.", "Environment.")))]
+    return [name for name in named if not (is_compiled() and name.startswith(WORLD_CLASSES))]
 
 
 @contextmanager

@@ -27,6 +27,7 @@ COMPILED = (
     "nodes/random_streams.py",
     "nodes/disk.py",
     "nodes/environment.py",
+    "nodes/injection.py",
     "nodes/network.py",
     "nodes/node.py",
     "nodes/observation.py",
