@@ -1,7 +1,15 @@
-"""The consumer (Kafka's KafkaConsumer): it joins a group, fetches, delivers records to the application, and commits.
+"""The consumer, modelled on KafkaConsumer: it joins a group, fetches and delivers records, and commits offsets.
 
-Only what the application has finished is committed. Within one assignment a record is delivered once; a new
-assignment continues at the committed offset, so records after it may be delivered again.
+`BrokerClient` drives it. That class passes commands to `begin`, responses to `take`, failed requests to `unanswered`
+and timers to `on_timer`, and calls `step` at the end of each *turn* (the handling of one event).
+
+`Consumer` coordinates several parts. `Membership` speaks the classic group protocol, and `Reconciler` the newer
+consumer protocol (KIP-848). `Fetcher` buffers records, `Delivery` passes them to the simulated application, `Commits`
+commits offsets, and `Reads` serves one-off reads of a partition. In a classic rebalance, an *eager* member gives up all
+its partitions, while a *cooperative* one gives up only those that move.
+
+Only records that the application has finished processing are committed. Within one assignment, a record is delivered
+once. A new assignment resumes at the committed offset, so later records may be delivered again.
 """
 
 from __future__ import annotations
@@ -45,13 +53,16 @@ from algorithms.broker.view import ConsumedPartition
 from algorithms.machine import Failed, Ok, Record, Unknown
 
 TRY_ELSEWHERE = (Error.NOT_COORDINATOR, Error.COORDINATOR_NOT_AVAILABLE, Error.COORDINATOR_LOAD_IN_PROGRESS)
+"""The errors after which the consumer looks up the group coordinator again, and retries."""
 NO_MEMBER = (Error.UNKNOWN_MEMBER_ID, Error.ILLEGAL_GENERATION)
+"""The errors that mean that the consumer is not a member of the group's current generation."""
 
 
 class Consumer:
-    """One consumer; it is in one group at a time, or reads without one."""
+    """A consumer, which belongs to one group at a time or reads without a group."""
 
     fetcher_type = Fetcher
+    """The class of the fetcher, which a subclass may replace."""
 
     def __init__(self, session: Session, outcomes: Outcomes) -> None:
         self._session = session
@@ -62,126 +73,143 @@ class Consumer:
         self._commits = Commits(session, outcomes, self._membership, self._fetcher)
         self._reads = Reads(session, outcomes)
         self._reconciler: Reconciler | None = None
-        """Takes the place of JoinGroup, SyncGroup and Heartbeat with the consumer protocol."""
+        """The replacement for JoinGroup, SyncGroup and Heartbeat in the consumer protocol, or None if classic."""
         if session.settings.group_protocol == "consumer":
             self._reconciler = Reconciler(session, self._membership, self._fetcher, self._delivery, self._commits)
+
         self._waiting: tuple[int, Consume] | None = None
-        """The Consume request that waits for the first assignment, since `_waits_since`."""
+        """The request id and the `Consume` command that is waiting for the first assignment, if any."""
         self._waits_since = 0
+        """When the latest `Consume` command arrived."""
         self._topics: tuple[str, ...] = ()
         self._is_on = False
+        """Whether the consumer is consuming: a `Consume` command has started it, and nothing has stopped it."""
         self._needs_offsets = False
+        """Whether `step` should request the committed offsets of the partitions that have no position."""
 
-    # ------------------------------------------------------------ for others
+    # ------------------------------------------------------------ state and transactions
 
     @property
     def group(self) -> str:
-        """The group; empty without one."""
+        """The id of the consumer's group, or "" if it has none."""
         return self._membership.group
 
     @property
     def topics(self) -> tuple[str, ...]:
-        """The topics of the last Consume request."""
+        """The topics of the latest `Consume` command."""
         return self._topics
 
     @property
     def member_id(self) -> str:
+        """The id that the group coordinator has assigned to this member."""
         return self._membership.member_id
 
     @property
     def generation(self) -> int:
-        """The generation of the last assignment, or the member epoch; -1 without a membership."""
+        """The generation of the latest assignment, or the member epoch with KIP-848. It is -1 for a non-member."""
         return self._membership.generation
 
     @property
     def instance_id(self) -> str:
-        """group.instance.id; empty without one."""
+        """The `group.instance.id` of a static member, or "" for any other consumer."""
         return self._membership.instance_id if self.group else ""
 
     @property
     def state_word(self) -> str:
-        """Empty, `joining`, `syncing`, `stable`, or `assigned` without a group."""
+        """The state for display: `joining`, `syncing`, `stable`, `assigned` (without a group), or "" if stopped."""
         if not self._is_on:
             return ""
-        return (self._membership.state or "joining") if self.group else "assigned"
+        if not self.group:
+            return "assigned"
+        return self._membership.state or "joining"
 
     def positions_to_commit(self) -> tuple[CommittedOffset, ...]:
-        """What has been delivered and is not committed, for a transaction to commit."""
+        """Return the offsets that have been delivered but not committed, for a transaction to commit."""
         if not self.group:
             return ()
         return self._delivery.to_commit()
 
     def transaction_committed(self, offsets: tuple[CommittedOffset, ...]) -> None:
-        """A transaction has committed these offsets."""
-        self._needs_offsets |= self._delivery.committed(offsets if self.group else ())
+        """Record that a transaction has committed these offsets."""
+        group_offsets = offsets if self.group else ()
+        if self._delivery.committed(group_offsets):
+            self._needs_offsets = True
         self._delivery.transaction_ended()
 
     def transaction_aborted(self, in_doubt: tuple[CommittedOffset, ...] = ()) -> None:
-        """Go back to the committed offsets, so that the records are delivered again. `in_doubt` are the offsets of a
-        transaction that may have committed after all."""
-        self._needs_offsets |= self._delivery.rewind(in_doubt if self.group else ())
+        """Rewind to the committed offsets, so that the aborted transaction's records are delivered again.
+
+        `in_doubt` has the offsets of a transaction that may have committed after all.
+        """
+        group_offsets = in_doubt if self.group else ()
+        if self._delivery.rewind(group_offsets):
+            self._needs_offsets = True
         self._delivery.transaction_ended()
 
     def poll_now(self) -> tuple[Consumed, ...]:
-        """Take the buffered records for a transaction."""
+        """Remove and return buffered records for a transaction to process."""
         return self._delivery.poll_for_transaction()
 
     def hold(self, on: bool) -> None:
-        """Suspend the consumer's own polls and commits while transactions poll."""
+        """Suspend (if `on`) or resume the consumer's own polls and auto-commits, so that a transaction can poll."""
         if self._delivery.is_held and not on:
             self._commits.begin()
         self._delivery.is_held = on
 
     def consumed_view(self) -> tuple[ConsumedPartition, ...]:
-        """The consumer's positions, for onlookers."""
+        """Return a snapshot of the consumer's position in each partition, for display."""
         return self._delivery.view()
 
     def reading(self) -> list[TopicPartition]:
-        """The partitions whose records it would deliver now."""
-        return [key for key, it in self._fetcher.positions.items() if it.position != UNKNOWN and not it.is_revoked]
+        """List the partitions that can deliver records now: those that have a position and are not revoked."""
+        return [
+            partition
+            for partition, position in self._fetcher.positions.items()
+            if position.position != UNKNOWN and not position.is_revoked
+        ]
 
     def next_to_fetch(self, partition: TopicPartition) -> int:
-        """The offset after all that it has fetched from the partition; -1 if it does not read there."""
+        """Return the next offset to fetch from the partition, or -1 if it is not assigned or not known yet."""
         position = self._fetcher.positions.get(partition)
         return position.position if position is not None else UNKNOWN
 
     @property
     def is_busy(self) -> bool:
-        """Whether the application is still processing its last poll."""
+        """Whether the application is still processing the records of its latest poll."""
         return self._delivery.is_busy
 
     @property
     def auto_store(self) -> bool:
-        """Whether a polled record counts as finished without a `StoreOffset`."""
+        """Whether a polled record counts as processed without an explicit `StoreOffset`."""
         return self._delivery.auto_store
 
     @property
     def is_handing_over(self) -> bool:
-        """Whether its last commit before a rebalance is unanswered."""
+        """Whether the final commit before a rebalance is in flight."""
         return self._commits.is_last_under_way
 
     @property
     def is_leaving(self) -> bool:
-        """Whether its last commit, or its request to leave the group, is unanswered."""
+        """Whether a commit, or the request to leave the group, is in flight."""
         return self._commits.is_under_way or self._session.is_asking("consumer", "leave")
 
     @property
     def partition_count(self) -> int:
-        """The number of partitions it reads."""
+        """The number of partitions that are assigned to the consumer."""
         return len(self._fetcher.positions)
 
     @property
     def consumed_records(self) -> int:
-        """Records delivered so far."""
+        """The number of records delivered so far."""
         return self._delivery.count
 
-    # ------------------------------------------------------------ what is asked for
+    # ------------------------------------------------------------ commands
 
     def begin(self, request_id: int, command: Record) -> None:
-        """Carry out Consume, ReadPartition, StopConsuming, CommitOffsets, Seek or StoreOffset."""
+        """Execute `Consume`, `ReadPartition`, `StopConsuming`, `CommitOffsets`, `Seek` or `StoreOffset`."""
         match command:
             case Consume():
-                self._consume(request_id, command)
+                self._start_consuming(request_id, command)
             case ReadPartition():
                 self._reads.begin(request_id, command)
             case StopConsuming():
@@ -200,177 +228,218 @@ class Consumer:
             case _:
                 raise AssertionError(f"a consumer cannot carry out {command}")
 
-    def _consume(self, request_id: int, command: Consume) -> None:
+    def _start_consuming(self, request_id: int, command: Consume) -> None:
+        """Subscribe to the command's topics, replacing any subscription. The command ends at the first assignment."""
         if self._is_on:
             self._stop("another consume command replaced this one")
+
         self._is_on = True
         self._topics = command.topics
         self._delivery.auto_store = not isinstance(command, ConsumeWithoutAutoStore)
         self._waiting = (request_id, command)
         self._waits_since = self._session.now
+
         membership = self._membership
         membership.forget()
         membership.group = command.group
         membership.topics = command.topics
         membership.must_join = bool(command.group)
+
         for topic in command.topics:
             self._session.want(topic)
         self._session.refresh_soon()
         self._commits.begin()
 
     def close(self) -> None:
-        """Commit what is finished, and leave the group, because the process is to end."""
+        """Stop consuming because the process is shutting down: auto-commit if enabled, and leave the group."""
         self._stop("the consumer was shut down before its first assignment")
 
-    def _stop(self, why: str, error: Error = Error.NONE) -> None:
+    def _stop(self, reason: str, error: Error = Error.NONE) -> None:
+        """Stop consuming and leave the group. A pending `Consume` command fails with `error` and `reason`."""
         if self._waiting is not None:
             request_id, command = self._waiting
             self._waiting = None
-            self._outcomes.fail(request_id, command, error if error is not Error.NONE else Error.UNKNOWN_MEMBER_ID, why)
+            reported_error = Error.UNKNOWN_MEMBER_ID if error is Error.NONE else error
+            self._outcomes.fail(request_id, command, reported_error, reason)
+
+        # A fenced static member has been replaced by another instance, so it neither commits nor leaves.
         if self._is_on and self.group and error is not Error.FENCED_INSTANCE_ID:
             self._commits.last_one()
-            (self._reconciler or self._membership).leave()
+            self._leave_group()
+
         self._is_on = False
         self._fetcher.positions = {}
         self._membership.forget()
         self._membership.group = ""
 
-    # ------------------------------------------------------------ the next step
+    def _leave_group(self) -> None:
+        """Leave the group through whichever group protocol is in use."""
+        if self._reconciler is not None:
+            self._reconciler.leave()
+        else:
+            self._membership.leave()
+
+    # ------------------------------------------------------------ the end of a turn
 
     def step(self) -> None:
-        """At the end of each turn: take every step that is due."""
+        """Do whatever is due at the end of a turn: join the group, look up offsets, deliver records and fetch more."""
         self._reads.step()
-        if not self._is_on:
+        if not self._is_on or not self._check_metadata():
             return
-        if not self._know_topics():
-            return
+
+        # Get an assignment, and the offsets at which to start.
         if not self.group:
-            self._assign_all()
+            self._assign_all_partitions()
         elif self._reconciler is not None:
             self._reconciler.step()
         elif self._membership.is_join_due and not self._commits.is_under_way:
             self._join()
         if self._needs_offsets and self.group and self._membership.state == "stable":
-            self._ask_offsets()
+            self._request_committed_offsets()
+
+        # Deliver buffered records, and refill the buffers.
         if not self._is_about_to_revoke():
             self._delivery.poll(self.group, self.generation)
         if self._reconciler is not None:
             self._delivery.poll_again_soon()
         self._fetcher.find_beginnings()
         self._fetcher.fetch()
+
+        # A partition without a valid offset is fatal if there is no reset policy.
         if self._fetcher.lost:
-            lost = self._fetcher.lost
+            partition = self._fetcher.lost[0]
             self._fetcher.lost = []
-            self._session.explain(rules.NO_RESET, partition=lost[0])
+            self._session.explain(rules.NO_RESET, partition=partition)
             self._stop("auto.offset.reset is none", Error.OFFSET_OUT_OF_RANGE)
 
     def _is_about_to_revoke(self) -> bool:
-        """Kafka's eager member reads nothing after its last commit, since the next owner would read that again
-        (ConsumerCoordinator.maybeMarkPartitionsPendingRevocation)."""
+        """Return whether delivery must pause because an eager member's final commit is in flight.
+
+        The partitions' next owners would receive any later records again. Kafka does the same in
+        `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`.
+        """
         is_eager = self._reconciler is None and not self._membership.is_cooperative
         return self._session.settings.exact_auto_commit and is_eager and self._commits.is_last_under_way
 
-    def _know_topics(self) -> bool:
-        """Whether there is metadata for all topics.
+    def _check_metadata(self) -> bool:
+        """Return whether there is enough topic metadata to proceed, and request a refresh for unknown topics.
 
-        Before the first assignment, a topic that stays unknown for two request timeouts does not exist, and the request
-        fails. One that is deleted later does not keep the others from being read; it may be created again.
+        The first assignment needs metadata for all topics. If one is still unknown after two request timeouts, the
+        `Consume` command fails. A topic that is deleted later does not block the others, and may be created again.
         """
         if all(map(self._session.topics.get, self._topics)):
             return True
-        missing = [topic for topic in self._topics if not self._session.partitions(topic)]
-        gone = [topic for topic in missing if topic in self._session.unknown_topics]
-        timeout = 2 * self._session.settings.request_timeout
-        if self._waiting is not None and gone and self._session.now - self._waits_since >= timeout:
-            self._stop(f"there is no topic {gone[0]}", Error.UNKNOWN_TOPIC_OR_PARTITION)
-            return False
-        if gone:
+
+        missing_topics = [topic for topic in self._topics if not self._session.partitions(topic)]
+        unknown_topics = [topic for topic in missing_topics if topic in self._session.unknown_topics]
+        if unknown_topics:
+            timeout = 2 * self._session.settings.request_timeout
+            if self._waiting is not None and self._session.now - self._waits_since >= timeout:
+                self._stop(f"there is no topic {unknown_topics[0]}", Error.UNKNOWN_TOPIC_OR_PARTITION)
+                return False
             self._session.refresh_soon()
         return self._waiting is None
 
-    def _assign_all(self) -> None:
-        """Without a group: read every partition, from where `auto.offset.reset` says."""
+    def _assign_all_partitions(self) -> None:
+        """Assign all partitions to a consumer without a group. Each starts where `auto.offset.reset` specifies."""
         for topic in self._topics:
             for partition in self._session.partitions(topic):
                 if partition not in self._fetcher.positions:
                     self._fetcher.assign(partition).is_resetting = True
-        self._answer_first(0)
+        self._complete_consume_request(0)
 
-    def _answer_first(self, generation: int) -> None:
+    def _complete_consume_request(self, generation: int) -> None:
+        """Complete the pending `Consume` command, if there is one, with the first assignment's generation."""
         if self._waiting is not None:
             request_id, command = self._waiting
             self._waiting = None
             self._outcomes.answer(request_id, command, Ok(generation))
 
-    # ------------------------------------------------------------ the group
+    # ------------------------------------------------------------ group membership
 
     def _join(self) -> None:
-        """Join the group. An eager member first commits what it has finished and gives up all its partitions."""
+        """Join the group. An eager member first commits its processed records and gives up all its partitions."""
         if not self._membership.is_cooperative and self._fetcher.positions:
             if self._commits.before_rebalance():
-                return  # The answer to the commit makes another turn.
+                return  # The commit's response causes another turn, which continues here.
             self._membership.remember(tuple(self._fetcher.positions))
             self._fetcher.positions = {}
-            if revoke_time := self._session.settings.revoke_time:
+
+            revoke_time = self._session.settings.revoke_time
+            if revoke_time:
                 self._membership.back_off(revoke_time)
                 return
         elif self._session.settings.exact_auto_commit and self._commits.before_rebalance():
             return
+
         self._membership.join(tuple(self._fetcher.positions))
 
-    def _assigned(self, partitions: tuple[TopicPartition, ...]) -> None:
-        """Take over a new assignment. A cooperative member gives up what is missing from it, and joins again
-        (KIP-429)."""
+    def _apply_assignment(self, partitions: tuple[TopicPartition, ...]) -> None:
+        """Adopt a new assignment. A cooperative member that loses partitions in it then joins again (KIP-429)."""
         membership = self._membership
-        before = self._fetcher.positions
+        old_positions = self._fetcher.positions
         membership.state = "stable"
         membership.remember(partitions)
-        revoked = [partition for partition in before if partition not in partitions]
+
+        revoked = [partition for partition in old_positions if partition not in partitions]
         if self._session.settings.exact_auto_commit:
-            self._commits.begin()
+            self._commits.begin()  # The auto-commit interval restarts with each assignment.
         elif revoked:
             self._commits.give_up(tuple(revoked))
         if revoked:
             self._session.explain(rules.REVOKE, partitions=tuple(revoked))
             membership.must_join = membership.is_cooperative
+
         self._fetcher.positions = {}
         for partition in partitions:
-            if partition in before:
-                self._fetcher.positions[partition] = before[partition]
+            if partition in old_positions:
+                self._fetcher.positions[partition] = old_positions[partition]
             else:
                 self._fetcher.assign(partition)
         self._needs_offsets = any(position.position == UNKNOWN for position in self._fetcher.positions.values())
-        self._session.timer("consumer heartbeat", self._session.settings.heartbeat_interval)
-        self._answer_first(membership.generation)
-        self.metadata_changed()  # It may have changed during the rebalance.
 
-    def _ask_offsets(self) -> None:
-        wanted = tuple(
-            position.partition for position in self._fetcher.positions.values() if position.position == UNKNOWN
-        )
+        self._session.timer("consumer heartbeat", self._session.settings.heartbeat_interval)
+        self._complete_consume_request(membership.generation)
+        self.metadata_changed()  # The metadata may have changed during the rebalance.
+
+    def _request_committed_offsets(self) -> None:
+        """Send OffsetFetch for the assigned partitions that have no position yet."""
         self._needs_offsets = False
-        if wanted:
-            # The answer to an earlier request may be from before other members' commits, and would set this one back.
-            self._session.withdraw("consumer", ("offsets",))
-        member = (self.member_id, self.generation) if self._reconciler is not None else ()
-        request = OffsetFetchRequest("", 0, self.group, wanted, self._fetcher.read_committed, *member)
-        if wanted and not self._membership.ask(request, "offsets"):
+        positions = self._fetcher.positions.values()
+        partitions = tuple(position.partition for position in positions if position.position == UNKNOWN)
+        if not partitions:
+            return
+
+        # The response to an earlier request may predate other members' commits, and would rewind this consumer.
+        self._session.withdraw("consumer", ("offsets",))
+
+        # Only a member of the consumer protocol identifies itself.
+        member_fields = (self.member_id, self.generation) if self._reconciler is not None else ()
+        request = OffsetFetchRequest("", 0, self.group, partitions, self._fetcher.read_committed, *member_fields)
+        is_sent = self._membership.ask(request, "offsets")
+        if not is_sent:  # The coordinator is not known yet.
             self._needs_offsets = True
 
-    def _begin_at(self, response: OffsetFetchResponse, wanted: tuple[TopicPartition, ...]) -> None:
-        committed = {offset.partition: offset for offset in response.offsets}
-        for partition in wanted:
+    def _apply_committed_offsets(self, response: OffsetFetchResponse, requested: tuple[TopicPartition, ...]) -> None:
+        """Start each requested partition at its committed offset or, without one, apply `auto.offset.reset`."""
+        committed_offsets = {offset.partition: offset for offset in response.offsets}
+        for partition in requested:
             position = self._fetcher.positions.get(partition)
             if position is None or position.position != UNKNOWN:
                 continue
-            found = committed.get(partition)
-            own = self._commits.in_doubt(partition)
-            if found is not None and found.topic_id == position.topic_id:
-                position.committed = found.offset
-                position.begin_at(found.offset, found.leader_epoch)
-            if own is not None and own.topic_id == position.topic_id and position.position < own.offset:
-                # Only a static member begins twice in one generation. Its next commit must not undo a late one.
-                position.begin_at(own.offset, own.leader_epoch)
+
+            # An offset with another topic id belongs to a deleted topic of the same name.
+            committed = committed_offsets.get(partition)
+            if committed is not None and committed.topic_id == position.topic_id:
+                position.committed = committed.offset
+                position.begin_at(committed.offset, committed.leader_epoch)
+
+            # A static member can start twice in one generation, while a commit of its own may still take effect.
+            # It skips ahead to that offset, so that its next commit does not undo the late one.
+            in_doubt = self._commits.in_doubt(partition)
+            if in_doubt is not None and in_doubt.topic_id == position.topic_id and position.position < in_doubt.offset:
+                position.begin_at(in_doubt.offset, in_doubt.leader_epoch)
+
             if position.position != UNKNOWN:
                 continue
             if self._session.settings.auto_offset_reset == "none":
@@ -378,98 +447,108 @@ class Consumer:
             else:
                 position.is_resetting = True
 
-    def _lost_membership(self, error: Error) -> None:
-        """Other members have the partitions now: drop them without a commit, and join again."""
+    def _rejoin_as_new_member(self, error: Error) -> None:
+        """Drop all partitions without committing, because other members own them now, and join again."""
         self._session.explain(rules.LOST_MEMBERSHIP, group=self.group, error=error)
         self._fetcher.positions = {}
         self._membership.forget()
         self._membership.must_join = True
 
     def metadata_changed(self) -> None:
-        """Restart partitions whose topic was created again under its old name. If a topic has grown, the group's leader
-        joins again, which starts a rebalance."""
+        """React to new metadata: reset the partitions of recreated topics, and rebalance if partitions were added.
+
+        Only the group's leader starts that rebalance, by joining again.
+        """
         self._fetcher.forget_preferred_replicas()
         for partition in self._fetcher.recreated():
             self._session.explain(rules.RECREATED_POSITION, partition=partition)
             self._fetcher.assign(partition).is_resetting = not self.group
             self._needs_offsets = bool(self.group)
+
         if self.group and self._membership.topics_have_changed():
             self._session.explain(rules.PARTITIONS_CHANGED, group=self.group)
             self._membership.must_join = True
 
-    # ------------------------------------------------------------ answers
+    # ------------------------------------------------------------ responses
 
     def take(self, pending: Pending, response: Response) -> None:
-        """A broker has answered."""
+        """Pass a broker's response to the part of the consumer that sent the `pending` request."""
         if pending.purpose.startswith("read"):
             self._reads.take(pending, response)
         elif isinstance(response, FetchResponse | ListOffsetsResponse):
             self._fetcher.take(pending, response)
         elif isinstance(response, OffsetCommitResponse):
             self._commits.take(pending, response)
-            self._take_error(response)
+            self._handle_group_error(response)
         elif not self._is_on or pending.purpose == "leave":
-            pass
+            pass  # The membership that this response concerns has ended.
         elif isinstance(response, ConsumerGroupHeartbeatResponse):
-            self._take_heartbeat(response)
+            self._handle_group_heartbeat(response)
         elif response.error is not Error.NONE:
-            self._refused(pending, response)
+            self._handle_rejection(response)
         else:
-            self._take_of_group(pending, response)
+            self._handle_group_response(pending, response)
 
-    def _take_heartbeat(self, response: ConsumerGroupHeartbeatResponse) -> None:
+    def _handle_group_heartbeat(self, response: ConsumerGroupHeartbeatResponse) -> None:
+        """Handle a heartbeat response of the consumer protocol, which may change the assignment."""
         assert self._reconciler is not None, f"a classic consumer did not ask for {response}"
         error = response.error
-        held = self.partition_count
+        old_partition_count = self.partition_count
+
         if error is Error.NONE:
             self._reconciler.answered(response)
-            self._needs_offsets |= self.partition_count > held
-            self._answer_first(self.generation)
+            if self.partition_count > old_partition_count:
+                self._needs_offsets = True
+            self._complete_consume_request(self.generation)
         elif error in TRY_ELSEWHERE:
             self._session.lose_coordinator("GROUP", self.group)
             self._reconciler.failed()
         elif error in FENCING and (self._membership.state or error is not Error.GROUP_ID_NOT_FOUND):
-            self._lost_membership(error)
-        else:
+            self._rejoin_as_new_member(error)
+        else:  # Any other error is fatal, as is GROUP_ID_NOT_FOUND before the consumer has become a member.
             self._session.explain(rules.NO_ENTRY, group=self.group, failure=error.words(response.message))
             self._stop(response.message or error.value, error)
 
-    def _take_of_group(self, pending: Pending, response: Response) -> None:
+    def _handle_group_response(self, pending: Pending, response: Response) -> None:
+        """Handle a successful JoinGroup, SyncGroup, OffsetFetch or Heartbeat response."""
         match response:
             case JoinGroupResponse() if self._fetcher.positions and self._membership.has_missed_one(response):
-                self._lost_membership(Error.ILLEGAL_GENERATION)
+                self._rejoin_as_new_member(Error.ILLEGAL_GENERATION)
             case JoinGroupResponse():
                 self._membership.is_asking = False
                 self._membership.joined(response)
             case SyncGroupResponse(partitions=partitions):
                 self._membership.is_asking = False
-                self._assigned(partitions)
+                self._apply_assignment(partitions)
             case OffsetFetchResponse():
                 assert isinstance(pending.request, OffsetFetchRequest)
-                self._begin_at(response, pending.request.partitions)
+                self._apply_committed_offsets(response, pending.request.partitions)
             case HeartbeatResponse():
                 pass
             case _:
                 raise AssertionError(f"a consumer did not ask for {response}")
 
-    def _refused(self, pending: Pending, response: Response) -> None:
+    def _handle_rejection(self, response: Response) -> None:
+        """Handle a JoinGroup, SyncGroup, OffsetFetch or Heartbeat response that has an error."""
         if isinstance(response, JoinGroupResponse | SyncGroupResponse):
             self._membership.refused(is_for_now=response.error in TRY_ELSEWHERE)
         if isinstance(response, OffsetFetchResponse):
-            self._needs_offsets = True
-            self._wait()
+            # Request the offsets again only after the backoff, when `on_timer` sets `_needs_offsets`.
+            self._schedule_retry()
             self._needs_offsets = False
-        self._take_error(response)
+        self._handle_group_error(response)
 
-    def _take_error(self, response: Response) -> None:
+    def _handle_group_error(self, response: Response) -> None:
+        """React to the error in a response from the group coordinator, if there is one."""
         error = response.error
         if error is Error.NONE or not self._is_on:
             return
+
         if error in TRY_ELSEWHERE:
             self._session.lose_coordinator("GROUP", self.group)
-            self._wait()
+            self._schedule_retry()
         elif error in NO_MEMBER and isinstance(response, JoinGroupResponse | SyncGroupResponse | HeartbeatResponse):
-            self._lost_membership(error)
+            self._rejoin_as_new_member(error)
         elif error in (*NO_MEMBER, Error.REBALANCE_IN_PROGRESS):
             self._membership.must_join = True
         elif error is Error.FENCED_INSTANCE_ID:
@@ -478,36 +557,40 @@ class Consumer:
         elif isinstance(response, JoinGroupResponse):
             self._stop(error.value, error)
 
-    def _wait(self) -> None:
-        """Continue after `retry_backoff`; the timer `consumer again` makes a turn."""
+    def _schedule_retry(self) -> None:
+        """Set the timer `consumer again`, which causes another turn after `retry_backoff`."""
         self._session.timer("consumer again", self._session.settings.retry_backoff)
 
     def unanswered(self, pending: Pending) -> None:
-        """No answer came."""
-        if pending.purpose.startswith("read"):
+        """Handle a request that got no response, and arrange for a retry where one is needed."""
+        purpose = pending.purpose
+        if purpose.startswith("read"):
             self._reads.unanswered(pending)
-        elif pending.purpose in ("fetch", "beginning"):
+            return
+        if purpose in ("fetch", "beginning"):
             self._fetcher.unanswered(pending)
-        else:
-            self._session.lose_coordinator("GROUP", self.group)
-            if pending.purpose in ("join", "sync"):
-                self._membership.is_asking = False
-                self._membership.must_join = True
-            elif pending.purpose == "heartbeat" and self._reconciler is not None:
-                self._reconciler.failed()
-            elif pending.purpose == "offsets":
-                self._needs_offsets = True
-            elif pending.purpose.startswith("commit"):
-                self._commits.unanswered(
-                    pending, Unknown(Error.REQUEST_TIMED_OUT.words("the coordinator did not answer in time"))
-                )
+            return
 
-    # ------------------------------------------------------------ time
+        # All other requests go to the group coordinator, which may have failed or moved.
+        self._session.lose_coordinator("GROUP", self.group)
+        if purpose in ("join", "sync"):
+            self._membership.is_asking = False
+            self._membership.must_join = True
+        elif purpose == "heartbeat" and self._reconciler is not None:
+            self._reconciler.failed()
+        elif purpose == "offsets":
+            self._needs_offsets = True
+        elif purpose.startswith("commit"):
+            reason = Error.REQUEST_TIMED_OUT.words("the coordinator did not answer in time")
+            self._commits.unanswered(pending, Unknown(reason))
+
+    # ------------------------------------------------------------ timers
 
     def on_timer(self, timer: str) -> None:
-        """Timers for heartbeats, the application's processing time and poll limit, commits, and retries."""
+        """Handle the timers for heartbeats, processing time, the maximum poll interval, commits and retries."""
         match timer:
             case "consumer heartbeat" if self._reconciler is not None:
+                # In the consumer protocol, `must_join` makes the reconciler send the next heartbeat.
                 self._membership.must_join = bool(self.group)
             case "consumer heartbeat" if self._is_on and self.group:
                 self._session.timer(timer, self._session.settings.heartbeat_interval)
@@ -518,9 +601,10 @@ class Consumer:
             case "consumer busy":
                 self._delivery.finished()
             case "consumer poll-limit" if self._is_on and self._delivery.is_busy:
+                # The application has been processing one poll for too long (`max.poll.interval.ms`).
                 self._session.explain(rules.POLL_LIMIT)
-                (self._reconciler or self._membership).leave()
-                self._lost_membership(Error.UNKNOWN_MEMBER_ID)
+                self._leave_group()
+                self._rejoin_as_new_member(Error.UNKNOWN_MEMBER_ID)
             case "consumer commit":
                 self._commits.on_timer(self._is_on and not self._delivery.is_held)
             case "consumer again" if self.group and self._membership.state == "stable":
