@@ -1,4 +1,12 @@
-"""The results of checks, as reports show them. `unknown` never counts as a pass."""
+"""The results of checks, in the form that reports display.
+
+A *check* tests one property of a run, such as linearizability. It produces a `CheckResult`, whose verdict is `pass`,
+`fail` or `unknown`. `unknown` never counts as a pass. A failed result lists `Finding`s, one for each violation, and a
+finding may have `Lead`s, which point the `why` command to earlier *turns* (a node's handling of one event).
+
+These records appear in the JSON report. Their texts may contain users' keys and values, so they are escaped before
+they reach a terminal. Times are microseconds of virtual time.
+"""
 
 from __future__ import annotations
 
@@ -20,14 +28,15 @@ from playground.io.escaping import visible, visible_sentence
 from playground.io.wording import join_with_and
 
 LINEARIZABLE = "linearizable"
+"""The name of the linearizability check."""
 ONE_COPY = "the clients' results could all have come from a single copy of the data (Herlihy and Wing 1990)"
-"""What that check guarantees."""
+"""The guarantee that the linearizability check verifies."""
 MOST = 3
-"""The most findings in a result."""
+"""The maximum number of findings that a result keeps."""
 
 
 class Lead(Record, frozen=True):
-    """An earlier turn that explains a finding, such as the one in which `node` should have sent a missing message."""
+    """An earlier turn that helps explain a finding, such as one in which `node` should have sent a message."""
 
     at: int
     node: str
@@ -37,8 +46,8 @@ class Lead(Record, frozen=True):
 class Finding(Record, frozen=True):
     """One violation that a check found.
 
-    `at` is virtual time in microseconds, or None if the finding has no single moment. `nodes` are the nodes involved.
-    `cause` is the cause as far as the check knows it: a noun phrase or a clause that can follow "cause:".
+    `sentence` describes the violation, and `nodes` are the nodes involved. `at` is None if the violation has no single
+    moment. `cause` is the cause as far as the check knows it: a noun phrase or a clause that can follow "cause:".
     """
 
     sentence: str
@@ -46,58 +55,86 @@ class Finding(Record, frozen=True):
     nodes: tuple[str, ...] = ()
     cause: str = ""
     lasting: bool = False
-    """Whether `at` is only where it begins, so that its cause may come later: a write was acknowledged then, and is
-    lost."""
+    """Whether `at` is only the start of the violation, so that its cause may come later.
+
+    For a lost write, for example, `at` is when the write was acknowledged.
+    """
     evidence: tuple[Record, ...] = ()
-    """The operations that prove it, if the check knows them."""
+    """The operations that prove the violation, if the check knows them."""
     leads: tuple[Lead, ...] = ()
-    """Where to look for the cause, newest first. `why` shows these turns."""
+    """The turns that may explain the violation, newest first. The `why` command displays them."""
     which: str = ""
-    """What tells this failure from others of its check, without times, nodes or values: `KeyError in a.py, line 5`."""
+    """A signature that distinguishes this failure from others of its check, such as `KeyError in a.py, line 5`.
+
+    It contains no times, nodes or values.
+    """
     is_minor: bool = False
-    """Whether it may well be harmless, as a thread that dies of a lost connection. A search looks for worse first."""
+    """Whether the violation may be harmless, like a thread that dies of a lost connection.
+
+    A search for failures looks for more serious ones first.
+    """
     exception: str = ""
-    """The name of the exception, if one has ended a user's program, server or rule."""
+    """The name of the exception that terminated a user's program, server or rule, if any."""
     missed: tuple[str, ...] = ()
-    """For a stale read without `evidence`: the written values that it lacks, as texts. `why` follows their writes."""
+    """The written values, as text, that a stale read without `evidence` is missing. `why` traces their writes."""
     is_deadlock: bool = False
     """Whether a program waits for a lock that it holds itself, so that more time would not help."""
     is_survived: bool = False
-    """Whether an exception has ended only a thread or a task, and not its program."""
+    """Whether an exception terminated only a thread or a task, rather than the whole program."""
     weakness: str = ""
-    """The name of the documented weakness that has caused this very violation. The last of the `leads` shows when."""
+    """The name of the documented weakness that caused this violation, if any. The last of the `leads` shows when."""
 
     def __post_init__(self) -> None:
-        """Checks put users' keys and values into their sentences, and such a text must never begin a line."""
+        """Escape the texts, so that a user's key or value in them cannot start a new line of a report."""
         force_setattr(self, "sentence", visible_sentence(self.sentence))
         force_setattr(self, "cause", visible(self.cause))
 
     def __str__(self) -> str:
-        when = f"{self.at / 1e6:.3f} s" if self.at is not None else ""
-        where = ", ".join(filter(None, (when, *self.nodes)))
-        return f"{where}{': ' if where else ''}{self.sentence}{'; cause: ' if self.cause else ''}{self.cause}"
+        """Format the finding for programs, as "TIME, NODES: SENTENCE; cause: CAUSE" without any empty parts."""
+        time = "" if self.at is None else _format_time(self.at)
+        location = ", ".join(filter(None, (time, *self.nodes)))
+
+        text = self._sentence_with_cause()
+        return f"{location}: {text}" if location else text
+
+    def _sentence_with_cause(self) -> str:
+        """Return the sentence, followed by the cause if that is known."""
+        if self.cause:
+            return f"{self.sentence}; cause: {self.cause}"
+        return self.sentence
 
     def operations(self, most: int) -> list[Operation]:
-        """The last operations of the proof, in their order. The one that ends `at` the finding is always among them."""
-        proof = [part for part in self.evidence if isinstance(part, Operation)]
-        culprits = [operation for operation in proof[:-most] if operation.ended_at == self.at][-1:]
-        return [*culprits, *proof[len(culprits) - most :]]
+        """Return the last `most` operations of the evidence, in order.
+
+        If an earlier operation ends at the time of the finding, it replaces the first of them.
+        """
+        operations = [record for record in self.evidence if isinstance(record, Operation)]
+        omitted_culprits = [operation for operation in operations[:-most] if operation.ended_at == self.at]
+        if not omitted_culprits:
+            return operations[-most:]
+        return [omitted_culprits[-1], *operations[1 - most :]]
 
     @property
     def in_words(self) -> str:
-        """The finding in one line for people; programs get `str`. It lists the nodes only if the sentence has none."""
-        named = any(node in self.sentence for node in self.nodes)
-        when = f"at {self.at / 1e6:.3f} s" if self.at is not None else ""
-        where = f"on {join_with_and(self.nodes)}" if self.nodes and not named else ""
-        opening = " ".join(filter(None, (when, where)))
-        cause = f"; cause: {self.cause}" if self.cause else ""
-        return f"{opening}{', ' if opening else ''}{self.sentence}{cause}"
+        """The finding as one line for human readers. The nodes are listed only if the sentence names none of them."""
+        location = []
+        if self.at is not None:
+            location.append(f"at {_format_time(self.at)}")
+        names_a_node = any(node in self.sentence for node in self.nodes)
+        if self.nodes and not names_a_node:
+            location.append(f"on {join_with_and(self.nodes)}")
+
+        text = self._sentence_with_cause()
+        if not location:
+            return text
+        opening = " ".join(location)
+        return f"{opening}, {text}"
 
 
 class CheckResult(Record, frozen=True):
     """The verdict of one check with its explanation, and for a `fail` the first findings.
 
-    A run sets `service` and `rule`; checks of the run itself have no service.
+    The run fills in `service` and `rule`. Checks of the run as a whole have no service.
     """
 
     name: str
@@ -110,110 +147,162 @@ class CheckResult(Record, frozen=True):
     promise: str = ""
     """What the check guarantees, with the paper's section if there is one."""
     expected: Literal["pass", "fail", "either"] = "pass"
-    """What the scenario expects of the check: `fail` for those in its `fails`, `either` for those that may fail."""
+    """What the scenario expects: `fail` if it lists the check in `fails`, and `either` if the check may fail."""
     found: Verdict | None = None
-    """The check's own verdict, where an expectation has replaced it in `verdict`."""
+    """The check's original verdict, if the scenario's expectation has replaced it in `verdict`."""
     total: int = 0
-    """How many findings there were, with those that are not kept; 0 if they were not counted."""
+    """The number of findings, including those that were not kept, or 0 if they were not counted."""
     quoted: int = 0
-    """How many of the last lines of `detail` are a program's own output, such as a traceback."""
+    """The number of lines at the end of `detail` that are a program's own output, such as a traceback."""
     saw_nothing: bool = False
-    """Whether it passes only because the run had nothing for it to check. Reports then show no tick."""
+    """Whether the check passed only because the run had nothing to check. Reports then show no check mark."""
     seen: Evidence | None = None
-    """What it has seen work, and what a pass needs it to have seen. The checks of users' code set it."""
+    """The activity that the check observed, and the activity that a pass requires. Checks of users' code set it."""
     preface: str = ""
-    """The words that an expectation has put before the check's own `detail`, for the readers of JSON."""
+    """The text that an expectation has prepended to the check's own `detail`, for consumers of the JSON report."""
     began_at: tuple[int, ...] = ()
-    """The instant of each `lasting` finding, with those that are not kept; empty if they were not noted."""
+    """The start time of each `lasting` finding, including those that were not kept. Empty if not recorded."""
 
     def quoting(self, lines: Sequence[str]) -> CheckResult:
-        """The result with these lines below its text. They are indented, so that none can pass for the report's."""
-        below = "".join(f"\n{'' if line.startswith('  ') else '  '}{visible(line.expandtabs(2))}" for line in lines)
-        return replace(self, detail=self.detail + below, quoted=self.quoted + len(lines))
+        """Return a copy with these lines of a program's output appended to `detail`.
+
+        The lines are escaped and indented, so that none can be mistaken for a line of the report itself.
+        """
+        detail = self.detail
+        for line in lines:
+            indent = "" if line.startswith("  ") else "  "
+            escaped = visible(line.expandtabs(2))
+            detail += f"\n{indent}{escaped}"
+        return replace(self, detail=detail, quoted=self.quoted + len(lines))
 
     @property
     def sign(self) -> str:
-        """Which mark a report gives it: its verdict, or `nothing`."""
+        """The mark that reports display: the verdict, or `nothing` for a pass with nothing to check."""
         return "nothing" if self.saw_nothing and self.verdict == "pass" else self.verdict
 
     @property
     def holds(self) -> Holds:
-        """Whether the checked property held, whatever was expected; None if the check could not decide."""
+        """Whether the checked property held, regardless of what was expected, or None if that is undecided."""
         return as_holds(self.found or self.verdict)
 
-    held = holds  # As the JSON of a run calls it.
+    held = holds  # An alias that matches the key in a run's JSON report.
 
     @property
     def is_expected_failure(self) -> bool:
-        """Whether the property was violated, and the scenario demands or allows that."""
+        """Whether the property was violated, and the scenario requires or allows that."""
         return self.holds is False and self.expected != "pass"
 
     @property
     def printable(self) -> str:
-        """`detail` for a terminal. Only a drawing and quoted output have lines; other line ends come from users."""
-        is_drawing = any(isinstance(proof, Operation) for finding in self.findings for proof in finding.evidence)
-        if is_drawing:
-            return self.detail
-        sentence, *lines = self.detail.rsplit("\n", self.quoted)
-        return "\n".join((visible_sentence(sentence), *map(visible, lines)))
+        """`detail`, escaped for a terminal.
+
+        Only a drawing of operations and quoted output keep their line breaks. Any others come from users' data.
+        """
+        for finding in self.findings:
+            if any(isinstance(record, Operation) for record in finding.evidence):
+                return self.detail  # The detail is a drawing of these operations.
+
+        sentence, *quoted_lines = self.detail.rsplit("\n", self.quoted)
+        return "\n".join((visible_sentence(sentence), *map(visible, quoted_lines)))
 
     @property
     def own_detail(self) -> str:
-        """`printable` without the `preface`."""
+        """The check's own explanation: `printable` without the `preface`."""
         return self.printable.removeprefix(self.preface)
 
     @property
     def violations(self) -> tuple[Finding, ...]:
-        """The findings. If the check fails without any, its text is one."""
-        return self.findings or ((Finding(self.detail),) if self.verdict == "fail" else ())
+        """The findings or, for a check that failed without any, a single finding made from `detail`."""
+        if self.findings:
+            return self.findings
+        if self.verdict == "fail":
+            return (Finding(self.detail),)
+        return ()
 
 
 def in_total(count: int) -> str:
-    """What follows the first finding in the `detail` of a check that has made so many."""
+    """Return the suffix " (N in total)" that follows the first of `count` findings, or "" for fewer than two."""
     return f" ({count} in total)" if count > 1 else ""
 
 
 def with_guarantees(results: Iterable[CheckResult], guarantees: Mapping[str, str]) -> tuple[CheckResult, ...]:
-    """The results, where each one that fails has its check's guarantee, so that a report can say what was violated."""
-    return tuple(
-        replace(result, promise=guarantees[result.name]) if result.verdict == "fail" else result for result in results
-    )
+    """Set the `promise` of each failed result, so that a report can state which guarantee was violated.
+
+    `guarantees` maps the name of each check to its guarantee.
+    """
+    completed = []
+    for result in results:
+        if result.verdict == "fail":
+            completed.append(replace(result, promise=guarantees[result.name]))
+        else:
+            completed.append(result)
+    return tuple(completed)
 
 
 def linearizability_result(operations: Iterable[Operation], expired: Callable[[], bool] = never) -> CheckResult:
-    """Whether the clients' history is linearizable. The search stops when `expired` returns True."""
-    found = check_linearizable(operations, expired)
-    name = LINEARIZABLE
-    size = f"{counted(found.operations, 'operation')} on {counted(found.keys, 'key')}"
-    if found.witness is not None:
-        return CheckResult(name, "fail", draw(found.witness), (_misplaced(found.witness),), promise=ONE_COPY)
-    undecided = f"; not decided: {', '.join(map(value_text, found.undecided))}" if found.undecided else ""
-    return CheckResult(name, as_verdict(found.holds), size + undecided)
+    """Check whether the clients' history is linearizable. The search stops early once `expired` returns True."""
+    outcome = check_linearizable(operations, expired)
+
+    counterexample = outcome.witness
+    if counterexample is not None:
+        drawing = draw(counterexample)
+        finding = _describe_counterexample(counterexample)
+        return CheckResult(LINEARIZABLE, "fail", drawing, (finding,), promise=ONE_COPY)
+
+    detail = f"{counted(outcome.operations, 'operation')} on {counted(outcome.keys, 'key')}"
+    if outcome.undecided:
+        undecided_keys = ", ".join(map(value_text, outcome.undecided))
+        detail += f"; not decided: {undecided_keys}"
+    return CheckResult(LINEARIZABLE, as_verdict(outcome.holds), detail)
 
 
-def _misplaced(counterexample: Counterexample) -> Finding:
-    """The operation that cannot be placed, with the clients whose operations prove it and the server that answered."""
-    last = counterexample.last
-    clients = dict.fromkeys(operation.client for operation in counterexample.operations)
-    possible = (
-        f"must have held {either(counterexample.possible)}" if counterexample.possible else "had no possible value"
-    )
-    server = dict(last.details).get("node")
-    client = last.client
-    key = short(counterexample.key)
-    if last.f == "get":
-        source = f" from {server}" if server else ""
-        got = "found no value" if last.result is None else f"got the value {short(last.result)}"
-        right = (
-            f"the value must have been {either(counterexample.possible)}"
-            if counterexample.possible
-            else "no value was possible"
-        )
-        sentence = f"{client} read the key {key}{source} and {got}, but {right} at that time"
+def _describe_counterexample(counterexample: Counterexample) -> Finding:
+    """Build the finding for the operation that cannot be linearized.
+
+    Its nodes are the clients whose operations prove the violation, and the server that responded, if that is known.
+    """
+    operation = counterexample.last
+    server = dict(operation.details).get("node")
+    if operation.f == "get":
+        sentence = _describe_impossible_read(counterexample, server)
     else:
-        through = f" (answered by {server})" if server else ""
-        spoils = "whenever it took effect, another of these operations could not have had its result"
-        why = spoils if counterexample.spoils_others else f"at that time the key {possible}"
-        sentence = f"{client}'s `{words(last)}` on key {key}{through} is impossible: {why}"
-    nodes = (*clients, str(server)) if server else tuple(clients)
-    return Finding(sentence, last.ended_at, nodes, evidence=tuple(counterexample.operations))
+        sentence = _describe_impossible_update(counterexample, server)
+
+    nodes = tuple(dict.fromkeys(involved.client for involved in counterexample.operations))
+    if server:
+        nodes += (str(server),)
+    return Finding(sentence, operation.ended_at, nodes, evidence=tuple(counterexample.operations))
+
+
+def _describe_impossible_read(counterexample: Counterexample, server: object) -> str:
+    """Describe what the counterexample's last operation read, and which values it could have read."""
+    read = counterexample.last
+    key = short(counterexample.key)
+    source = f" from {server}" if server else ""
+    actual = "found no value" if read.result is None else f"got the value {short(read.result)}"
+
+    if counterexample.possible:
+        expected = f"the value must have been {either(counterexample.possible)}"
+    else:
+        expected = "no value was possible"
+    return f"{read.client} read the key {key}{source} and {actual}, but {expected} at that time"
+
+
+def _describe_impossible_update(counterexample: Counterexample, server: object) -> str:
+    """Describe why the counterexample's last operation, which is not a read, cannot have had its result."""
+    update = counterexample.last
+    key = short(counterexample.key)
+    responder = f" (answered by {server})" if server else ""
+
+    if counterexample.spoils_others:
+        reason = "whenever it took effect, another of these operations could not have had its result"
+    elif counterexample.possible:
+        reason = f"at that time the key must have held {either(counterexample.possible)}"
+    else:
+        reason = "at that time the key had no possible value"
+    return f"{update.client}'s `{words(update)}` on key {key}{responder} is impossible: {reason}"
+
+
+def _format_time(microseconds: int) -> str:
+    """Format a virtual time in seconds, such as "1.250 s"."""
+    return f"{microseconds / 1e6:.3f} s"

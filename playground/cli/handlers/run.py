@@ -1,14 +1,14 @@
-"""Implements the command `playground run`, which plays scenarios and reports on them.
+"""Implements the command `playground run`, which runs scenarios and reports on them.
 
-`run_all` is the entry point, and works in three steps:
+A *scenario* describes a cluster, its workload and its faults. `run_all` is the entry point, and works in three steps:
 
 1. It makes a *plan* for each argument. A plan is either one `Scenario`, or a `Comparison` of many runs, as with
    `--compare`, `--seeds` and `--each-fault`. A comparison has several *designs*, each a combination of settings.
-2. It refuses options that clash and files that cannot be written, so that no mistake shows only after a long run.
-3. It carries out the plans. `_run_one` plays and checks a single scenario, and writes its report and its files.
+2. It rejects conflicting options and unwritable files, so that such errors do not surface only after a long run.
+3. It executes the plans. `_run_one` runs and checks a single scenario, and writes its report and its files.
 
-Standard output has the report and nothing else: `say` writes there, and `tell` writes to standard error. Modules that
-only some options need are imported inside functions, so that a plain run starts quickly.
+Standard output is reserved for the report: `say` writes there, and `tell` writes to standard error. Modules that only
+some options need are imported inside functions, so that a plain run starts quickly.
 """
 
 from __future__ import annotations
@@ -71,11 +71,14 @@ if TYPE_CHECKING:
 INTERRUPTED = 130
 """The exit code after Ctrl-C. As in a shell, it is 128 plus the number of SIGINT."""
 BY_GRAVITY = (EXIT_CODES["pass"], EXIT_CODES["undecided"], EXIT_CODES["fail"], BUG, INTERRUPTED)
-"""The exit codes of runs, from harmless to severe. A command with several runs exits with the most severe."""
+"""The exit codes of runs, in order of increasing severity. A command with several runs exits with the most severe."""
 
 
 class Options(msgspec.Struct, frozen=True):
-    """The options of `playground run` that apply to each scenario. `json`, `save` and the like are paths to write."""
+    """The options of `playground run` that apply to each scenario.
+
+    `json`, `history`, `save`, `junit` and `html` are the paths of output files, or None if they were not requested.
+    """
 
     seed: int | None = None
     json: str | None = None
@@ -84,42 +87,49 @@ class Options(msgspec.Struct, frozen=True):
     verify: bool = False
     """Whether to repeat the run in another process, and compare the digests (`--verify-determinism`)."""
     given: str = ""
-    """The path of the file that steps call `input` (`--input`)."""
+    """The path of the file that a scenario's steps refer to as `input` (`--input`)."""
     force: bool = False
+    """Whether to overwrite an output file even if the same option did not write it."""
     verbose: bool = False
     events: EventOptions = EventOptions()
     junit: str | None = None
     html: str | None = None
     observers: tuple[Observer, ...] = ()
+    """Additional observers to attach to each run."""
     tells_effort: bool = False
-    """Whether a pass needs evidence in any scenario. It always does where `must_show_work` says so."""
+    """Whether every scenario needs evidence of activity to pass, and not only those that `must_show_work` selects."""
 
     @property
     def prints_json(self) -> bool:
-        """Whether standard output has the JSON report and nothing else (`--json -`)."""
+        """Whether the JSON report replaces the text report on standard output (`--json -`)."""
         return self.json == "-"
 
 
 class JointReports:
-    """Writes the reports that all runs of a command share: CI annotations, a JUnit file and an HTML page."""
+    """The reports that cover all runs of one command: CI annotations, a JUnit file and an HTML page.
+
+    `outputs` has the output files by option, and `speak` prints one line of annotation.
+    """
 
     def __init__(self, outputs: dict[str, Output], speak: Callable[[str], None]) -> None:
         self._outputs = outputs
-        self._speak = speak
+        self._print_line = speak
         self._suites: list[Suite] = []
         self._chapters: list[Chapter] = []
 
     def add(self, running: Run, result: RunResult, wall_seconds: float) -> None:
-        """Add a finished run and rewrite the files, so that they exist however the next run ends."""
+        """Add a finished run, and rewrite the files so that they exist even if the next run crashes."""
         suite = suite_of(result, wall_seconds)
         self._suites.append(suite)
         for case in suite.cases:
-            annotate(running.scenario, case, self._speak)
+            annotate(running.scenario, case, self._print_line)
 
-        if junit_file := self._outputs.get("--junit"):
+        junit_file = self._outputs.get("--junit")
+        if junit_file:
             junit_file.write(junit(self._suites))
 
-        if html_file := self._outputs.get("--html"):
+        html_file = self._outputs.get("--html")
+        if html_file:
             from playground.debug.reports.page import chapter, page
 
             self._chapters.append(chapter(running, result))
@@ -136,7 +146,11 @@ def run_all(
     settings: Sequence[str] = (),
     comparing: Request | None = None,
 ) -> int:
-    """Run every named scenario, once or under each design that it compares. Returns the most severe exit code."""
+    """Run each named scenario, once or as a comparison, and return the most severe exit code.
+
+    `profile` selects the random faults, and `settings` has the values of `--set`. `comparing` has the options that ask
+    for multiple runs, such as `--compare` and `--seeds`, or is None if there are none.
+    """
     options.events.check()
 
     is_varied = bool(profile or settings or comparing)
@@ -147,16 +161,18 @@ def run_all(
 
     plans = [_plan(name, options, profile, settings, comparing) for name in names]
     outputs = _output_files(options, names)
-    _refuse_clashing_options(plans, options)
+    _reject_conflicting_options(plans, options)
     _announce_long_runs(plans)
 
-    joint_reports = JointReports(outputs, speak=tell if options.prints_json else say)
+    print_annotation = tell if options.prints_json else say
+    joint_reports = JointReports(outputs, speak=print_annotation)
+
     exit_codes = []
     freeze_loaded_code()
     with with_lazy_collector():
         for plan in plans:
             if isinstance(plan, Scenario):
-                # The report's `repeat:` line must plant the same bug.
+                # Keep any `--plant` option, so that the report's `repeat:` command injects the same bug.
                 scenario = msgspec.structs.replace(plan, typed=plan.typed + planting())
                 exit_code = _run_one(scenario, options, outputs, joint_reports)
             else:
@@ -168,7 +184,7 @@ def run_all(
 
 
 def print_script(names: Sequence[str]) -> int:
-    """Print the file of a built-in scenario (`--show-script`). Returns the exit code."""
+    """Print the source of a built-in scenario (`--show-script`), and return the exit code."""
     if len(names) != 1:
         raise BadInput("--show-script works with one scenario only")
 
@@ -181,12 +197,14 @@ def print_script(names: Sequence[str]) -> int:
 
 
 def print_settings(names: Sequence[str], settings: Sequence[str]) -> int:
-    """Print a scenario's cluster as the header of a script, with every setting. Returns the exit code."""
+    """Print all settings of a scenario's cluster as a script header (`--show-settings`). Return the exit code."""
     if len(names) != 1:
         raise BadInput("--show-settings works with one scenario only")
 
     scenario = edited(load(names[0], settings), settings)
-    lines = [f"use {scenario.cluster}"] if scenario.cluster else []
+    lines = []
+    if scenario.cluster:
+        lines.append(f"use {scenario.cluster}")
     lines += set_lines(scenario.spec)
     say("\n".join(visible(line) for line in lines))
     return 0
@@ -195,11 +213,11 @@ def print_settings(names: Sequence[str], settings: Sequence[str]) -> int:
 def _retry_saved_failure(names: list[str], options: Options) -> int | None:
     """Treat `run FILE --node CODE` as `test CODE FILE`, if FILE is a saved failure.
 
-    Returns the exit code, or None if this does not apply.
+    Return the exit code, or None if the command is not of that form.
     """
     node_options = OPTIONS.get()
-    names_one_file = len(names) == 1 and os.path.isfile(names[0])
-    if not node_options.node or not names_one_file:
+    is_single_file = len(names) == 1 and os.path.isfile(names[0])
+    if not node_options.node or not is_single_file:
         return None
     if node_options.changes or options.events.wanted or options.json or _output_files(options, names):
         return None
@@ -215,19 +233,19 @@ def _retry_saved_failure(names: list[str], options: Options) -> int | None:
 def _plan(
     name: str, options: Options, profile: str | None, settings: Sequence[str], comparing: Request | None
 ) -> Scenario | Comparison:
-    """Decide what to run for one argument. `--compare` and `--set` overrule what a script says of the same setting."""
-    from_options = read_alternatives(comparing.texts, "--compare") if comparing else ()
-    for compared in from_options:
+    """Decide what to run for one argument. `--compare` and `--set` override a script's value for the same setting."""
+    option_alternatives = read_alternatives(comparing.texts, "--compare") if comparing else ()
+    for compared in option_alternatives:
         if compared.key in asked_by(settings):
             raise BadInput(f"--set and --compare both specify {visible(compared.key)}; use only one of them")
 
-    stated = (*settings, *first_design(from_options))
+    explicit_settings = (*settings, *first_design(option_alternatives))
     tries_each_fault = comparing is not None and comparing.each_fault
-    settings_to_load = (*stated, NO_FAULT.setting) if tries_each_fault else stated
+    settings_to_load = (*explicit_settings, NO_FAULT.setting) if tries_each_fault else explicit_settings
     scenario = load(name, settings_to_load).with_profile(profile)
 
-    from_script = scenario.source.alternatives if scenario.source else ()
-    alternatives = (*undecided(from_script, stated), *from_options)
+    script_alternatives = scenario.source.alternatives if scenario.source else ()
+    alternatives = (*undecided(script_alternatives, explicit_settings), *option_alternatives)
 
     if comparing and tries_each_fault:
         return _plan_each_fault(scenario, options, settings, alternatives, comparing)
@@ -247,13 +265,14 @@ def _plan_each_fault(
     from playground.cli.handlers.each_fault import EachFault
 
     if alternatives:
-        raise BadInput(f"--each-fault tests one configuration; choose it with{as_options(first_design(alternatives))}")
+        example_options = as_options(first_design(alternatives))
+        raise BadInput(f"--each-fault tests one configuration; choose it with{example_options}")
     if FAULT in asked_by(settings):
         raise BadInput(f"--set {FAULT} selects a single run, so it cannot be combined with --each-fault")
 
     example_fault = SingleFault(KILL, scenario.spec.nodes[0])
     example_option = as_options([example_fault.setting]).strip()
-    _refuse_options_for_one_run(options, f"{example_option} in place of --each-fault")
+    _reject_single_run_options(options, f"{example_option} in place of --each-fault")
     return EachFault(scenario, settings, comparing, options.seed)
 
 
@@ -273,7 +292,7 @@ def _plan_comparison(
     how_to_choose_one = as_options(first_design(alternatives)).strip()
     if not how_to_choose_one:
         how_to_choose_one = "--seed in place of --seeds"
-    _refuse_options_for_one_run(options, how_to_choose_one)
+    _reject_single_run_options(options, how_to_choose_one)
 
     designs = designs_of(alternatives, "--compare")
     request = Request() if comparing is None else comparing
@@ -281,29 +300,38 @@ def _plan_comparison(
 
 
 def _announce_long_runs(plans: Sequence[Scenario | Comparison]) -> None:
-    """Say at once if the traffic will take long. Of a comparison, only the wait for its first seed counts."""
-    requests = 0.0
+    """Warn the user if the planned requests will take long to simulate. A comparison counts with one seed only."""
+    request_count = 0.0
     for plan in plans:
-        for scenario in [plan] if isinstance(plan, Scenario) else plan.scenarios:
-            requests += planned_requests(scenario.spec, scenario.lines)
-    if notice := long_run_notice(requests):
+        scenarios = [plan] if isinstance(plan, Scenario) else plan.scenarios
+        for scenario in scenarios:
+            request_count += planned_requests(scenario.spec, scenario.lines)
+
+    notice = long_run_notice(request_count)
+    if notice:
         tell(notice)
 
 
-def _refuse_options_for_one_run(options: Options, how_to_choose_one: str) -> None:
-    """Raise BadInput if a comparison has an option that makes sense only for a single run."""
-    if options.history or options.save or options.given or options.verify or options.events.wanted or planting():
+def _reject_single_run_options(options: Options, how_to_choose_one: str) -> None:
+    """Raise BadInput if an option of a comparison applies only to a single run.
+
+    `how_to_choose_one` names the options that would select a single run, for the error message.
+    """
+    uses_files = options.history or options.save or options.given
+    if uses_files or options.verify or options.events.wanted or planting():
         flags = "--history, --save, --input, --events, --plant and --verify-determinism"
         raise BadInput(f"{flags} are for one run; choose it with {how_to_choose_one}")
 
 
-def _refuse_clashing_options(plans: Sequence[Scenario | Comparison], options: Options) -> None:
+def _reject_conflicting_options(plans: Sequence[Scenario | Comparison], options: Options) -> None:
     """Raise BadInput if two results would go to the same file, or to standard output."""
     if len(plans) > 1:
         has_comparison = not all(isinstance(plan, Scenario) for plan in plans)
         if has_comparison and (options.junit or options.html):
             raise BadInput("with --seeds or a comparison, --junit and --html work with one scenario only")
-        if options.json or options.history or options.save or options.given or options.events.file:
+
+        single_scenario_paths = (options.json, options.history, options.save, options.given, options.events.file)
+        if any(single_scenario_paths):
             raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
 
     if options.prints_json and options.events.shown:
@@ -311,7 +339,7 @@ def _refuse_clashing_options(plans: Sequence[Scenario | Comparison], options: Op
 
 
 def _output_files(options: Options, names: list[str]) -> dict[str, Output]:
-    """Return the files to write, by option. Raises BadInput if one of them cannot be written."""
+    """Return the output files, by option. Raise BadInput if one of them cannot be written."""
     paths = {
         "--json": None if options.prints_json else options.json,
         "--history": options.history,
@@ -327,8 +355,8 @@ def _output_files(options: Options, names: list[str]) -> dict[str, Output]:
 
 
 def _run_comparison(comparison: Comparison, options: Options, outputs: dict[str, Output]) -> int:
-    """Play the runs of a comparison, and report those that have finished. Returns the exit code."""
-    # A table for people may take shortcuts, such as ending a steady run early. A file for programs gets whole runs.
+    """Execute the runs of a comparison, report those that have finished, and return the exit code."""
+    # The text report may take shortcuts, such as ending a steady run early. Machine-readable output needs full runs.
     is_exact = bool(options.json or options.junit)
     is_complete = comparison.run(options.prints_json, options.verbose, is_exact)
     exit_code = comparison.report(outputs, options.prints_json, options.verbose)
@@ -340,11 +368,11 @@ class _Recorders:
 
     def __init__(self, scenario: Scenario, options: Options, outputs: dict[str, Output]) -> None:
         self.events: Recorder | None = None
-        """Logs the events, for `--events` and `--json`."""
+        """The recorder of the event log, for `--events` and `--json`."""
         self.notes: Notes | None = None
-        """Collects what `--save` stores beside the recording."""
+        """The collector of the metadata that `--save` stores with the recording."""
         self.first_run: FirstRun | None = None
-        """Keeps what `--verify-determinism` compares with a second run."""
+        """The record of this run that `--verify-determinism` compares with a second run."""
         self.observers: list[Observer | Watch] = []
 
         if options.events.wanted or options.json:
@@ -368,17 +396,17 @@ class _Recorders:
             self.first_run = determinism.FirstRun()
             self.observers.append(self.first_run.observe)
 
-    def follow(self, running: Run) -> None:
-        """Give the recorders the run's session, which did not exist when they were made."""
+    def follow(self, run: Run) -> None:
+        """Attach the recorders to the run's session, which did not exist when they were created."""
         if self.events is not None:
-            self.events.follow(running.session)
+            self.events.follow(run.session)
         if self.notes is not None:
-            self.notes.follow(running.session)
+            self.notes.follow(run.session)
 
 
 def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], joint_reports: JointReports) -> int:
-    """Play and check one scenario, and write its report and its files. Returns the exit code."""
-    began = time.perf_counter()
+    """Run and check one scenario, write its report and its files, and return the exit code."""
+    started_at = time.perf_counter()
     recorders = _Recorders(scenario, options, outputs)
     progress = RunProgress(scenario)
     observers = (*recorders.observers, *progress.observers)
@@ -386,59 +414,59 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     with (
         debugging_on_a_terminal(),
         contextlib.closing(progress),
-        Run.guarded(scenario, options.seed, observers=observers, given=options.given) as running,
+        Run.guarded(scenario, options.seed, observers=observers, given=options.given) as run,
         saved_after_an_error(
-            lambda: running,
+            lambda: run,
             outputs,
-            {FILE: lambda: _write_unchecked_events(recorders.events, running, options, outputs)},
+            {FILE: lambda: _write_unchecked_events(recorders.events, run, options, outputs)},
         ),
     ):
-        recorders.follow(running)
-        programs = ProgramWatcher(running)
-        interrupted = _play(running, progress)
-        result = running.result(interrupted=interrupted)
+        recorders.follow(run)
+        programs = ProgramWatcher(run)
+        interrupted = _run_to_end(run, progress)
+        result = run.result(interrupted=interrupted)
 
-    # Complete the result with what only a report needs.
-    if not interrupted and (options.tells_effort or must_show_work(running)):
-        result = decided(result, evidence_of(running, result, programs))
-    result = running.with_overview(result)
+    # Add the analyses that only a report needs.
+    if not interrupted and (options.tells_effort or must_show_work(run)):
+        result = decided(result, evidence_of(run, result, programs))
+    result = run.with_overview(result)
     result = with_suspects_tested(result, scenario)
 
     event_counts: dict[str, Any] = {}
     if recorders.events is not None:
         result = _write_events(recorders.events, scenario.spec, result, options, outputs)
         event_counts = recorders.events.numbers()
-    wall_seconds = time.perf_counter() - began
+    wall_seconds = time.perf_counter() - started_at
 
     if recorders.notes is not None:
-        saved_run = save(running.recording, recorders.notes.origin(running, result))
+        saved_run = save(run.recording, recorders.notes.origin(run, result))
         outputs["--save"].write(saved_run + b"\n")
 
     determinism_lines: Sequence[str] = ()
     if recorders.first_run is not None and not interrupted:
         result, determinism_lines = _verify_determinism(recorders.first_run, scenario, options, result)
 
-    _write_reports(running, result, wall_seconds, options, outputs, event_counts)
+    _write_reports(run, result, wall_seconds, options, outputs, event_counts)
     for line in determinism_lines:
         tell(line)
-    joint_reports.add(running, result, wall_seconds)
+    joint_reports.add(run, result, wall_seconds)
 
     if interrupted:
         return INTERRUPTED
     if result.verdict != "pass":
-        # A program is not to blame if it has failed on a request that the simulator does not support.
+        # A user's program is not at fault if it failed on a request that the simulator does not support.
         refuse_gap(programs.gap(result), "the run has failed")
     return result.exit_code
 
 
-def _play(running: Run, progress: RunProgress) -> bool:
-    """Run to the end, and show the progress. Returns True if Ctrl-C stopped the run.
+def _run_to_end(run: Run, progress: RunProgress) -> bool:
+    """Run the simulation to its end while displaying progress. Return True if Ctrl-C interrupted it.
 
-    A run stops between two turns, never inside one: half a turn would look like a broken rule.
+    A run stops only between *turns* (a node's handling of one event), because half a turn could look like a violation.
     """
     with interrupts_noted() as interrupted:
         before_each_stop(progress.close)
-        for now in running.go_on():
+        for now in run.go_on():
             progress.move(now)
             if interrupted():
                 return True
@@ -448,9 +476,9 @@ def _play(running: Run, progress: RunProgress) -> bool:
 def _verify_determinism(
     first_run: FirstRun, scenario: Scenario, options: Options, result: RunResult
 ) -> tuple[RunResult, list[str]]:
-    """Repeat the run in another process, and compare the digests.
+    """Repeat the run in another process, and compare the digests (the hashes of the two histories).
 
-    Returns the result, with a failed check added if they differ, and the lines that report the comparison.
+    Return the result, with a failed check added if the digests differ, and the lines that report the comparison.
     """
     second_run = first_run.repeat(scenario, options.seed, options.given)
     if second_run.digest == result.digest:
@@ -471,7 +499,7 @@ def _verify_determinism(
 def _write_events(
     recorder: Recorder, spec: Spec, result: RunResult, options: Options, outputs: dict[str, Output]
 ) -> RunResult:
-    """Print or save the event log. Returns the result with the logged events attached to its findings."""
+    """Print or save the event log. Return the result with the relevant events attached to its findings."""
     from playground.cli.handlers.events import hand_out
     from playground.debug.event_report import with_evidence
 
@@ -480,18 +508,16 @@ def _write_events(
     return msgspec.structs.replace(result, checks=checks)
 
 
-def _write_unchecked_events(
-    recorder: Recorder | None, running: Run, options: Options, outputs: dict[str, Output]
-) -> None:
-    """Save the event log of a run that an error has ended before its checks."""
+def _write_unchecked_events(recorder: Recorder | None, run: Run, options: Options, outputs: dict[str, Output]) -> None:
+    """Save the event log of a run that an error has aborted before its checks."""
     from playground.cli.handlers.events import hand_out
 
     assert recorder is not None, "events were asked for, and none were recorded"
-    hand_out(options.events, recorder.log, (), running.scenario.spec, outputs[FILE])
+    hand_out(options.events, recorder.log, (), run.scenario.spec, outputs[FILE])
 
 
 def _write_reports(
-    running: Run,
+    run: Run,
     result: RunResult,
     wall_seconds: float,
     options: Options,
@@ -500,7 +526,7 @@ def _write_reports(
 ) -> None:
     """Write the files of `--history` and `--json`, and print the report as JSON or as text."""
     if "--history" in outputs:
-        outputs["--history"].write(history_of(running, result.not_done))
+        outputs["--history"].write(history_of(run, result.not_done))
     if "--json" in outputs:
         outputs["--json"].write(as_json(result, wall_seconds, event_counts) + b"\n")
 
@@ -512,28 +538,29 @@ def _write_reports(
     if result.verdict == "fail" and not options.events.shown:
         from playground.debug.event_report import story_of
 
-        failure_trace = story_of(running, result)
+        failure_trace = story_of(run, result)
 
-    advice = _save_unrepeatable_failure(running, result, outputs)
+    advice = _save_unrepeatable_failure(run, result, outputs)
     print_report(result, wall_seconds, Report(), options.verbose, failure_trace, advice)
 
 
-def _save_unrepeatable_failure(running: Run, result: RunResult, outputs: dict[str, Output]) -> str:
-    """Save a failure that its seed does not repeat, because only its recording can explain it.
+def _save_unrepeatable_failure(run: Run, result: RunResult, outputs: dict[str, Output]) -> str:
+    """Save the recording of a failed run that its seed cannot reproduce, since nothing else can explain it.
 
-    Returns the command to suggest next, or an empty string for any other run.
+    Return the command to suggest to the user, or "" for any other run.
     """
     if result.verdict != "fail":
         return ""
-    if all(getattr(section.facts, "reproducible", True) for section in result.sections):
+    is_reproducible = all(getattr(section.facts, "reproducible", True) for section in result.sections)
+    if is_reproducible:
         return ""
 
     from playground.extras.own_code.saving import written
 
     try:
-        node = node_of(running.scenario.spec)
+        node = node_of(run.scenario.spec)
         save_file = outputs.get("--save")
-        path = save_file.path if save_file else written(save(running.recording), None, node, ".json")
+        path = save_file.path if save_file else written(save(run.recording), None, node, ".json")
     except BadInput:
         return f"{result.repeat} --save run.json"
     return f"playground why {as_argument(path)}"

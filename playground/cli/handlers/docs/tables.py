@@ -1,7 +1,13 @@
-"""The reference's tables, generated from the code: the command language, settings, checks and kinds of faults.
+"""Generates the tables of the reference manual from the code, for the command `playground docs`.
 
-A generated table is between two comments in a page under docs/, and only `playground docs --write` changes it. The text
-around it is written by hand. A test fails if a table is stale.
+In a page under docs/, a generated table sits between the comments `<!-- generated: NAME -->` and `<!-- end -->`.
+`TABLES` maps each NAME to the function that returns its Markdown. The text around a table is written by hand.
+
+`update_pages` is the entry point. A page is *stale* if one of its tables differs from what the code generates now. A
+test fails on a stale page, and `playground docs --write` updates it.
+
+A *system* is one of the simulated distributed systems, such as Raft. A *form* is the syntax of a command in the script
+language, with placeholders in capitals. A *question* is a function of that language that queries the cluster.
 """
 
 from __future__ import annotations
@@ -41,229 +47,327 @@ from playground.session.spec import service_of
 from playground.teaching.lessons.glossary import general_terms
 
 BLOCK = re.compile(r"(<!-- generated: (.+?) -->\n).*?(<!-- end -->)", re.DOTALL)
+"""The pattern of a generated block. Its groups are the opening comment, the table's name and the closing comment."""
 REQUEST = "[SERVICE:] "
-"""How the form of a client's request begins."""
+"""The prefix that marks a form as a client request."""
 PLAIN_PLACEHOLDERS = frozenset(
     {"NODE", "NODES", "LINKS", "MESSAGE", "SERVICE", "CLIENT", "KEY", "VALUE", "OLD", "NEW", "TEXT", "NAME", "NUMBER"}
     | {"N", "R", "W", "ID", "GROUP", "TOPIC", "TOPICS", "OFFSET", "PATH", "DATA", "ITEM", "RESOURCE", "TIME"}
 )
-"""A form that has no other placeholders needs no example: they are names and numbers, or the page explains them."""
+"""The placeholders that need no example, because they are names or numbers, or the page explains them."""
 OWN_TABLE_FROM = 10
-"""So many limits with the same effect get a table of their own."""
+"""The number of limits with the same effect from which they get a separate table."""
 
 
 def stale(folder: Path) -> dict[Path, str]:
-    """The pages with a table that differs from the code, each with the text that it should have. Raises BadInput."""
+    """Return the up-to-date text of each stale page in `folder`, by path.
+
+    Raise BadInput if no page has a generated table, or if a page names an unknown one.
+    """
     pages = {path: path.read_text(encoding="utf-8") for path in sorted(folder.rglob("*.md"))}
     if not any(BLOCK.search(text) for text in pages.values()):
         raise BadInput(f"{folder} has no page with a generated table; run this in the playground's source")
-    updated = {path: BLOCK.sub(_block, text) for path, text in pages.items()}
+
+    updated = {path: BLOCK.sub(_regenerate_block, text) for path, text in pages.items()}
     return {path: text for path, text in updated.items() if text != pages[path]}
 
 
-def _block(found: re.Match[str]) -> str:
-    begin, name, end = found.groups()
+def _regenerate_block(block: re.Match[str]) -> str:
+    """Return the current text of a block that `BLOCK` has matched. Raise BadInput if its name is unknown."""
+    start, name, end = block.groups()
     if name not in TABLES:
         raise BadInput(f'unknown generated table "{name}"{nearest(name, TABLES)}')
-    return f"{begin}\n{TABLES[name]()}\n{end}"
+    return f"{start}\n{TABLES[name]()}\n{end}"
 
 
 def table(columns: Iterable[str], rows: Iterable[Iterable[str]]) -> str:
-    """A table in Markdown. For GitHub an unescaped `|` ends a cell, even in code."""
-    heads = tuple(columns)
-    cells = [[cell.replace("|", r"\|") for cell in row] for row in rows]
-    return "".join(f"| {' | '.join(row)} |\n" for row in (heads, ["---"] * len(heads), *cells))
+    """Format a Markdown table with these column headings and rows."""
+    headings = tuple(columns)
+    lines = [_format_row(headings), _format_row(["---"] * len(headings))]
+    for row in rows:
+        # On GitHub an unescaped `|` ends a cell, even inside a code span.
+        escaped_cells = [cell.replace("|", r"\|") for cell in row]
+        lines.append(_format_row(escaped_cells))
+    return "".join(lines)
+
+
+def _format_row(cells: Iterable[str]) -> str:
+    """Format one line of a Markdown table."""
+    return "| " + " | ".join(cells) + " |\n"
+
+
+def _format_names(names: Iterable[str]) -> str:
+    """Format names as a comma-separated list of code spans."""
+    return ", ".join(f"`{name}`" for name in names)
 
 
 # ---------------------------------------------------------------- the command language
 
 
 def language(what: str, forms: Iterable[Form | Question]) -> str:
-    """The rows from which help and completion are made as well. The page says once what every request can have."""
+    """Return the table of these forms and their help texts. `what` is the heading of the first column."""
     return table((what, "meaning"), map(_form_row, forms))
 
 
-def _form_row(described_form: Form | Question) -> tuple[str, str]:
-    form = described_form.form.removeprefix(REQUEST).replace(" [on CLIENT]", "")
-    is_plain = PLAIN_PLACEHOLDERS.issuperset(re.findall(r"\b[A-Z]+\b", form))
-    return f"`{form}`", described_form.help + ("" if is_plain else f": `{described_form.example}`")
+def _form_row(entry: Form | Question) -> tuple[str, str]:
+    """Return a form's syntax and meaning, with an example if its placeholders are not self-explanatory."""
+    # Every request accepts a service and a client. The page explains that once, so the rows omit it.
+    syntax = entry.form.removeprefix(REQUEST).replace(" [on CLIENT]", "")
+
+    meaning = entry.help
+    placeholders = re.findall(r"\b[A-Z]+\b", syntax)
+    if not PLAIN_PLACEHOLDERS.issuperset(placeholders):
+        meaning += f": `{entry.example}`"
+    return f"`{syntax}`", meaning
 
 
-def _questions() -> str:
-    """The table of questions. Those for figures are only named, because their own page defines them."""
-    figures = ", ".join(f"`{question.form}`" for question in QUESTIONS if question.name in BY_QUESTION)
+def _commands_table() -> str:
+    """Return the table of all commands other than client requests."""
+    return language("command", (command for command in COMMANDS if not command.form.startswith(REQUEST)))
+
+
+def _requests_table() -> str:
+    """Return the table of client requests."""
+    return language("request", (command for command in COMMANDS if command.form.startswith(REQUEST)))
+
+
+def _questions_table() -> str:
+    """Return the table of questions. Questions about metrics are only listed, because another page defines them."""
+    metrics = _format_names(question.form for question in QUESTIONS if question.name in BY_QUESTION)
     others = language("function", (question for question in QUESTIONS if question.name not in BY_QUESTION))
-    return f"These functions give the [metrics](figures.md) of the run so far: {figures}.\n\n{others}"
+    return f"These functions give the [metrics](figures.md) of the run so far: {metrics}.\n\n{others}"
 
 
 def reserved_words() -> str:
-    """The words that must be quoted where they could be read either way."""
-    return ", ".join(f"`{word}`" for word in RESERVED) + "\n"
+    """Return the list of words that a script must quote wherever they would be ambiguous."""
+    return _format_names(RESERVED) + "\n"
 
 
 def terms() -> str:
-    """The terms that lessons explain: the general ones, and a section for each system with terms of its own."""
-    rows = {name: system_of(name).glossary.items() for name in BUILT_IN}
-    sections = (f"## The {name}\n\n{table(('term', 'meaning'), own)}" for name, own in rows.items() if own)
-    return "\n".join((general_terms(), *sections))
+    """Return the lessons' glossary: the general terms, and a section for each system that has its own."""
+    sections = [general_terms()]
+    for system in BUILT_IN:
+        glossary = system_of(system).glossary
+        if glossary:
+            glossary_table = table(("term", "meaning"), glossary.items())
+            sections.append(f"## The {system}\n\n{glossary_table}")
+    return "\n".join(sections)
 
 
 # ---------------------------------------------------------------- settings
 
 
 def settings() -> str:
-    """A section for each system, with the settings of its servers and of its clients."""
-    first_table: dict[type[Record], str] = {}
+    """Return a section for each system, with the settings of its servers and of its clients.
+
+    If several systems share a settings class, the later ones refer to the first table instead of repeating it.
+    """
+    first_headings: dict[type[Record], str] = {}
     parts = []
     for system in (*BUILT_IN, PROGRAM):
         machines = system_of(system).machines
         parts.append(f"## {system}\n")
-        for key, record, ranges in (
+
+        server_and_client = (
             (system, machines.settings, machines.ranges),
             (f"{system}.client", machines.client_settings, machines.client_ranges),
-        ):
-            where = f"`[cluster.{key}]`"
-            if first_table.setdefault(record, where) != where:
-                parts.append(f"{where} has the settings of {first_table[record]}.\n")
+        )
+        for key, record, ranges in server_and_client:
+            heading = f"`[cluster.{key}]`"
+            first_heading = first_headings.setdefault(record, heading)
+            if first_heading == heading:
+                parts.append(table((heading, "default", "meaning"), _setting_rows(record, ranges)))
             else:
-                parts.append(table((where, "default", "meaning"), _rows(record, ranges)))
+                parts.append(f"{heading} has the settings of {first_heading}.\n")
     return "\n".join(parts)
 
 
 def named_clusters() -> str:
-    """A section for each service of production, with its settings in all named clusters."""
-    parts = parts_of(clusters.with_imitations(PRODUCTION))
-    return "\n".join(
-        f"### {service.name}, after {part.product}\n\n{table(clusters.COLUMNS, clusters.rows(service.name))}"
-        for service, part in parts
-    )
+    """Return a section for each service of the production preset, with its settings in every preset."""
+    sections = []
+    for service, part in parts_of(clusters.with_imitations(PRODUCTION)):
+        settings_table = table(clusters.COLUMNS, clusters.rows(service.name))
+        sections.append(f"### {service.name}, after {part.product}\n\n{settings_table}")
+    return "\n".join(sections)
 
 
-def _rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str]]:
-    kinds = get_type_hints(record, include_extras=True)
-    texts = docstrings(record)
+def _setting_rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str]]:
+    """Yield the name, the default with any other allowed values, and the meaning of each field of a settings class."""
+    field_types = get_type_hints(record, include_extras=True)
+    meanings = docstrings(record)
     for field in msgspec.structs.fields(record):
-        kind = kinds[field.name]
-        default = _default(field.default, kind)
-        others = _values(ranges, field.name, kind, field.default)
-        yield f"`{field.name}`", f"{default} ({others})" if others else default, texts[field.name]
+        annotation = field_types[field.name]
+        values = _format_value(field.default, annotation)
+        allowed_values = _format_allowed_values(ranges, field.name, annotation, field.default)
+        if allowed_values:
+            values += f" ({allowed_values})"
+        yield f"`{field.name}`", values, meanings[field.name]
 
 
 def docstrings(record: type[Record]) -> Mapping[str, str]:
-    """The docstring below each field. Python does not keep them, so they are read from the source."""
+    """Return the docstring of each field, including inherited fields, as one line of text.
+
+    Python discards the docstrings of fields, so they are read from the source.
+    """
     (definition,) = ast.parse(inspect.getsource(record)).body
     assert isinstance(definition, ast.ClassDef), f"{record} is not a class."
+
+    texts: dict[str, str] = {}
     base = record.__bases__[0]
-    return (dict(docstrings(base)) if issubclass(base, Record) and base.__struct_fields__ else {}) | {
-        field.target.id: " ".join(text.value.value.split())
-        for field, text in pairwise(definition.body)
-        if isinstance(field, ast.AnnAssign) and isinstance(field.target, ast.Name)
-        if isinstance(text, ast.Expr) and isinstance(text.value, ast.Constant) and isinstance(text.value.value, str)
-    }
+    if issubclass(base, Record) and base.__struct_fields__:
+        texts.update(docstrings(base))
+
+    for statement, next_statement in pairwise(definition.body):
+        match statement, next_statement:
+            case ast.AnnAssign(target=ast.Name(id=field_name)), ast.Expr(value=ast.Constant(value=str(text))):
+                texts[field_name] = " ".join(text.split())
+    return texts
 
 
-def _default(default: Any, kind: Any) -> str:
-    """The default, as a scenario would write it."""
-    if default in (None, ()):
+def _format_value(value: Any, annotation: Any) -> str:
+    """Format a setting's value as it would be written in a scenario."""
+    if value in (None, ()):
         return "none"
-    if kind == Microseconds and default:
-        return f'`"{write_duration(default)}"`'
-    return f"`{msgspec.json.encode(default).decode()}`"
+    if annotation == Microseconds and value:
+        return f'`"{write_duration(value)}"`'
+    return f"`{msgspec.json.encode(value).decode()}`"
 
 
-def _values(ranges: Ranges, name: str, kind: Any, default: Any) -> str:
-    """The other choices, or the bounds of the range if they are not the usual ones."""
-    if get_origin(kind) is Literal:
-        return "or " + ", ".join(_default(choice, kind) for choice in get_args(kind) if choice != default)
-    if kind not in (int, float, Microseconds):
+def _format_allowed_values(ranges: Ranges, name: str, annotation: Any, default: Any) -> str:
+    """Format a setting's other choices, or those bounds of its range that are unusual. Return "" if it has neither."""
+    if get_origin(annotation) is Literal:
+        other_choices = [choice for choice in get_args(annotation) if choice != default]
+        return "or " + ", ".join(_format_value(choice, annotation) for choice in other_choices)
+    if annotation not in (int, float, Microseconds):
         return ""
-    is_time = kind == Microseconds
+
+    is_time = annotation == Microseconds
     allowed = range_of(ranges, name, is_time)
     usual = TIME if is_time else COUNT
-    to = "up to" if allowed.least == usual.least else "to"
-    ends = (("from", allowed.least, usual.least), (to, allowed.most, usual.most))
-    return " ".join(f"{word} {_amount(end, is_time)}" for word, end, expected in ends if end != expected)
+
+    bounds = []
+    if allowed.least != usual.least:
+        bounds.append(f"from {_format_bound(allowed.least, is_time)}")
+    if allowed.most != usual.most:
+        preposition = "to" if bounds else "up to"
+        bounds.append(f"{preposition} {_format_bound(allowed.most, is_time)}")
+    return " ".join(bounds)
 
 
-def _amount(number: float, is_time: bool) -> str:
-    return write_duration(int(number)) if number and is_time else str(number)
+def _format_bound(bound: float, is_time: bool) -> str:
+    """Format one end of a range. A time other than zero gets a unit."""
+    if is_time and bound:
+        return write_duration(int(bound))
+    return str(bound)
 
 
 # ---------------------------------------------------------------- checks
 
 
 def checks() -> str:
-    """A section for each system. A check that an earlier section has with the same words is only named."""
-    first_system: dict[tuple[str, str], str] = {}
-    sections = []
+    """Return a section for each system, with its checks and what they guarantee.
+
+    A check that an earlier section lists with the same guarantee is linked instead of repeated.
+    """
+    first_systems: dict[tuple[str, str], str] = {}
+    parts = []
     for system in (*BUILT_IN, PROGRAM):
-        homes = {row: first_system.setdefault(row, system) for row in _guarantees(system)}
-        own = [row for row, home in homes.items() if home == system]
-        shared = [f"[{check}](#{home})" for (check, _), home in homes.items() if home != system]
-        sections += [f"## {system}\n", table(("check", "holds if"), own)]
-        sections += [f"It also has {', '.join(shared)}.\n"] if shared else []
-    return "\n".join(sections)
+        rows = []
+        links = []
+        for check, guarantee in _guarantee_rows(system):
+            first_system = first_systems.setdefault((check, guarantee), system)
+            if first_system == system:
+                rows.append((check, guarantee))
+            else:
+                links.append(f"[{check}](#{first_system})")
+
+        parts.append(f"## {system}\n")
+        parts.append(table(("check", "holds if"), rows))
+        if links:
+            shared_checks = ", ".join(links)
+            parts.append(f"It also has {shared_checks}.\n")
+    return "\n".join(parts)
 
 
-def _guarantees(system: str) -> Iterable[tuple[str, str]]:
-    guarantees: dict[str, str] = import_module(module_of(system, "checks")).GUARANTEES
-    guarantees = guarantees | ({INVARIANTS: GUARANTEE} if INVARIANTS in system_of(system).checking.names else {})
-    return ((f"`{name}`", guarantee) for name, guarantee in guarantees.items())
+def _guarantee_rows(system: str) -> list[tuple[str, str]]:
+    """List the name and the guarantee of each of a system's checks."""
+    checks_module = import_module(module_of(system, "checks"))
+    guarantees: dict[str, str] = dict(checks_module.GUARANTEES)
+    if INVARIANTS in system_of(system).checking.names:
+        guarantees[INVARIANTS] = GUARANTEE
+    return [(f"`{name}`", guarantee) for name, guarantee in guarantees.items()]
 
 
 # ---------------------------------------------------------------- random faults
 
 
 def fault_kinds() -> str:
-    """The kinds of random faults that a scenario can list."""
-    own: dict[tuple[str, ...], list[str]] = {}
-    for name in BUILT_IN:
-        faults = system_of(name).fault_model.faults(service_of(name), (), ("c1",))
-        own.setdefault(faults.kinds if faults is not None else (), []).append(name)
+    """Return the table of the kinds of random faults that a scenario can list, with system-specific kinds last."""
+    systems_by_kinds: dict[tuple[str, ...], list[str]] = {}
+    for system in BUILT_IN:
+        faults = system_of(system).fault_model.faults(service_of(system), (), ("c1",))
+        if faults is not None and faults.kinds:
+            systems_by_kinds.setdefault(faults.kinds, []).append(system)
+
     rows = [(f"`{kind}`", KINDS[kind].summary) for kind in LISTED]
-    for kinds, systems in own.items():
-        rows += [(", ".join(f"`{kind}`" for kind in kinds), f"only for {', '.join(systems)}")] if kinds else []
+    for kinds, systems in systems_by_kinds.items():
+        system_names = ", ".join(systems)
+        rows.append((_format_names(kinds), f"only for {system_names}"))
     return table(("kind of fault", "effect"), rows)
 
 
+def _profiles_table() -> str:
+    """Return the table of profiles, which are named selections of random faults."""
+    rows = [(f"`{name}`", profile.summary) for name, profile in PROFILES.items()]
+    return table(("profile", "faults"), rows)
+
+
+# ---------------------------------------------------------------- other tables
+
+
 def limits_table() -> str:
-    """The limits. What happens beyond one follows its amount, or stands above the table of all that share it."""
-    counts = Counter(beyond for _, _, beyond in limits())
-    shared: dict[str, list[tuple[str, str]]] = {}
-    rows = []
-    for what, most, beyond in limits():
-        if beyond and counts[beyond] >= OWN_TABLE_FROM:
-            shared.setdefault(beyond, []).append((what, most))
+    """Return the tables of the playground's limits, and of what happens when each is exceeded.
+
+    Limits that share their effect with many others get a separate table, which states the effect once.
+    """
+    effect_counts = Counter(effect for _, _, effect in limits())
+    main_rows = []
+    rows_by_effect: dict[str, list[tuple[str, str]]] = {}
+    for subject, maximum, effect in limits():
+        if not effect:
+            main_rows.append((subject, maximum))
+        elif effect_counts[effect] >= OWN_TABLE_FROM:
+            rows_by_effect.setdefault(effect, []).append((subject, maximum))
         else:
-            rows.append((what, f"{most}. {beyond}" if beyond else most))
-    parts = [table(("what", "at most, and what happens beyond it"), rows)]
-    for beyond, alike in shared.items():
-        parts += [f"The following limits all have the same effect. {beyond}\n", table(("what", "at most"), alike)]
+            main_rows.append((subject, f"{maximum}. {effect}"))
+
+    parts = [table(("what", "at most, and what happens beyond it"), main_rows)]
+    for effect, rows in rows_by_effect.items():
+        parts.append(f"The following limits all have the same effect. {effect}\n")
+        parts.append(table(("what", "at most"), rows))
     return "\n".join(parts)
 
 
 def served(path: str) -> str:
-    """The table of this module below `playground.extras`."""
+    """Return the table that a module defines with `COLUMNS` and `rows()`. `path` is relative to `playground.extras`."""
     module = import_module(f"playground.extras.{path}")
     return table(module.COLUMNS, module.rows())
 
 
 TABLES: Mapping[str, Callable[[], str]] = {
     "command line": lambda: command_line(table),
-    "commands": lambda: language("command", (command for command in COMMANDS if not command.form.startswith(REQUEST))),
-    "requests": lambda: language("request", (command for command in COMMANDS if command.form.startswith(REQUEST))),
+    "commands": _commands_table,
+    "requests": _requests_table,
     "selectors": lambda: language("selector", SELECTORS),
     "steps": lambda: language("step", STEPS),
-    "questions": _questions,
+    "questions": _questions_table,
     "reserved words": reserved_words,
     "settings": settings,
     "clusters": named_clusters,
     "terms": terms,
     "checks": checks,
     "kinds of faults": fault_kinds,
-    "profiles": lambda: table(
-        ("profile", "faults"), ((f"`{name}`", profile.summary) for name, profile in PROFILES.items())
-    ),
+    "profiles": _profiles_table,
     "limits": limits_table,
     "Kafka requests": lambda: served("protocols.kafka.served"),
     "Kafka settings without effect": lambda: served("protocols.kafka.without_effect"),
@@ -274,16 +378,21 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "ZooKeeper requests": lambda: served("protocols.zookeeper.served"),
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
-    "supporting types": lambda: ", ".join(f"`{name}`" for name in SUPPORTING) + "\n",
+    "supporting types": lambda: _format_names(SUPPORTING) + "\n",
 }
-"""By the name in the comment above the table."""
+"""The function that generates each table, by the name in the table's opening comment."""
 
 
 def update_pages(folder: Path, write: bool) -> int:
-    """Name the stale pages, and `write` them if asked to. Returns 1 if any remain stale."""
-    found = stale(folder)
-    for path, text in found.items():
+    """List the stale pages in `folder`, and update them if `write` is set.
+
+    Return the exit code: 1 if any page is still stale, and otherwise 0.
+    """
+    stale_pages = stale(folder)
+    for path, text in stale_pages.items():
         if write:
             path.write_text(text, encoding="utf-8")
-        say(f"{path} {'is up to date again' if write else 'is stale'}")
-    return int(bool(found) and not write)
+            say(f"{path} is up to date again")
+        else:
+            say(f"{path} is stale")
+    return 1 if stale_pages and not write else 0
