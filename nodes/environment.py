@@ -218,7 +218,7 @@ class Environment:
         leaves_at = self.now + node.service_time
         if link is not None:
             if link.plain and self.draws is None:  # The fast path, for a link without faults.
-                self.agenda.push(link.passes(service, leaves_at), packet)
+                self.agenda.push(link.plain_arrival_time(service, leaves_at), packet)
             else:
                 self.put_on_link(link, leaves_at, (packet,))
         elif target == source:  # A loopback message has no link, but must not overtake an earlier one.

@@ -1,7 +1,8 @@
 """The simulated network: directed links, and the faults that delay, lose, duplicate and reorder their packets.
 
-`Network` holds a `Link` for each ordered pair of nodes. For each packet, the world calls `Link.passes` (the fast path)
-or `Link.carry` to find out when it arrives. Scheduling that arrival is the caller's job. Times are microseconds.
+`Network` holds a `Link` for each ordered pair of nodes. For each packet, the world calls `Link.plain_arrival_time` (the
+fast path) or `Link.carry` to find out when it arrives. Scheduling that arrival is the caller's job. Times are
+microseconds.
 
 A *lane* carries the packets of one service on one link. They keep their order, as on a TCP connection, unless a fault
 reorders them. The n-th packet of a lane draws the same latency whatever happened to the packets before it, so that two
@@ -55,7 +56,7 @@ LONG_TAIL = 5
 """The multiple of its mean that an exponential latency exceeds for fewer than 1% of packets."""
 
 _NEVER: Final = -1
-"""The `Link.met_at` of a link whose faults have not seen a packet yet."""
+"""The `Link.last_exposed_at` of a link whose faults have not seen a packet yet."""
 
 
 class Queued(NamedTuple):
@@ -99,9 +100,33 @@ class Link:
     """
 
     __slots__ = (
-        "_floor", "_lanes", "_mean", "_seed", "_span", "backlog", "cut", "duplicate", "extra", "has_lost", "held",
-        "is_disturbed", "kinds", "latency", "limit", "loss", "met_at", "parted", "plain", "queue", "reorder",
-        "sent_until", "source", "target", "tcp", "usual", "window",
+        "_floor",
+        "_lanes",
+        "_mean",
+        "_seed",
+        "_span",
+        "backlog",
+        "cut",
+        "duplicate",
+        "extra",
+        "has_lost",
+        "held",
+        "is_disturbed",
+        "kinds",
+        "last_exposed_at",
+        "latency",
+        "limit",
+        "loss",
+        "parted",
+        "plain",
+        "queue",
+        "reorder",
+        "sent_until",
+        "source",
+        "target",
+        "tcp",
+        "usual",
+        "window",
     )  # fmt: skip
 
     def __init__(self, source: str, target: str, usual: Latency, seed: int | str, tcp: bool = False) -> None:
@@ -115,7 +140,7 @@ class Link:
         """The kind links, by the name of the kind of message whose faults they hold."""
         self.has_lost = False
         """Whether random loss has ever dropped a packet."""
-        self.met_at = _NEVER
+        self.last_exposed_at = _NEVER
         """The last time at which a packet was exposed to this link's faults."""
         self.empty()
         self.mend()
@@ -294,7 +319,7 @@ class Link:
     def update_plain(self) -> None:
         """Recompute `plain` and `is_disturbed`. Call this after every change to the link's faults."""
         self.plain = not (self.blocked or self.disordered or self._mean)
-        """Whether packets can take the fast path, `passes`."""
+        """Whether packets can take the fast path, `plain_arrival_time`."""
         self.is_disturbed = self.disordered or self.latency != self.usual
         """Whether any fault is active other than a cut or a partition."""
 
@@ -321,7 +346,7 @@ class Link:
         return bool(self.is_slow or self.reorder or self.held or self.latency != self.usual)
 
     @property
-    def undelivered(self) -> float:
+    def undelivered_probability(self) -> float:
         """The probability that one transmission is lost or held. The dashboard and the checks rely on it.
 
         This ignores whatever depends on the traffic: kind links, a full queue and TCP retransmissions.
@@ -341,7 +366,7 @@ class Link:
     @property
     def loses_packets(self) -> bool:
         """Whether the link delivers nothing, or has a random loss and has actually lost a packet."""
-        if self.undelivered >= 1:
+        if self.undelivered_probability >= 1:
             return True
         return self.loss_share > 0 and self.has_lost
 
@@ -354,7 +379,7 @@ class Link:
             return True
 
         has_fault = self.blocked or self.held or self.extra or self.limit or self.duplicate or self.reorder
-        return bool(has_fault) and self.met_at > _NEVER
+        return bool(has_fault) and self.last_exposed_at > _NEVER
 
     @property
     def one_way(self) -> int:
@@ -385,12 +410,12 @@ class Link:
 
     def lets_through(self, service: str, at: int) -> bool:
         """Draw whether a packet without a message, such as a TCP acknowledgement, gets through at the time `at`."""
-        if not self.undelivered:
+        if not self.undelivered_probability:
             return True
-        self.met_at = at
+        self.last_exposed_at = at
         lane = self._lanes.get(service) or self._create_lane(service)
-        arrives = lane.disorder.random() >= self.undelivered
-        if not arrives and self.undelivered < 1:
+        arrives = lane.disorder.random() >= self.undelivered_probability
+        if not arrives and self.undelivered_probability < 1:
             self.has_lost = True
         return arrives
 
@@ -400,7 +425,7 @@ class Link:
         self._lanes[service] = lane
         return lane
 
-    def passes(self, service: str, leaves: int) -> int:
+    def plain_arrival_time(self, service: str, leaves: int) -> int:
         """Draw the arrival time of a packet that is sent at `leaves`. This fast path requires a `plain` link."""
         lane = self._lanes.get(service) or self._create_lane(service)
         due = leaves + self._floor
@@ -459,7 +484,7 @@ class Link:
 
         `skip_latency` omits this link's latency, for a message whose kind link has a latency of its own.
         """
-        self.met_at = at
+        self.last_exposed_at = at
         lane = self._lanes.get(service) or self._create_lane(service)
 
         # Draw a latency even if it goes unused, so that faults do not shift the latencies of later packets.
@@ -627,7 +652,7 @@ class Network:
     def carries(self, source: str, target: str) -> bool:
         """Return whether packets can arrive: the link is neither blocked nor held, and does not lose them all."""
         link = self.links_from[source].get(target)
-        return link is None or link.plain or link.undelivered < 1
+        return link is None or link.plain or link.undelivered_probability < 1
 
     def partition(self, groups: tuple[tuple[str, ...], ...]) -> list[Link]:
         """Replace the current partition by one between `groups`, and return the links that are newly blocked.

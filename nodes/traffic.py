@@ -81,7 +81,7 @@ class Traffic(Environment):
             case Release() | HealLink():
                 self._release_packets(concerned)
         if met:
-            link.kinds.get(kind, link).met_at = self.now
+            link.kinds.get(kind, link).last_exposed_at = self.now
 
     def _heal(self) -> None:
         disturbed = [(link, LinkBefore.of(link)) for link in self.network.links() if link.is_disturbed]

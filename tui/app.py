@@ -43,7 +43,7 @@ from tui.config import USUAL, Config, load, over
 from tui.drawing.stylesheet import QuickStylesheet
 from tui.drawing.theme import OWN
 from tui.live.pace import AUTOMATIC, Pace, gentle
-from tui.live.runs import fresh, go_through, go_to_result, loaded, moment, presented
+from tui.live.runs import fresh, go_through, go_to_result, loaded, presented, run_at_moment
 from tui.live.signals import Ending
 from tui.screens.main import MainScreen
 from tui.screens.restarting import MOST_EARLIER, Replaced, Shown
@@ -292,7 +292,7 @@ class PlaygroundApp(App[int]):
         run = shown.run
         is_new = not run.closed
         if not is_new:
-            run = moment(run, run.now)  # A closed run cannot continue, so rebuild it at the same instant.
+            run = run_at_moment(run, run.now)  # A closed run cannot continue, so rebuild it at the same instant.
         main = MainScreen(run, old_main.config, shown.heading)
         main.restarting.what_if = shown.what_if
 

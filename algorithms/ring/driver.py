@@ -13,7 +13,7 @@ from functools import lru_cache
 from algorithms.machine import Failed, SetTimer, Unknown
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring import rules
-from algorithms.ring.client import Request, RingClient, words
+from algorithms.ring.client import Request, RingClient, describe_command
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.messages import UNAVAILABLE, ReadRequest, WriteRequest
 from algorithms.ring.settings import RingSettings
@@ -140,7 +140,7 @@ class DriverPolicies(RingClient):
             request.refusal = reason
             self._try(request)
             if request.server != source:
-                asked = words(request.command)
+                asked = describe_command(request.command)
                 self._explain(rules.RETRY_AT_ONCE, request=asked, server=source, target=request.server, answer=reason)
         else:
             if not perhaps_done:

@@ -42,6 +42,7 @@ KEYWORDS = {
     "playground.figures.words.sentences:what_stopped": "stoppage=unavailability",
     "playground.io.fresh:start": "patience=cpu_time_limit",
     "playground.runs.playing.evidence:run_scenario": "patience=make_deadline",
+    "playground.runs.reports.holdings_table:change_of": "each=history",
     "playground.status.timeline:Timeline.__init__": "patience=slow_threshold",
     "playground.teaching.lessons.scene:Scene.play": "patience=time_limit",
     "playground.teaching.lessons.scene:Scene.start": "patience=time_limit",

@@ -22,6 +22,8 @@ MEMBERS = {
     "algorithms.primary_backup.machine:PrimaryBackupMachine": "patience=takeover_delay",
     "nodes.environment:Environment": "ends_remnants=replans_lifted_faults",
     "nodes.faults:When": "deed=trigger",
+    "nodes.network:Link": "met_at=last_exposed_at passes=plain_arrival_time undelivered=undelivered_probability",
+    "nodes.world:World": "taken=received_message_number",
     "playground.checks.models.catalogue:Model": "judge=check",
     "playground.checks.transactions.analysis:Analysis": "ruling=result",
     "playground.cli.handlers.check:FileVerdict": "rulings=results",
@@ -34,7 +36,9 @@ MEMBERS = {
     "playground.extras.hosts.program.checks.checker:PromiseChecker": "patience=recovery_timeout",
     "playground.extras.hosts.trio_program.machine:Launch": "patience=timeout",
     "playground.extras.own_code.failed_run:FailedRun": "happenings=events",
+    "playground.extras.own_code.programs.setup:Setup": "states_more=has_stated_property in_words=describe",
     "playground.extras.own_code.programs.trace:Trace": "happenings=events",
+    "playground.extras.own_code.search:Examination": "data_that_held=verified_data_properties",
     "playground.extras.serving.server:Server": "judge=run_checks",
     "playground.figures.experience:Experience": "patience=slow_threshold",
     "playground.figures.measure.diagnosis:Diagnosis": "stoppages=unavailabilities",
@@ -43,7 +47,8 @@ MEMBERS = {
     "playground.figures.measure.service_context:ServiceContext": "patience=slow_threshold",
     "playground.figures.measure.summary:OutageLog": "witness=context",
     "playground.figures.meter:ServiceMeter": (
-        "patience=slow_threshold stoppages=unavailabilities further_stoppages=further_unavailabilities"
+        "patience=slow_threshold stoppages=unavailabilities further_stoppages=further_unavailabilities "
+        "lengthy=open_non_plain behind_by=consumer_delay"
     ),
     "playground.io.fresh.inside:ChildLine": "patience=cpu_time_limit",
     "playground.io.fresh.inside:Order": "patience=cpu_time_limit",
@@ -54,8 +59,10 @@ MEMBERS = {
     "playground.runs.playing.run:CheckedService": "judges=checkers",
     "playground.runs.reports.incident:Reaction": "stoppages=unavailabilities",
     "playground.runs.reports.on_screen.conclusion:Conclusion": "headline=sentence",
-    "playground.runs.scenarios.scenario:Scenario": "climate=swarm_draw storm=fault_schedule",
-    "playground.runs.steps.script:Script": "storm=schedule add_storm=add_schedule judged=checked_claims",
+    "playground.runs.scenarios.scenario:Scenario": "climate=swarm_draw storm=fault_schedule under=drawn_for_seed",
+    "playground.runs.steps.script:Script": (
+        "storm=schedule add_storm=add_schedule judged=checked_claims miss=fail_unfired_triggers"
+    ),
     "playground.runs.steps.state:ScriptState": "shortfalls=step_warnings",
     "playground.search.each_fault.effects:Effect": "stoppages=unavailabilities",
     "playground.session.language.resolve:Resolution": "dice=rng",
@@ -68,23 +75,46 @@ MEMBERS = {
     "playground.session.language.values:OnPoint": "deed=trigger",
     "playground.session.planted_bugs.catalogue:PlantedBug": "storm=chaos_scenario",
     "playground.session.planted_bugs.mutation:Collection": "storm=chaos_scenario",
-    "playground.status.elections:ElectionState": "shortage=missing_quorum",
+    "playground.status.elections:ElectionState": (
+        "shortage=missing_quorum lack_of_room=full_disk_clause favourite=leading_candidate"
+    ),
+    "playground.status.servers:Servers": "way_back=recovery_commands short_cuts=cut_links_headline",
     "playground.status.state:ServiceState": "stoppages=unavailabilities stoppage_of=unavailability_of",
     "playground.status.timeline:Timeline": "patience=slow_threshold",
+    "playground.systems.broker.checks.groups:Seeks": "sought=record_seek",
     "playground.systems.broker.faults.kinds:BrokerFaults": "deeds=actions",
     "playground.systems.broker.faults.sequences:FaultsWithSequences": "deeds=actions",
+    "playground.systems.broker.narration.report:BrokerLedger": "doubled=count_duplicates",
     "playground.systems.broker.narration.request_walkthrough:Readers": "hindrance=why_blocked",
-    "playground.systems.broker.state.groups:GroupState": "hindrance=why_blocked",
+    "playground.systems.broker.state.groups:GroupState": (
+        "hindrance=why_blocked is_telling=is_sending_assignments called=display_name"
+    ),
     "playground.systems.keeper.faults.kinds:KeeperFaults": "deeds=actions",
     "playground.systems.replicated.faults:LogFaults": "deeds=actions",
+    "playground.systems.ring.checks.reads:Reads": "came_back=check_read",
     "playground.systems.ring.faults.kinds:RingFaults": "deeds=actions",
-    "playground.systems.ring.state:RingState": "shortage=missing_quorum",
+    "playground.systems.ring.state:RingState": (
+        "shortage=missing_quorum owed=deliverable_hints is_estranged=sides_consider_each_other_dead"
+    ),
+    "playground.teaching.lessons.player:LessonPlayer": (
+        "has_strayed=is_in_free_play is_stuck=has_open_goal changes=broken_claims"
+    ),
     "playground.testing.trial:CheckedCluster": "is_stormy=in_chaos outlast_storm=outlast_chaos",
     "tui.capture.log:ScreenLog": "happenings=log_excerpt",
     "tui.control.background:Background": "patience=max_blocking_time",
-    "tui.live.live:LiveRun": "judges=watchers patience=max_blocking_time",
+    "tui.control.playback:Playback": "go_or_stand=update_frame_timer",
+    "tui.dashboard.picture:Picture": "called=display_name",
+    "tui.dashboard.picture:Viewpoint": "costed=cost_table_services",
+    "tui.dashboard.tour:Tour": "way_on=next_key_prompt",
+    "tui.drawing.glyphs:Glyphs": "otherwise=format_failure_counts",
+    "tui.live.live:LiveRun": (
+        "judges=watchers patience=max_blocking_time is_keeping=is_saving_keyframe keep=save_keyframe "
+        "is_lively=needs_every_frame"
+    ),
     "tui.live.served:ServedRun": "patience=max_blocking_time",
+    "tui.screens.comparison:Side": "glimpse=frame_at",
     "tui.screens.lesson_typing:CommandTyping": "patience=max_blocking_time",
+    "tui.views.lesson:LessonView": "later=slides_left",
 }
 """By today's module and class: each `old=new`."""
 OVERRIDABLE = (

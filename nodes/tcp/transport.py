@@ -127,7 +127,7 @@ class Transport:
         is_calm = socket.recovery is None and socket.is_connected and socket.link.plain and socket.other.link.plain
         if is_calm and world.draws is None:
             socket.sent += 1
-            world.agenda.push(socket.link.passes(service, world.now + node.service_time), packet)
+            world.agenda.push(socket.link.plain_arrival_time(service, world.now + node.service_time), packet)
         else:
             self._queue(socket, packet)
         if socket.is_muted:

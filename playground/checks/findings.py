@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
-from playground.checks.verdict import MOST, CheckResult, Finding, Lead, in_total
+from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding, Lead, in_total
 
 if TYPE_CHECKING:  # `playground check` starts faster without the simulator.
     from nodes.world import World
@@ -55,7 +55,7 @@ class Findings:
             self._began_at.setdefault(check, []).append(at)
         kept = self._found.setdefault(check, [])
         place = len(kept) if excuse else sum(not finding.weakness for finding in kept)
-        if place >= MOST:
+        if place >= MAX_FINDINGS:
             return
         if at is None and self._world is not None:
             at = self._world.now
@@ -64,7 +64,7 @@ class Findings:
         if excuse:
             finding = replace(finding, weakness=excuse.weakness, cause=excuse.cause, leads=excuse.leads)
         kept.insert(place, finding)
-        del kept[MOST:]
+        del kept[MAX_FINDINGS:]
 
     def count(self, check: str) -> int:
         """The number of findings, including those that were not kept."""

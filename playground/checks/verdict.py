@@ -29,9 +29,11 @@ from playground.io.wording import join_with_and
 
 LINEARIZABLE = "linearizable"
 """The name of the linearizability check."""
-ONE_COPY = "the clients' results could all have come from a single copy of the data (Herlihy and Wing 1990)"
+LINEARIZABILITY_GUARANTEE = (
+    "the clients' results could all have come from a single copy of the data (Herlihy and Wing 1990)"
+)
 """The guarantee that the linearizability check verifies."""
-MOST = 3
+MAX_FINDINGS = 3
 """The maximum number of findings that a result keeps."""
 
 
@@ -247,7 +249,7 @@ def linearizability_result(operations: Iterable[Operation], expired: Callable[[]
     if counterexample is not None:
         drawing = draw(counterexample)
         finding = _describe_counterexample(counterexample)
-        return CheckResult(LINEARIZABLE, "fail", drawing, (finding,), promise=ONE_COPY)
+        return CheckResult(LINEARIZABLE, "fail", drawing, (finding,), promise=LINEARIZABILITY_GUARANTEE)
 
     detail = f"{counted(outcome.operations, 'operation')} on {counted(outcome.keys, 'key')}"
     if outcome.undecided:

@@ -63,7 +63,7 @@ _INVALID_INPUT = 2
 LONGEST = 500
 """The maximum length of a usage error, in characters. Such errors quote the user's input, which may be of any size."""
 
-OF_A_STREAM = (errno.ENOSPC, errno.EFBIG, errno.EDQUOT, errno.EIO, errno.EAGAIN, errno.EBADF)
+STREAM_ERRNOS = (errno.ENOSPC, errno.EFBIG, errno.EDQUOT, errno.EIO, errno.EAGAIN, errno.EBADF)
 """The error numbers that are attributed to standard output when an OSError names no file."""
 
 # Options that several commands share.
@@ -593,7 +593,7 @@ def _run(arguments: list[str]) -> int:
     except (KeyboardInterrupt, click.Abort):
         return STOPPED
     except OSError as error:
-        default_source = "standard output" if error.errno in OF_A_STREAM else "operating system error"
+        default_source = "standard output" if error.errno in STREAM_ERRNOS else "operating system error"
         source = error.filename or default_source
         return _report_errors(f"{source}: {error.strerror or error}")
     except Exception as error:

@@ -93,7 +93,7 @@ class ServiceMeter:
         self.slow_threshold = timeline.slow_threshold
         self.shard_noun = self._kind.shard_noun
 
-        self.lengthy: dict[_RequestKey, OpenRequest] = {}
+        self.open_non_plain: dict[_RequestKey, OpenRequest] = {}
         """The pending requests that are not plain."""
         self.uncounted = 0
         """The number of commands that the figures exclude: no history records them, or their client stopped early."""
@@ -213,14 +213,14 @@ class ServiceMeter:
         client = turn.node
         key = (client, request_id)
         call = self._history_reader.call(command)
-        if key in self.open or key in self.lengthy:
+        if key in self.open or key in self.open_non_plain:
             return
 
         if call is None:  # No history records this command.
             if is_external:
                 self._notify_load_meter(turn.at)
                 self.uncounted += 1
-                self.lengthy[key] = OpenRequest(client, request_id, turn.at, command, Kind.UNCOUNTED)
+                self.open_non_plain[key] = OpenRequest(client, request_id, turn.at, command, Kind.UNCOUNTED)
             return
 
         operation = call[0]
@@ -234,10 +234,10 @@ class ServiceMeter:
         self._stale_detector.begin(key, *call)
 
         if operation in self._kind.blocking:
-            self.lengthy[key] = OpenRequest(client, request_id, turn.at, command, Kind.BLOCKING)
+            self.open_non_plain[key] = OpenRequest(client, request_id, turn.at, command, Kind.BLOCKING)
             return
         if is_external and self._succeeds_locally(turn, request_id):
-            self.lengthy[key] = OpenRequest(client, request_id, turn.at, command, Kind.LOCAL, is_read=is_read)
+            self.open_non_plain[key] = OpenRequest(client, request_id, turn.at, command, Kind.LOCAL, is_read=is_read)
             return
 
         shards = self._kind.shards_of(self._timeline, client, request_id, command)
@@ -268,7 +268,7 @@ class ServiceMeter:
 
         request = self.open.pop(key, None)
         if request is None:
-            request = self.lengthy.pop(key, None)
+            request = self.open_non_plain.pop(key, None)
         if request is None:
             return None
 
@@ -302,7 +302,7 @@ class ServiceMeter:
         client, which can still receive the responses later.
         """
         ended = []
-        for requests in (self.open, self.lengthy):
+        for requests in (self.open, self.open_non_plain):
             for key in _keys_of(client, requests):
                 request = requests.pop(key)
                 if request.kind is not Kind.UNCOUNTED:
@@ -423,7 +423,7 @@ class ServiceMeter:
         """Return the load measured so far; None if the servers have no limit, or there has been no traffic."""
         return self.load.log(now) if self.load else None
 
-    def behind_by(self, now: int) -> int:
+    def consumer_delay(self, now: int) -> int:
         """Return how long the oldest unconsumed record has waited; 0 if that is normal for a healthy consumer group."""
         if not self.backlog:
             return 0
@@ -518,7 +518,7 @@ class ServiceMeter:
             wholly_down=sum(len(period) for period in log.wholly_down(mark.at, now)),
             extent=peak_of(within(log.outages, mark.at, now), log),
             still_waiting=len(self.overdue(now)),
-            behind_by=self.behind_by(now),
+            behind_by=self.consumer_delay(now),
         )
 
     def figures(self, now: int) -> ServiceFigures:
@@ -544,7 +544,7 @@ class ServiceMeter:
             stayed_down_for=stayed_down_for,
             came_back=tuple(self._servers.unavailabilities.ended),
         )
-        return explained(figures, log)
+        return with_outage_causes(figures, log)
 
     def recent_figures(self, log: OutageLog) -> ServiceFigures:
         """Return the subset of `figures` that the steps of a timeline need, given a `log` of only recent outages."""
@@ -605,7 +605,7 @@ class ServiceMeter:
 
     def _with_longest_wait(self, figures: ServiceFigures, now: int) -> ServiceFigures:
         """Return `figures` with the longest wait of any client added. Call `_with_outages` first."""
-        open_requests = (*self.open.values(), *self.lengthy.values())
+        open_requests = (*self.open.values(), *self.open_non_plain.values())
         open_waits = [now - request.began for request in open_requests if request.kind is not Kind.UNCOUNTED]
         longest = self._tally.longest_wait
 
@@ -623,7 +623,7 @@ class ServiceMeter:
         return figures
 
 
-def explained(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
+def with_outage_causes(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
     """Return the figures of a whole run with the causes of the outages in `log` added."""
     # Imported lazily, so that the dashboard starts without loading these modules.
     from playground.figures.explain.periods import gravest_periods

@@ -42,8 +42,8 @@ from playground.session.language import (
     Ask,
     Command,
     Who,
+    affected_nodes,
     bind,
-    concerned,
     faults_of,
     parse,
     resolve,
@@ -286,7 +286,7 @@ class Session:
 
         # Record the command before performing it, so that the recording reproduces any exception that it causes.
         text = write(resolved)
-        nodes = concerned(resolved)
+        nodes = affected_nodes(resolved)
         if nodes:
             self._names[IT, nodes] = Name(IT, len(self.interventions))
         typed_if_different = "" if typed == text else typed

@@ -2,7 +2,7 @@
 
 A table is a plain dictionary, as `tomllib` would return it. `cluster_table` and `workload_table` write the tables, and
 `spec_of` reads them with the validating reader in `spec_tables`. So code can change a cluster by editing its tables, as
-`set_option` does, and the result is validated like a scenario. `must_be_possible` uses the round trip to validate the
+`set_option` does, and the result is validated like a scenario. `validate_spec` uses the round trip to validate the
 spec of a recording, and `differences` compares two clusters key by key.
 """
 
@@ -148,7 +148,7 @@ def spec_of(tables: dict[str, Any], where: str) -> Spec:
     return spec
 
 
-def must_be_possible(spec: Spec, where: str) -> None:
+def validate_spec(spec: Spec, where: str) -> None:
     """Raise BadInput unless a scenario could describe this cluster: its tables must read back as the same spec."""
     cluster = Table(cluster_table(spec), where)
     workload = Table(workload_table(spec), where)

@@ -16,13 +16,13 @@ FEW = 3
 
 def election_response(state: ElectionState) -> Response:
     """The present state in a phrase. The worst trouble comes first."""
-    if state.lack_of_room:
-        return stuck(f"no writes: {state.lack_of_room}", "no writes: disk full")
+    if state.full_disk_clause:
+        return stuck(f"no writes: {state.full_disk_clause}", "no writes: disk full")
     if state.leader:
         return _led(state)
     if not state.eligible:
         return _without_quorum(state)
-    if candidate := state.favourite():
+    if candidate := state.leading_candidate():
         return _campaign(state, candidate)
     old = state.timeline.seat.last
     if old in state.voters and old not in state.eligible:

@@ -4,8 +4,9 @@
 method receives the current `ElectionState`, compares it with what it has already reported, and adds a sentence for each
 change: a lost leader or quorum, a campaign, a winner, a missing or recovered voter, or a membership change.
 
-The state describes each server as a `Voter`, whose `aim` is the term that it leads or campaigns for. `spare` counts how
-many servers a group has beyond a quorum, and is negative without one. A *turn* is one server's handling of one event.
+The state describes each server as a `Voter`, whose `aim` is the term that it leads or campaigns for. `quorum_margin`
+counts how many servers a group has beyond a quorum, and is negative without one. A *turn* is one server's handling of
+one event.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from msgspec.structs import replace
 from algorithms.machine import TimerFired
 from nodes.observation import Turn
 from playground.status.election_response import election_response
-from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState, Voter, spare
+from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState, Voter, quorum_margin
 from playground.status.response import Response
 from playground.status.servers import CUT_OFF
 from playground.status.story import Narrator
@@ -29,7 +30,7 @@ MOST_ROUNDS = 3
 
 SHORTEST_SILENCE = 20_000
 """An election timer that expires within this many microseconds was fired by a command, not by a silent leader."""
-SETTLING_IN = 50_000
+JOIN_GRACE_PERIOD = 50_000
 """A new server that is not a member this many microseconds after its boot is assumed not to be joining."""
 
 _MAX_LISTED_VOTERS = 7
@@ -88,7 +89,7 @@ class ElectionNarrator(Narrator):
             self._report_voter_changes(state)
             self._report_membership(state)
 
-        is_blocked = bool(state.lack_of_room)
+        is_blocked = bool(state.full_disk_clause)
         if is_blocked and not self._is_blocked_by_full_disks:
             self.say(state.status.sentence, (), Health.DOWN)
         elif self._is_blocked_by_full_disks and not is_blocked:
@@ -109,7 +110,7 @@ class ElectionNarrator(Narrator):
             return False
 
         supporters = [name for name in state.reached(leader) if leader in (name, voters[name].leader)]
-        lacks_quorum = spare(voters[leader].to_commit, supporters) < 0
+        lacks_quorum = quorum_margin(voters[leader].to_commit, supporters) < 0
         if lacks_quorum:
             self.is_expecting = True
         return lacks_quorum
@@ -198,7 +199,7 @@ class ElectionNarrator(Narrator):
 
         already_missing = [name for name, target in self._catch_up_targets.items() if target is None]
         newly_missing = [name for name in missing if name not in already_missing]
-        if newly_missing and not state.lack_of_room:
+        if newly_missing and not state.full_disk_clause:
             text = self._describe_missing_voters(state, missing, reachable)
             self.say(text, (leader, *newly_missing), Health.DEGRADED)
 
@@ -219,7 +220,7 @@ class ElectionNarrator(Narrator):
             return f"The leader {leader} has lost contact with {listed(missing)}."
 
         view = state.everyone[leader]
-        enough = "enough" if spare(view.to_commit, reachable) > 0 else "just enough"
+        enough = "enough" if quorum_margin(view.to_commit, reachable) > 0 else "just enough"
         count = f"{len(reachable)} of {len(view.voters)} {state.voters_noun} are {enough}"
         return f"{leader} remains leader without {listed(missing)}: {count}."
 
@@ -255,7 +256,7 @@ class ElectionNarrator(Narrator):
         candidate = turn.node
         view = state.everyone[candidate]
         reachable = state.reached(candidate)
-        if spare(view.to_win, reachable) < 0:
+        if quorum_margin(view.to_win, reachable) < 0:
             self._report_unwinnable(state, candidate, reachable)
             return
         if state.leader:
@@ -349,9 +350,9 @@ class ElectionNarrator(Narrator):
         self._reported_voters = voters
 
     def _report_new_outsiders(self, state: ElectionState, leader_view: Voter) -> None:
-        """Report each added server that has not become a member within `SETTLING_IN`."""
+        """Report each added server that has not become a member within `JOIN_GRACE_PERIOD`."""
         for name in self.servers.names:
-            if name in self._known_servers or self.world.now - self.world.node(name).booted_at <= SETTLING_IN:
+            if name in self._known_servers or self.world.now - self.world.node(name).booted_at <= JOIN_GRACE_PERIOD:
                 continue
             self._known_servers.append(name)
             if name in leader_view.voters or name in leader_view.learners:

@@ -93,7 +93,7 @@ def _names_in(quorums: Quorums) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
-def spare(quorums: Quorums, present: Sequence[str]) -> int:
+def quorum_margin(quorums: Quorums, present: Sequence[str]) -> int:
     """Return how many of the `present` servers could fail without losing the quorum; negative if there is none."""
     margins = []
     for group, needed in quorums:
@@ -144,7 +144,7 @@ class ElectionState(ServiceState):
         members = self.members
         reachable = self.servers.reached(name, leader.voters)
         supporters = [voter for voter in reachable if (members[voter].term or 0) <= leader.aim]
-        works = spare(leader.to_commit, supporters) >= 0
+        works = quorum_margin(leader.to_commit, supporters) >= 0
         return Leader(name, leader.aim, f"{self.term_noun} {leader.aim}", works)
 
     @cached_property
@@ -153,7 +153,7 @@ class ElectionState(ServiceState):
         return [
             name
             for name, server in self.everyone.items()
-            if name in server.voters and spare(server.to_work, self.reached(name)) >= 0
+            if name in server.voters and quorum_margin(server.to_work, self.reached(name)) >= 0
         ]
 
     @cached_property
@@ -178,7 +178,7 @@ class ElectionState(ServiceState):
         return _names_in(self.quorums)
 
     def has_quorum(self, names: Collection[str]) -> bool:
-        return spare(self.quorums, [name for name in names if self.servers.runs(name)]) >= 0
+        return quorum_margin(self.quorums, [name for name in names if self.servers.runs(name)]) >= 0
 
     @property
     def why_leaderless(self) -> str:
@@ -228,9 +228,9 @@ class ElectionState(ServiceState):
     @property
     def status(self) -> Status:
         """The health of the service, with a headline and a sentence that explain it."""
-        if self.lack_of_room:
+        if self.full_disk_clause:
             health = Health.DEGRADED if self.leader else Health.DOWN  # A leader may still answer reads.
-            return Status(health, "disk full", f"{self.lack_of_room}, and too few others can commit.")
+            return Status(health, "disk full", f"{self.full_disk_clause}, and too few others can commit.")
         if self.leader:
             return self._status_with_leader()
         if self.eligible:
@@ -243,7 +243,7 @@ class ElectionState(ServiceState):
         return Servers(self.world, self.service, [name for name in self.world.names if name not in self.voters])
 
     @cached_property
-    def lack_of_room(self) -> str:
+    def full_disk_clause(self) -> str:
         """A clause such as `n1 has a full disk` if full disks prevent a quorum; otherwise empty.
 
         A server with a full disk can save neither an entry nor a vote.
@@ -259,13 +259,13 @@ class ElectionState(ServiceState):
             server = self.everyone[name]
             quorums = server.to_commit if self.leader else server.to_win
             writable = [voter for voter in self.reached(name) if voter not in full]
-            if spare(quorums, writable) >= 0:
+            if quorum_margin(quorums, writable) >= 0:
                 return ""
         return self.servers.full_disks(full)
 
     @property
     def has_stuck_shards(self) -> bool:
-        return bool(self.lack_of_room)
+        return bool(self.full_disk_clause)
 
     @classmethod
     def inputs(cls, machine: Any) -> object:
@@ -277,7 +277,7 @@ class ElectionState(ServiceState):
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
         """Return why the service cannot serve reads (or writes), under the key `WHOLE`; empty if it can."""
-        if self.lack_of_room and not (is_read and self.leader):
+        if self.full_disk_clause and not (is_read and self.leader):
             full = (Missing(name, NO_SPACE) for name in self.servers.full(self.voters))
             return {WHOLE: Cause(Reason.NO_ROOM, (*full, *self._missing_voters))}
         if self.leader:
@@ -300,7 +300,7 @@ class ElectionState(ServiceState):
 
     def unavailability_of(self, work: Work, cause: str) -> Unavailability:
         """Return an `Unavailability` that is missing a majority, or nothing if an election can end it."""
-        if self.eligible and not self.lack_of_room:
+        if self.eligible and not self.full_disk_clause:
             return Unavailability(work, MissingResource.NOTHING, cause)
 
         quorum_sizes: list[int] = []
@@ -356,7 +356,7 @@ class ElectionState(ServiceState):
 
     def _status_with_missing_voters(self, missing: Sequence[str], present: Sequence[str]) -> Status:
         """Return the status while the leader reaches a quorum, but not the `missing` voters."""
-        has_no_margin = spare(self.everyone[self.leader].to_work, present) <= 0
+        has_no_margin = quorum_margin(self.everyone[self.leader].to_work, present) <= 0
         headline = f"just enough {self.voters_noun}" if has_no_margin else self.electorate.short_absence(missing)
         deposed = [leader.node for leader in self.leaders if leader.node in missing and self.servers.runs(leader.node)]
         problem = f"{deposed[0]} still acts as leader" if deposed else self.electorate.absence(missing)
@@ -404,7 +404,7 @@ class ElectionState(ServiceState):
     def _election_status(self) -> Status:
         """Return the status while no leader works, but one could be elected."""
         due, first_to_expire = self.servers.first_timer(self.timer, self.eligible)
-        if name := self.favourite():
+        if name := self.leading_candidate():
             candidate = self.everyone[name]
             stage = "pre-vote" if candidate.role == ASKING else f"{self.term_noun} {candidate.aim}"
             return Status(Health.DOWN, f"election, {stage}", self.campaign(name), "election", due=due)
@@ -431,7 +431,7 @@ class ElectionState(ServiceState):
             sentence += f"; {first_to_expire} times out in {lasting(remaining)}"
         return Status(Health.DOWN, headline, f"{sentence}.", "election", due=due)
 
-    def favourite(self) -> str:
+    def leading_candidate(self) -> str:
         """Return the eligible candidate that is furthest in its campaign; empty if there is none."""
         stages = (ASKING, CANDIDATE, ELECTED)
         ranks = {}
@@ -458,7 +458,7 @@ class ElectionState(ServiceState):
             return False
         for candidate in candidates:
             possible_votes = [voter for voter, choice in choices.items() if choice in (candidate, None)]
-            if spare(self.everyone[name].to_win, possible_votes) >= 0:
+            if quorum_margin(self.everyone[name].to_win, possible_votes) >= 0:
                 return False
         return True
 

@@ -220,7 +220,7 @@ class Servers:
     def _any_hears(self, listeners: Sequence[str], speakers: Sequence[str]) -> bool:
         return any(self.hears(listener, speaker) for listener, speaker in product(listeners, speakers))
 
-    def short_cuts(self, among: Sequence[str]) -> str:
+    def cut_links_headline(self, among: Sequence[str]) -> str:
         """Return a headline for cut links.
 
         It has no count, because the dashboard also draws the cut links of clients and of crashed nodes.
@@ -293,7 +293,7 @@ class Servers:
         trouble = self._common_trouble(names, "missing")
         return f"{listed(names)}, which {verb} {trouble}"
 
-    def way_back(self, names: Sequence[str]) -> str:
+    def recovery_commands(self, names: Sequence[str]) -> str:
         """Return the commands that bring missing servers back, such as `restart n2 n3` or `resume n2 and heal`."""
         paused = [name for name in names if self.trouble(name) == "paused"]
         cut_off = [name for name in names if self.trouble(name) == CUT_OFF]
@@ -311,7 +311,7 @@ class Servers:
         if self._others_unless_majority(names):
             if len(self.sides(self.names)) > 1:
                 return SPLIT
-            return self.short_cuts(list(filter(self.runs, self.names)))
+            return self.cut_links_headline(list(filter(self.runs, self.names)))
 
         trouble = self._common_trouble(names, "missing")
         subject = listed(names)

@@ -446,7 +446,7 @@ class ServiceState:
         if missing:
             return Status(Health.DEGRADED, servers.short_absence(missing), f"{servers.absence(missing)}.")
         if cut := servers.broken_link(names):
-            return Status(Health.DEGRADED, servers.short_cuts(names), f"{cut}.")
+            return Status(Health.DEGRADED, servers.cut_links_headline(names), f"{cut}.")
 
         sentence = f"{self.leader} leads." if self.leader else "All servers are running."
         return Status(Health.OK, "healthy", sentence)

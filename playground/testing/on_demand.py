@@ -62,7 +62,7 @@ class OnDemandRun:
         self._scenario = scenario
         seed = scenario.seed if seed is None else seed
         self._digest = Digest()
-        self.session = Session(scenario.under(seed).spec, seed, (self._digest.observe, *observers))
+        self.session = Session(scenario.drawn_for_seed(seed).spec, seed, (self._digest.observe, *observers))
         self._lean_digest = Digest()
         """The digest of the lean replay, which computes none itself."""
         self._compared_at: int | None = None

@@ -187,7 +187,7 @@ class _Lookout(trio.abc.Instrument):
 
 def _drawn(scenario: Scenario) -> Scenario:
     """The test is on a client and cannot crash with it, so clients crash only under the profile that is about them."""
-    drawn = scenario.under(scenario.seed)
+    drawn = scenario.drawn_for_seed(scenario.seed)
     if drawn.swarm_draw is None or drawn.chaos is None or profile_of(drawn.chaos).crashes_tests:
         return drawn
     kinds = tuple(kind for kind in drawn.swarm_draw.kinds if kind != "client-crash")

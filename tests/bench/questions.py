@@ -32,7 +32,7 @@ from tui.dashboard.board import Board
 from tui.dashboard.picture import Viewpoint
 from tui.live.live import LiveRun
 from tui.live.pace import CALM, Pace
-from tui.live.runs import moment, started
+from tui.live.runs import run_at_moment, started
 from tui.screens.inquiry import Inquiry
 
 TREE = Path(__file__).resolve().parents[2]
@@ -113,7 +113,7 @@ def costs(seconds: float, rounds: int) -> dict[str, float]:
     for _ in range(rounds):
         for name, took in one_round(run).items():
             found[name].append(took)
-    run = moment(run, run.now - SECOND // 2)
+    run = run_at_moment(run, run.now - SECOND // 2)
     run.do("kill n1")
     watch(run, 0.5)
     found["V"].append(cost(run, "compare"))

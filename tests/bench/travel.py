@@ -20,7 +20,7 @@ from five_systems import cluster
 from playground.session.default_cluster import showcase
 from tui.live.live import LiveRun
 from tui.live.pace import CALM, Pace
-from tui.live.runs import fresh, moment
+from tui.live.runs import fresh, run_at_moment
 
 SPEC = cluster(("raft", "ring", "paxos", "broker", "keeper"), 5, 20)
 FAULTS = ("kill n3", "restart n3", "partition n1 n2 | rest", "heal")
@@ -59,7 +59,7 @@ def watched(minutes: float) -> LiveRun:
 
 def go(run: LiveRun, at: int, times: list[float]) -> LiveRun:
     began = process_time()
-    run = moment(run, at)
+    run = run_at_moment(run, at)
     run.run_to(at)
     times.append(process_time() - began)
     return run

@@ -26,7 +26,7 @@ from playground.session.session import Session
 from playground.session.spec import Spec
 from tui.live.live import LANDING, LONG_JUMP
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import fresh, moment
+from tui.live.runs import fresh, run_at_moment
 from tui.screens import answers
 from tui.screens.answers import Answers
 from tui.screens.comparison import Pair
@@ -131,7 +131,7 @@ def after_a_kill():
 
 
 def test_an_old_role_is_traced_around_its_election_and_further_back_on_request(after_a_kill):
-    with closing(moment(after_a_kill, after_a_kill.now - 1)) as run:
+    with closing(run_at_moment(after_a_kill, after_a_kill.now - 1)) as run:
         subject = f"role({run.session.leader('raft')}, raft)"
     answer = explanation(asked(run).why(subject))
     elected = run.session.timelines["raft"].elected[-1].since
@@ -222,7 +222,7 @@ def test_two_branches_compare_as_their_whole_runs_do(service, seed):
         play(first, 1.5)
         first.do(Random(seed).choice(FAULTS).format("n3"))
         play(first, 1.5)
-        run = moment(first, 1_900_000)
+        run = run_at_moment(first, 1_900_000)
     with closing(run):
         run.run_to(1_900_000)
         run.do("kill n1 n2")

@@ -25,7 +25,7 @@ from playground.session.spec import Spec
 from playground.status.values import Health, Line
 from tui import app
 from tui.live.pace import AUTOMATIC, CALM, Pace
-from tui.live.runs import fresh, go_to_work, moment, staged
+from tui.live.runs import fresh, run_at_moment, run_until_ready, staged
 
 FRAME = 1 / 30
 THREE = ("ring", "raft", "broker")
@@ -265,7 +265,7 @@ def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back(is_alone
     run, digests = fresh(spec, 3, AUTOMATIC), (Digest(), Digest())
     try:
         run.session.world.add_observer(digests[0].observe)
-        go_to_work(run)
+        run_until_ready(run)
         run.do("kill leader(raft)")
         frames(run, 4, frame=0.05)
         run.keep()
@@ -279,12 +279,12 @@ def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back(is_alone
         assert digests[0].hexdigest() == digests[1].hexdigest()
 
         run.watched = ("raft",)
-        run = moment(run, end - 300_000)
+        run = run_at_moment(run, end - 300_000)
         assert (run.watched, run.pace.automatic) == (("raft",), True)
         run.run_to(end)
         assert (account(run.monitor), run.monitor.served("raft", 20, 100_000)) == (first, served)
 
-        run = moment(run, 300_000)
+        run = run_at_moment(run, 300_000)
         run.do("pause n1")
         run.run_to(end)
         assert [line.text for line in run.monitor.story if not line.service] == ["Paused n1."]

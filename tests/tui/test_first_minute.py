@@ -8,7 +8,7 @@ from playground.session.default_cluster import working
 from playground.session.spec import Spec
 from playground.status.values import Health
 from tui.live.pace import Pace
-from tui.live.runs import LONGEST_START, fresh, go_to_work
+from tui.live.runs import LONGEST_START, fresh, run_until_ready
 
 pytestmark = pytest.mark.slow
 
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2024])
 def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed):
     with closing(fresh(working(), seed, Pace(1.0), paused=True)) as run:
-        go_to_work(run)
+        run_until_ready(run)
         assert run.now < 3_000_000
         for name, watched in run.monitor.services.items():
             assert run.monitor.status(name).health is Health.OK
@@ -26,7 +26,7 @@ def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed
 def test_a_cluster_that_is_never_ready_begins_all_the_same() -> None:
     run = fresh(Spec(clients=("c1",)), 7, Pace(1.0), paused=True)
     run.do("kill n1 n2 n3")
-    go_to_work(run)
+    run_until_ready(run)
     run.close()
     assert run.now == LONGEST_START
 
@@ -34,7 +34,7 @@ def test_a_cluster_that_is_never_ready_begins_all_the_same() -> None:
 def test_a_run_that_defers_its_host_has_the_same_history():
     def history(defers_host):
         with closing(fresh(working(), 1, Pace(1.0), defers_host=defers_host)) as run:
-            go_to_work(run)
+            run_until_ready(run)
             run.do("kill n1")
             run.run_to(run.now + 200_000)
             return run.session.world.turns, [line.text for line in run.log.lines]

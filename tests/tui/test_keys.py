@@ -12,7 +12,7 @@ from helpers.tiers import cases
 from textual import events
 
 from tui.dialogs.modal import Lines
-from tui.input.keys import FIRST_PAGE, KEYS, TWELVE, rebound
+from tui.input.keys import FIRST_PAGE, KEYS, MAIN_KEYS, rebound
 from tui.input.layouts import in_latin
 
 EATEN = re.compile(r"f\d+|(ctrl|alt)\+.*")
@@ -68,7 +68,7 @@ async def test_the_footer_and_help_teach_the_main_keys_on_one_page_and_a_click_p
 
 
 def test_the_first_page_of_help_has_the_twelve_keys() -> None:
-    assert {key.action for key in TWELVE} - {action for group in FIRST_PAGE.values() for action in group} == {"help"}
+    assert {key.action for key in MAIN_KEYS} - {action for group in FIRST_PAGE.values() for action in group} == {"help"}
 
 
 @pytest.mark.parametrize("columns", cases(slow=[48, 80], long=[40, 64, 120, 200]))

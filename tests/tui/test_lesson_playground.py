@@ -61,7 +61,7 @@ async def test_a_walk_that_the_reader_has_broken_into_begins_again():
         await reader.pilot.press("enter")
         first_step = reader.sees
         await reader.press("f")
-        assert reader.screen.lesson.player.has_strayed
+        assert reader.screen.lesson.player.is_in_free_play
         await reader.pilot.press("enter")
         assert reader.sees == first_step
 
@@ -121,7 +121,7 @@ async def test_enter_leads_from_a_stray_command_in_any_scene_to_the_scripted_one
             wanted = player.page.focus.press if lesson.wanted_action else ""
             if not player.asks_for(line := stray_command(player, rng)):
                 await reader.type(line)
-            if not player.has_strayed:
+            if not player.is_in_free_play:
                 await reader.type("pause all" if player.asks_for("kill all") else "kill all")
             assert player.say("free-play") in reader.sees
             await reader.press("enter", *wanted)

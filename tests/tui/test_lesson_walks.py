@@ -127,7 +127,7 @@ class Walker:
         await self.reader.pilot.press(key)
         if self.screen.run.walk is not None:
             self.screen.run.run_to_next_step()
-            self.screen.playback.go_or_stand()
+            self.screen.playback.update_frame_timer()
         await self.reader.pilot.pause()
 
     @property

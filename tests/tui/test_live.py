@@ -20,7 +20,7 @@ from playground.systems.replicated.lookup import in_role
 from tui.live import live
 from tui.live.live import LiveRun
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.runs import fresh, moment
+from tui.live.runs import fresh, run_at_moment
 
 SECOND = 1_000_000
 
@@ -111,7 +111,7 @@ def test_going_back_is_the_same_run_again_up_to_then(run: LiveRun) -> None:
     run.do("kill n1")
     run.run_to(2 * SECOND)
     turns = run.session.world.turns
-    past = moment(run, 500_000)
+    past = run_at_moment(run, 500_000)
     assert past.now == 500_000
     assert past.session.world.node("n1").up
     past.run_to(2 * SECOND)
@@ -127,7 +127,7 @@ def test_a_long_way_back_goes_on_from_frame_to_frame_and_ends_there(
     run.run_to(9 * SECOND)
     run.branches.keyframes.kept.clear()  # From a keyframe, no way is long.
     monkeypatch.setattr(live.LiveRun, "max_blocking_time", 0.0)
-    past = moment(run, 8 * SECOND)
+    past = run_at_moment(run, 8 * SECOND)
     assert past.now < 8 * SECOND
     assert not past.standing
     while not past.standing:
@@ -140,7 +140,7 @@ def test_a_long_way_back_goes_on_from_frame_to_frame_and_ends_there(
 def test_whoever_acts_in_the_past_gets_another_future(run: LiveRun) -> None:
     run.run_to(1 * SECOND)
     run.do("kill n1")
-    past = moment(run, 500_000)
+    past = run_at_moment(run, 500_000)
     past.do("kill n2")
     past.run_to(2 * SECOND)
     assert past.session.world.node("n1").up

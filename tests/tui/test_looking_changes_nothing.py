@@ -24,7 +24,7 @@ from playground.session.session import Session, play_again, replay
 from tui.capture.log import ScreenLog
 from tui.dashboard import layout
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import fresh, moment
+from tui.live.runs import fresh, run_at_moment
 
 CLUSTERS = (*BUILT_IN, "first screen", PRODUCTION)
 SIZES = ((26, 14), (40, 24), (120, 36))
@@ -121,7 +121,7 @@ def digests_of(recording):
             watch_until(board, recording.until, chance, walks)
             found["drawn"] = history.digest(board.run)
 
-            board.run = moment(board.run, chance.randrange(recording.until))
+            board.run = run_at_moment(board.run, chance.randrange(recording.until))
             board.run.arrive(within=recording.until)
             watch_until(board, recording.until, chance)
             found["gone back and forth"] = history.digest(board.run)

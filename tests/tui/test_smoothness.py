@@ -15,7 +15,7 @@ from tui.control import travel
 from tui.live import driver, runs
 from tui.live.health_cache import TICK
 from tui.live.pace import AUTOMATIC, Pace
-from tui.live.runs import fresh, moment
+from tui.live.runs import fresh, run_at_moment
 
 
 @pytest.mark.parametrize("kind", cases(quick=["raft"], slow=["broker", "ring"]))
@@ -56,9 +56,9 @@ def test_only_a_second_step_back_waits_for_a_keyframe(monkeypatch):
     run.keep()
     run.run_to(400_000)
     keyframes = run.branches.keyframes
-    with closing(moment(run, run.now - 1)) as first:
+    with closing(run_at_moment(run, run.now - 1)) as first:
         assert len(keyframes.kept) == 1
-        with closing(moment(first, first.now - 1)):
+        with closing(run_at_moment(first, first.now - 1)):
             assert len(keyframes.kept) == 2
 
 

@@ -24,7 +24,7 @@ from tui.config import Config
 from tui.live import live, stride
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
-from tui.live.runs import fresh, moment, staged
+from tui.live.runs import fresh, run_at_moment, staged
 
 SECOND = 1_000_000
 
@@ -75,7 +75,7 @@ def test_any_order_of_moments_shows_what_straight_play_shows(name: str) -> None:
         run.close()
         run = staged(load(name), 1, Pace(1.0))
         for at in (instants[2], instants[1], instants[4], *rng.sample(instants, len(instants))):
-            run = moment(run, at)
+            run = run_at_moment(run, at)
             assert state(run) == straight[at]
         assert run.branches.keyframes.kept
     finally:
@@ -88,12 +88,12 @@ def test_a_command_in_the_past_starts_a_branch_and_the_old_future_is_kept() -> N
     run.do("kill n1")
     run.run_to(4 * SECOND)
     main = state(run)
-    run = moment(run, SECOND)
+    run = run_at_moment(run, SECOND)
     run.do("kill n2")
     run.run_to(4 * SECOND)
     other = state(run)
     for name, expected in (("main", main), ("b1", other), ("main", main)):
-        run = moment(run, 4 * SECOND, run.branches.named(name))
+        run = run_at_moment(run, 4 * SECOND, run.branches.named(name))
         assert state(run) == expected
     run.do("kill n3")
     run.close()
@@ -154,15 +154,15 @@ def test_a_keyframe_is_made_in_steps_and_given_up_if_a_command_comes_between(com
     monkeypatch.setattr(live, "perf_counter", count().__next__)
     with closing(fresh(Spec(), 1, Pace(1.0))) as run:
         run.advance(2.0)
-        while not run.is_keeping:
+        while not run.is_saving_keyframe:
             run.work(1.5)
         at = run.now
         for _ in range(10):
             run.work(1.5)
-        assert (run.is_keeping, run.now, run.branches.keyframes.kept) == (True, at, [])
+        assert (run.is_saving_keyframe, run.now, run.branches.keyframes.kept) == (True, at, [])
         if command:
             run.do(command)
-        while run.is_keeping:
+        while run.is_saving_keyframe:
             run.work(1.5)
         assert [each.at for each in run.branches.keyframes.kept] == ([] if command else [at])
 
@@ -184,7 +184,7 @@ def test_a_long_jump_from_the_past_first_leaves_the_past_and_then_goes_on() -> N
     first = fresh(Spec(), 1, Pace(1.0), paused=True)
     first.run_to(400_000)
     first.do("kill n1")
-    run = moment(first, 100_000)
+    run = run_at_moment(first, 100_000)
     run.max_blocking_time = 0
     run.rush_to(60 * SECOND)
     assert run.is_past
@@ -203,7 +203,7 @@ def test_a_loss_has_the_same_line_in_the_story_after_going_back() -> None:
     story = list(run.monitor.story)
     lost_at = next(line.at for line in story if " lost: " in line.text)
     for at in (lost_at - 20_000, lost_at + 10_000):
-        run = moment(run, at)
+        run = run_at_moment(run, at)
         run.run_to(3 * SECOND)
         assert list(run.monitor.story) == story
     run.close()
@@ -214,7 +214,7 @@ def test_a_jump_forwards_never_shows_an_earlier_time(monkeypatch: pytest.MonkeyP
     first = fresh(Spec(), 1, Pace(1.0), paused=True)
     first.run_to(400_000)
     first.max_blocking_time = 0
-    run = moment(first, 60 * SECOND)
+    run = run_at_moment(first, 60 * SECOND)
     assert (run.now, run.rushing_to) == (400_000, 60 * SECOND)
     run.close()
 
@@ -233,7 +233,7 @@ def test_a_request_gets_its_answer_after_a_jump_forwards() -> None:
     first = fresh(Spec(), 1, Pace(1.0), paused=True)
     first.run_to(400_000)
     asked = first.do("put x 1").text
-    run = moment(first, SECOND)
+    run = run_at_moment(first, SECOND)
     run.arrive()
     assert [text for _, text, _ in run.answers()] == [asked]
     run.close()

@@ -53,7 +53,7 @@ class BreakpointControl:
         run.paused = False
         run.seeking = True
         self._voice.say("")
-        self._playback.go_or_stand()
+        self._playback.update_frame_timer()
         return "running to the next breakpoint"
 
     def action_run_on(self) -> None:

@@ -105,7 +105,7 @@ class FollowControl:
         run.paused = bool(following.shown)
         self._selection.look_at(service)
         self._voice.say("")
-        self._playback.go_or_stand()
+        self._playback.update_frame_timer()
 
     def look(self) -> None:
         """Select the server that a request goes to, and then the leader once it gets there, so that one key kills it.
@@ -189,7 +189,7 @@ class FollowControl:
             run.paused = False
         else:
             self._voice.attempt(lambda: self._return_to(present))
-        self._playback.go_or_stand()
+        self._playback.update_frame_timer()
 
     # ------------------------------------------------------------ the replay of the last action
 
@@ -240,7 +240,7 @@ class FollowControl:
         self._jobs.repaint_after(following.count)
         run.paused = bool(following.shown)
         self._voice.say("")
-        self._playback.go_or_stand()
+        self._playback.update_frame_timer()
 
     def _replay_next(self, following: Following) -> None:
         assert following.follower is not None, "The walk that has ended had begun."

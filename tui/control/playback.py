@@ -90,12 +90,12 @@ class Playback:
 
         is_full_repaint_due = self.frames >= self.painted_whole_at + SLOW_PANES
         if self.run.standing:
-            self.go_or_stand()
-        elif is_full_repaint_due or not self.run.is_keeping:
+            self.update_frame_timer()
+        elif is_full_repaint_due or not self.run.is_saving_keyframe:
             # While a keyframe is being saved the world does not advance, but full repaints keep animations going.
             self._voice.paint(everything=is_full_repaint_due)
 
-    def go_or_stand(self) -> None:
+    def update_frame_timer(self) -> None:
         """Start or stop the frame timer to match the run's state, and repaint.
 
         There are no frames while time stands still, so a paused screen uses no CPU.
@@ -118,7 +118,7 @@ class Playback:
         """Stop time when a window opens over the screen. When the last one closes, resume if time was running."""
         if self.waits_for_dialogs and is_covered != self._is_covered and not self.run.closed:
             self._is_covered = is_covered
-            self.go_or_stand()
+            self.update_frame_timer()
 
     def continue_with(self, run: LiveRun) -> None:
         """Replace the current run with `run`. The current run must already be closed."""
@@ -126,7 +126,7 @@ class Playback:
             listener(run)
         self.run = run
         self._driver = Driver(run, asyncio.get_running_loop())
-        self.go_or_stand()
+        self.update_frame_timer()
 
     # ------------------------------------------------------------ commands and their outcomes
 
@@ -202,7 +202,7 @@ class Playback:
         self.run.paused = not self.run.paused
         if not self.run.paused:
             self._voice.say("")  # A message such as "Back at 2 s" is out of date once time moves on.
-        self.go_or_stand()
+        self.update_frame_timer()
 
     def refuse_if_held(self) -> None:
         """Raise CannotNow if a lesson is holding time still."""
@@ -224,7 +224,7 @@ class Playback:
 
         description = change_sentence(run, latest_changes[service]) if has_changed else "Nothing has changed."
         self._voice.say(f"{run.now / 1e6:.6f} s, in {run.monitor.title(service)}: {description}")
-        self.go_or_stand()
+        self.update_frame_timer()
 
     # ------------------------------------------------------------ speed
 

@@ -159,7 +159,7 @@ class Touring:
         self._holds_time = False
         if held and run.following is None and not run.closed:
             run.paused = False
-            self._screen.call_next(self._playback.go_or_stand)
+            self._screen.call_next(self._playback.update_frame_timer)
 
     def follow(self) -> None:
         """Catch up with the user and the run, select the node that a new step is about, and show the step."""
@@ -204,7 +204,7 @@ class Touring:
         leave = f"{self._keys['tutor']}: leave the tour."
         if self._screen.has_class("typing") and not run.is_covered:
             return f"{out}: close the console. Then {leave}"
-        way_on = tour.way_on(run, self._selection.node)
+        way_on = tour.next_key_prompt(run, self._selection.node)
         return f"{way_on} {out}, then {leave}" if run.is_covered else f"{way_on} {leave}"
 
     def _went_elsewhere(self, run: LiveRun) -> None:

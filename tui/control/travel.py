@@ -1,9 +1,9 @@
 """Time travel: the keys and console commands that move through a run's history and between its branches.
 
 A *branch* is one history of a run. A command that is entered after going back starts a new branch, and the old one is
-kept. `Travel` works out which instant of which branch the user wants. `tui.live.runs.moment` then rebuilds the run at
-that instant, and `Playback` shows it. `Travel` also replays the run when the file with the user's own server class
-changes.
+kept. `Travel` works out which instant of which branch the user wants. `tui.live.runs.run_at_moment` then rebuilds the
+run at that instant, and `Playback` shows it. `Travel` also replays the run when the file with the user's own server
+class changes.
 
 Times are in microseconds. A method that returns a string returns its response for the console.
 """
@@ -37,7 +37,7 @@ from tui.input.completion import PLACES, TRAVEL
 from tui.input.key_commands import CannotNow, Choice
 from tui.live.live import LiveRun
 from tui.live.reloading import INTERVAL, ClassFile
-from tui.live.runs import moment
+from tui.live.runs import run_at_moment
 from tui.live.story import Remembered
 
 
@@ -85,7 +85,7 @@ class Travel:
             return response
 
         self._reject_in_lesson()
-        self._playback.continue_with(moment(self._run, at, branch))
+        self._playback.continue_with(run_at_moment(self._run, at, branch))
         run = self._run
         if run.is_at_the_end:
             self._voice.say("")
@@ -130,7 +130,7 @@ class Travel:
         self._run.branches.current.seen = Chronicle()
         if not was_paused:
             self._run.paused = False
-        self._playback.go_or_stand()
+        self._playback.update_frame_timer()
         self._voice.say(f"{os.path.basename(file.path)} was reloaded; this is the same run with the new code")
 
     # ------------------------------------------------------------ keys

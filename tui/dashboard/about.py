@@ -299,7 +299,7 @@ def _outcome_entries(picture: Picture, scenario: Scenario, outcomes: list[Line],
         selected = sorted(lines, key=lambda line: line.health is Health.DOWN)[-limit:]
         for line in lines:
             if line in selected:
-                prefix = f"{picture.called(service)}: " if len(all_services) > 1 else ""
+                prefix = f"{picture.display_name(service)}: " if len(all_services) > 1 else ""
                 tone: Tone = "bad" if line.health is Health.DOWN else "plain"
                 entries.append(_Entry(0, prefix + line.text, is_done=True, tone=tone))
     return entries

@@ -124,7 +124,7 @@ class Board:
             topology=topology,
             scene=partial(self._build_scene, run, view, moment, topology, followed),
             age=self._time.age,
-            costs=lambda: self._costs.of(view.costed),
+            costs=lambda: self._costs.of(view.cost_table_services),
             followed=followed,
             progress=progress_of(run.session),
         )

@@ -26,7 +26,7 @@ def fault_of(picture: Picture, name: str) -> tuple[str, ...]:
 def degradation_of(picture: Picture, name: str) -> tuple[str, ...]:
     """What hinders a server that runs."""
     node = picture.run.session.world.node(name)
-    if stopped := [picture.called(service) for service in node.factories if service not in node.machines]:
+    if stopped := [picture.display_name(service) for service in node.factories if service not in node.machines]:
         return f"{listed(stopped)} stopped", *(("partly stopped", "part off") if node.machines else ("stopped",))
     words = degradation(node) or ("disk lies" if node.disk.lying else "")
     return (words, words.replace("disk", "").strip()) if words else ()
@@ -35,7 +35,7 @@ def degradation_of(picture: Picture, name: str) -> tuple[str, ...]:
 def role_of(picture: Picture, name: str) -> tuple[str, ...]:
     """What a server leads, its special job, or that it is new."""
     session = picture.run.session
-    if led := [picture.called(service) for service in picture.view.tiles if _leads(picture, name, service)]:
+    if led := [picture.display_name(service) for service in picture.view.tiles if _leads(picture, name, service)]:
         return f"leads {listed(led)}", f"leads {led[0]}", "leader"
     for service in (candidate for candidate in session.spec.services if candidate.name in picture.view.tiles):
         machine = session.world.machine(name, service.name)

@@ -100,7 +100,7 @@ def _counts(run: LiveRun, services: Sequence[str]) -> Hashable:
     monitors = [run.monitor.services[service] for service in services]
     troubles = [(watched.meter.troubled, watched.harm.stale, watched.harm.lost) for watched in monitors]
     # Waits grow without any event.
-    is_unsettled = any(watched.meter.overdue(run.now) or watched.meter.behind_by(run.now) for watched in monitors)
+    is_unsettled = any(watched.meter.overdue(run.now) or watched.meter.consumer_delay(run.now) for watched in monitors)
     is_unsettled |= any(run.readings.of(service).outcome.fullness for service in services)
     return run.monitor.told, run.now if is_unsettled else 0, *troubles
 

@@ -48,7 +48,7 @@ class Column(NamedTuple):
 
 def draw_costs(canvas: Canvas, picture: Picture) -> None:
     """The first row has the headings, and the last one the totals."""
-    columns = columns_of(canvas.width, picture.view.costed)
+    columns = columns_of(canvas.width, picture.view.cost_table_services)
     room = canvas.height - COSTS_FRAME
     rows = picture.costs()[-room:] if room > 0 else []
 

@@ -110,7 +110,7 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
     place = picture.view.events
     shown = place.shown
     has_tags = len(picture.run.log.services) > 1
-    whose = f"events in {picture.called(shown.service)}" if shown.service else "events"
+    whose = f"events in {picture.display_name(shown.service)}" if shown.service else "events"
     title = f'events with "{shown.filter}"' if shown.filter else whose
     draw_box(canvas, title, "" if place.is_following else canvas.colors.gold, view.focus == "events")
     names = {service: ShortNames(picture.run, service) for service in picture.run.log.services}

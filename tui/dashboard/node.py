@@ -21,7 +21,7 @@ def draw_node(canvas: Canvas, picture: Picture) -> None:
     view = picture.view
     run = picture.run
     place = picture.view.inspector
-    end = draw_box(canvas, f"{view.node} in {picture.called(view.service)}", is_selected=True)
+    end = draw_box(canvas, f"{view.node} in {picture.display_name(view.service)}", is_selected=True)
     tree = machine_tree(run.session.world, run.log, view.node, view.service, place.before)
     place.show(list(without(rows_of(tree, place.opened), view.hidden)))
     room = canvas.height - 2

@@ -207,7 +207,7 @@ class Viewpoint(Struct):
         return (self.service,) if self.zoom == TILE else self.tiles
 
     @property
-    def costed(self) -> tuple[str, ...]:
+    def cost_table_services(self) -> tuple[str, ...]:
         """The services whose tiles are visible, and which therefore have a column in the table of costs."""
         if self.shows_several or not self.service:
             return self.tiles
@@ -336,7 +336,7 @@ class Picture(Struct, frozen=True):
         else:
             key_target = service
 
-        location = "" if key_target == service else f" in {self.called(service)}"
+        location = "" if key_target == service else f" in {self.display_name(service)}"
         key = view.keys[offer.action]
         return offer.sentence.replace("{press}", f"select it{location} and press {key}")
 
@@ -350,7 +350,7 @@ class Picture(Struct, frozen=True):
         """The services on the screen: those with a tile, or all of them while the charts are enlarged."""
         return tuple(self.run.log.services) if self.view.zoom == "charts" else self.view.tiles
 
-    def called(self, service: str) -> str:
+    def display_name(self, service: str) -> str:
         """Return the service's name for use in a heading, without a leading "the"."""
         return self.run.monitor.title(service).removeprefix("the ")
 
@@ -364,7 +364,7 @@ class Picture(Struct, frozen=True):
         heading = timeline.kind.heading_with(timeline.spec.settings)
         has_custom_name = service != monitor.system.name
         if heading is None or has_custom_name:
-            return self.called(service), ""
+            return self.display_name(service), ""
         return heading.title, f"like {heading.model}"
 
 

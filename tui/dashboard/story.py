@@ -33,7 +33,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     told = lines_of(picture.run, view.watched)
     latest = list(islice(told, inner.height if view.line is None else None))
     lines = _window(view, latest, inner.height)
-    who = max(3, *map(len, (*map(picture.called, view.tiles), *(_subject(picture, line) for line in lines))))
+    who = max(3, *map(len, (*map(picture.display_name, view.tiles), *(_subject(picture, line) for line in lines))))
     when = len(f"{picture.run.now / 1e6:.2f} s")
     room = inner.width - when - who - 2
     while len(lines) > 1 and sum(len(wrapped(_text(picture, line), room, MOST_ROWS)) for line in lines) > inner.height:
@@ -70,7 +70,7 @@ def _text(picture: Picture, line: Line) -> str:
 
 
 def _subject(picture: Picture, line: Line) -> str:
-    return picture.called(line.service) if line.service else actor_of(picture.run, line)
+    return picture.display_name(line.service) if line.service else actor_of(picture.run, line)
 
 
 def _line(row: Canvas, picture: Picture, line: Line, texts: list[str], when: int, who: int) -> None:

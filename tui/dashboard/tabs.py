@@ -47,7 +47,7 @@ def draw_tabs(canvas: Canvas, picture: Picture) -> None:
 
 
 def _width_of_tabs(picture: Picture, services: Sequence[str]) -> int:
-    return sum(len(picture.called(name)) + 4 for name in services)
+    return sum(len(picture.display_name(name)) + 4 for name in services)
 
 
 def _more(count: int) -> str:
@@ -111,7 +111,7 @@ def _services(canvas: Canvas, picture: Picture) -> None:
         ground = canvas.look.tint(canvas.ground, colors.sky, 0.22) if name == selected else canvas.ground
         x = canvas.put(x, 0, " " if "status" in picture.view.hidden else f" {sign} ", ink(color, ground, bold=True))
         style = ink(colors.bright, ground, bold=True, underline=True) if name == selected else ink(colors.dim, ground)
-        x = canvas.put(canvas.put(x, 0, picture.called(name), style), 0, " ", ink(colors.dim, ground))
+        x = canvas.put(canvas.put(x, 0, picture.display_name(name), style), 0, " ", ink(colors.dim, ground))
         canvas.target(start, 0, x - start, "service", name)
     every = list(monitor.services)
     others = [name for name in (*every[every.index(selected) :], *every) if name not in names]

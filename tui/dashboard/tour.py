@@ -2,7 +2,7 @@
 
 Each `Step` has two phases. The tour first prompts for a key, such as the one that kills the Raft leader. It then
 describes how the systems react, until the dashboard shows the result. `tui.control.touring` reports the user's actions
-and the passing of time to `Tour`, and displays its `text` and `way_on`.
+and the passing of time to `Tour`, and displays its `text` and `next_key_prompt`.
 
 The descriptions come from the functions in `sights`, which read the run's current state. They therefore stay true even
 if the user presses other keys than the tour suggests.
@@ -347,7 +347,7 @@ class Tour:
             return next(still_down, "")
         return ""
 
-    def way_on(self, run: LiveRun, selected: str) -> str:
+    def next_key_prompt(self, run: LiveRun, selected: str) -> str:
         """Return the prompt that names the next key and what it does. `selected` is the selected node."""
         keys = self._keys
         if run.is_covered:

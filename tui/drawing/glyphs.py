@@ -227,7 +227,7 @@ class Glyphs(Struct, frozen=True, eq=False):
         """Format a count of requests that may or may not have taken effect, with its sign. Return "" for 0."""
         return f"?{number:,}" if number else ""
 
-    def otherwise(self, refused: int, unknown: int) -> str:
+    def format_failure_counts(self, refused: int, unknown: int) -> str:
         """Format the counts of failed and indeterminate requests, as a suffix for the count of successful ones."""
         labels = (self.refused(refused), self.unknown(unknown))
         return "".join(f" {label}" for label in labels if label)

@@ -103,7 +103,7 @@ def pictures() -> Iterator[Paper]:
 def _caption(run: Replay, tour: Tour, node: str) -> str:
     if tour.phase is Phase.WATCHING:
         return tour.text(run)
-    return f"{tour.text(run)} {tour.way_on(run, node)}"
+    return f"{tour.text(run)} {tour.next_key_prompt(run, node)}"
 
 
 def _page(painted: Paper, words: str) -> Paper:

@@ -59,7 +59,7 @@ def _digit_key(number: int) -> Key:
 
 # ---------------------------------------------------------------- the table of keys
 
-TWELVE: tuple[Key, ...] = (
+MAIN_KEYS: tuple[Key, ...] = (
     Key("forth", "right", "arrows", "Select", "Select a node, or a tile with Shift."),
     Key("kill", "x", "x", "Kill", "Kill or restart the selected node."),
     Key("partition", "p", "p", "Partition", "Partition the network or cut one link.", opens=True),
@@ -76,7 +76,7 @@ TWELVE: tuple[Key, ...] = (
 """The twelve most important keys, which come first in every list of all keys."""
 
 KEYS: tuple[Key, ...] = (
-    *TWELVE,
+    *MAIN_KEYS,
     # Inspecting the run
     Key("console", "colon,c", ":", "Console",
         "Type a command. Tab completes it; Up and Down browse the history.", opens=True),

@@ -35,7 +35,7 @@ def remedy_for(world: World, names: Sequence[str], selected: str) -> Remedy | No
     faulty = list(filter(trouble_of, map(world.node, names)))
     if not faulty:
         return Remedy("heal", ("heal the network", "heal")) if has_bad_links(world, names) else None
-    is_cut = any(link.undelivered == 1 for link in _links_between(world, names))
+    is_cut = any(link.undelivered_probability == 1 for link in _links_between(world, names))
     is_selected = [node.name for node in faulty] == [selected]
     if is_selected and not is_cut and not faulty[0].up:
         return Remedy("kill", (f"restart {selected}", "restart"))

@@ -10,7 +10,7 @@ from contextlib import suppress
 from msgspec import Struct
 
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import Nodes, evaluate, explain, look_up, tell
+from playground.runs.conditions.evaluation import Nodes, evaluate, explain, format_answer, look_up
 from playground.session.language import Condition, names_of, parse_condition, write_condition
 from playground.session.language.conditions import Call
 from playground.session.session import Session
@@ -39,18 +39,18 @@ class Breakpoint(Struct):
             return "an invariant is violated"
         if self.on_change:
             return f"{write_condition(self.condition)} changes from {before or 'nothing'} to {self.last}"
-        return explain(self.condition, session) if self.last == tell(True) else ""
+        return explain(self.condition, session) if self.last == format_answer(True) else ""
 
     def _value(self, session: Session, violations: int) -> str:
         """As in a scenario's `when ... changes`, nothing changes while there is no answer, such as no leader."""
         if self.condition is None:
             return str(violations)
         if not (self.on_change and isinstance(self.condition, Call)):
-            return tell(evaluate(self.condition, session))
+            return format_answer(evaluate(self.condition, session))
         value = look_up(self.condition, session)
         if isinstance(value, Nodes) and value.single:
             value = next(iter(value.names), None)
-        return self.last if value is None else tell(value)
+        return self.last if value is None else format_answer(value)
 
 
 class Breakpoints:

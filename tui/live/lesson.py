@@ -39,7 +39,7 @@ from tui.live.pace import UNLIMITED, Pace
 from tui.live.story import Story
 from tui.live.verdict import Verdict
 
-LEISURE = 4.0
+SECONDS_BEFORE_SPEEDUP = 4.0
 """Real seconds for which a lesson's own commands run at the reader's pace, before the run speeds up."""
 LEISURE_OF_REACTION = 2.0
 """Real seconds for which the reaction to a reader's command runs at the reader's pace, before the run speeds up."""
@@ -130,7 +130,7 @@ class LessonScript:
         the lesson, time runs freely.
         """
         player = self.player
-        if player.has_strayed:  # The reader is experimenting outside the lesson's script.
+        if player.is_in_free_play:  # The reader is experimenting outside the lesson's script.
             return not player.is_reacting
         if self.walk is not None:
             return player.stage is not Stage.RUNNING
@@ -164,7 +164,7 @@ class LessonRun(LiveRun):
         taught.walk = None
         self.own_pace = pace
         """The pace that the reader chose. It is restored after the run has been sped up."""
-        self._seconds_until_speedup = LEISURE
+        self._seconds_until_speedup = SECONDS_BEFORE_SPEEDUP
         self._is_in_action = False
         """Whether a `one_action` block is open."""
         self.has_cut_walk_short = False
@@ -325,7 +325,7 @@ class LessonRun(LiveRun):
         """Restore the reader's pace, unless commands are still running."""
         if not self.is_playing:
             self.pace = self.own_pace
-            self._seconds_until_speedup = LEISURE
+            self._seconds_until_speedup = SECONDS_BEFORE_SPEEDUP
 
     def advance(self, seconds: float) -> None:
         """Start a frame, and increase the speed if the current commands have been running for too long."""

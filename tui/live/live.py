@@ -329,7 +329,7 @@ class LiveRun:
         self.branches.keyframes.add(keyframe)
 
     @property
-    def is_keeping(self) -> bool:
+    def is_saving_keyframe(self) -> bool:
         """Whether a keyframe is being saved. The world does not advance meanwhile."""
         return self._keeping is not None
 
@@ -338,7 +338,7 @@ class LiveRun:
         self._keeping = None
         self._work_until_keyframe += seconds
 
-    def keep(self) -> bool:
+    def save_keyframe(self) -> bool:
         """Save a keyframe of this instant immediately. Return False if the run cannot be pickled."""
         try:
             return all(self._keyframe_steps())
@@ -455,7 +455,7 @@ class LiveRun:
             return self._pacer.tempo.words_at(self._slowdown.speed(self._pacer.tempo.speed))
         return speed_words(self.pace.speed) + self._slowdown.words(self.pace.speed)
 
-    def is_lively(self, service: str) -> bool:
+    def needs_every_frame(self, service: str) -> bool:
         """Return whether the service's tile must be repainted in every frame.
 
         At the automatic pace, a service that is only waiting does not need that.
@@ -498,7 +498,7 @@ class LiveRun:
                 if not self.closed:
                     self._begin_keyframe()
 
-            if self.is_keeping:
+            if self.is_saving_keyframe:
                 continue
             has_more_to_do = self._act_at_horizon()
             if not has_more_to_do:

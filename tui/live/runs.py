@@ -1,8 +1,8 @@
 """Creates the `LiveRun` that the screen shows: a new cluster, a scenario, a recording, or another moment of a run.
 
-The simulation is deterministic, so going back in time means replaying. `moment` restores the last *keyframe* (a saved
-state of the session) before the target, and repeats the *interventions* (the recorded commands) from there. A command
-given in the past starts a new *branch*, an alternative history of the same cluster.
+The simulation is deterministic, so going back in time means replaying. `run_at_moment` restores the last *keyframe* (a
+saved state of the session) before the target, and repeats the *interventions* (the recorded commands) from there. A
+command given in the past starts a new *branch*, an alternative history of the same cluster.
 
 A run's *host* advances the world in short slices, so that the screen can handle keys in between. Running the world
 directly is faster, and is used here for stretches that are never displayed. Times are virtual microseconds.
@@ -34,7 +34,7 @@ from tui.live.live import FEWEST_TURNS, QUICK_REPLAY, LiveRun
 from tui.live.pace import Pace
 from tui.live.story import Remembered, Scripted
 
-LOOK = 10_000
+READINESS_POLL_INTERVAL = 10_000
 """The interval at which a starting cluster is checked for readiness."""
 
 NEAR = 10_000
@@ -56,13 +56,13 @@ _STARTUP_KEYFRAME_DELAY = 0.3
 def fresh(spec: Spec, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
     """Create a cluster at time 0 that the user controls.
 
-    With `defers_host`, the caller must run the world directly until `LiveRun.catch_up`, as `go_to_work` does.
+    With `defers_host`, the caller must run the world directly until `LiveRun.catch_up`, as `run_until_ready` does.
     """
     log = ScreenLog.of(spec)
     return LiveRun(Session(spec, seed, (log,)), log, pace, paused, defers_host=defers_host)
 
 
-def go_to_work(run: LiveRun) -> None:
+def run_until_ready(run: LiveRun) -> None:
     """Run a new cluster until every service is healthy and has responded to a client, or until `LONGEST_START`.
 
     Without this, the user would watch half a minute of start-up. Going back in time still shows the start-up.
@@ -72,7 +72,9 @@ def go_to_work(run: LiveRun) -> None:
 
     services = deque(service.name for service in run.session.spec.services)
     while run.now < LONGEST_START and not _are_ready(run, services):
-        run.session.world.run_until(run.now + LOOK)  # Going through the host would take a third longer.
+        run.session.world.run_until(
+            run.now + READINESS_POLL_INTERVAL
+        )  # Going through the host would take a third longer.
         checkpoint(run.now)
     run.catch_up()
 
@@ -83,7 +85,7 @@ def started(spec: Spec, seed: int | str, pace: Pace) -> LiveRun:
     The run has no host yet, so a background job can create it while another run is on the screen.
     """
     run = fresh(spec, seed, pace, defers_host=True)
-    go_to_work(run)
+    run_until_ready(run)
     return run
 
 
@@ -103,7 +105,7 @@ def _are_ready(run: LiveRun, services: deque[str]) -> bool:
 
 def staged(scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
     """Create a cluster at time 0 that is driven by the scenario's script."""
-    scenario = scenario.under(seed)
+    scenario = scenario.drawn_for_seed(seed)
     run = fresh(scenario.spec, seed, pace, paused, defers_host)
     script = Script(run.session, scenario.lines, scenario.where, scenario.fault_schedule(seed))
     run.branches.current.script = script
@@ -119,7 +121,7 @@ def presented(
 
     Unless `from_zero` is set, the run skips ahead to its opening, where there is something to see.
     """
-    opening = Opening() if from_zero else opening_of(scenario.under(seed), seed)
+    opening = Opening() if from_zero else opening_of(scenario.drawn_for_seed(seed), seed)
     run = staged(scenario, seed, pace, paused=True, defers_host=defers_host or opening.at > 0)
     run.finale = Finale(opening)
 
@@ -215,7 +217,7 @@ def keep_branches(run: LiveRun) -> Path | None:
     return paths[branches.current]
 
 
-def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
+def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
     """Close `run`, and return a new run at the instant `at` of `branch` (default: the current branch).
 
     The new run is paused at `at`, or is still on its way there if the replay is long. Interventions after `at` are
@@ -262,7 +264,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
         new_run.put_off_keyframes(QUICK_REPLAY)
         was_in_past = run.now < old_branch.end
         if was_in_past and new_run.session.world.turns >= keyframe.turns + FEWEST_TURNS:
-            new_run.keep()  # See `NEAR`.
+            new_run.save_keyframe()  # See `NEAR`.
 
     new_run.rush_to(at)
     return new_run
@@ -275,7 +277,7 @@ def _keep_keyframe_for_jump(run: LiveRun, target: int) -> None:
     """
     keyframe = run.branches.keyframes.before(target, run.branches.current.interventions)
     if keyframe is None or keyframe.at < run.now:
-        run.keep()
+        run.save_keyframe()
 
 
 def _restore_run(keyframe: Keyframe, branch: Branch, at: int, pace: Pace) -> LiveRun:

@@ -15,7 +15,7 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.runs.scenarios.what_if import edited
 from playground.session.default_cluster import LIMITED_SCREEN, SCREEN_LOAD
 from playground.session.spec import Spec
-from playground.session.variation import USE, as_options, asked_by, in_words, key_of, varied
+from playground.session.variation import USE, as_options, format_for_title, key_of, values_by_key, varied
 from tui.live.last_fault import last_fault
 from tui.live.live import LiveRun
 from tui.live.load_questions import load_questions
@@ -58,11 +58,11 @@ class WhatIf:
     @property
     def heading(self) -> str:
         """For the header; empty if nothing is changed. A named cluster is where one starts from, and no change."""
-        cluster = asked_by(self.settings).get(USE)
+        cluster = values_by_key(self.settings).get(USE)
         changes = [setting for setting in self.settings if key_of(setting) != USE]
         parts = [str(cluster)] if cluster else []
         if changes:
-            parts.append(f"{WHAT_IF} {in_words(changes)}")
+            parts.append(f"{WHAT_IF} {format_for_title(changes)}")
         return ", ".join(parts)
 
 

@@ -24,7 +24,7 @@ from playground.runs.reports.so_far import overview_so_far
 from playground.session.events.sentences import sentence
 from playground.session.recording import Recording
 from playground.session.session import play_again
-from playground.session.variation import in_words
+from playground.session.variation import format_for_title
 from playground.status.words import lasting
 from tui.control.controls import Controls
 from tui.dashboard.board import Board
@@ -76,7 +76,7 @@ class Side(NamedTuple):
         """The run's name, with the settings in which it differs from its parent branch."""
         first_change = self.branch.first if self.branch else None
         if first_change and first_change.at == 0:
-            return f"{self.name}, with {in_words([first_change.text])}"
+            return f"{self.name}, with {format_for_title([first_change.text])}"
         return self.name
 
     @property
@@ -100,7 +100,7 @@ class Side(NamedTuple):
         start = self.keyframes.before(max(0, at + self.delay), recording.interventions)
         return Replay(recording.spec, recording.seed, start=start)
 
-    def glimpse(self, at: int, service: str, run: Replay | None = None) -> HistoryFrame:
+    def frame_at(self, at: int, service: str, run: Replay | None = None) -> HistoryFrame:
         """Replay to the instant `at`, and return a frame of `service`, or of the first service if this run lacks it.
 
         `run` is a replay to continue, if the caller already has one from `before`.
@@ -130,7 +130,7 @@ def glimpses(sides: Sequence[Side], at: int, service: str) -> list[HistoryFrame]
         return time_replayed / max(1, time_to_replay)
 
     measure_progress(fraction_replayed)
-    return [side.glimpse(at, service, run) for side, run in zip(sides, runs, strict=True)]
+    return [side.frame_at(at, service, run) for side, run in zip(sides, runs, strict=True)]
 
 
 class Pair:
@@ -169,7 +169,7 @@ class Pair:
 
         if finished_runs and at == one.recording.until:
             sides_and_runs = zip(self.sides, finished_runs, strict=True)
-            self.glimpses = [side.glimpse(at, service, run) for side, run in sides_and_runs]
+            self.glimpses = [side.frame_at(at, service, run) for side, run in sides_and_runs]
         else:
             self.glimpses = glimpses(self.sides, at, service)
 

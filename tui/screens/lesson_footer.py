@@ -99,10 +99,10 @@ class LessonFooter:
     def _keys_of_slide(self, wanted_action: str) -> dict[str, str]:
         player = self._player
         question = player.asked
-        if player.has_strayed:
+        if player.is_in_free_play:
             return {"onward": "restore", "console": "console"}
         onward = {} if wanted_action else {"onward": "next"}
-        if self._view.later and player.stage is not Stage.RUNNING:
+        if self._view.slides_left and player.stage is not Stage.RUNNING:
             return onward
         more = {"onward": "more"} if self._view.has_more else {}
 

@@ -3,7 +3,7 @@
 A lesson is a sequence of *pages*, each shown as one or more *slides*. A page may ask a question, whose answer is the
 reader's *bet*, or set a *goal* that the reader reaches by changing the cluster. It may also run a script, which a
 *walk* shows step by step. A *scene* is the cluster on which pages run. Commands outside a goal start *free play*
-(`LessonPlayer.has_strayed`), which lasts until the lesson's own cluster is restored.
+(`LessonPlayer.is_in_free_play`), which lasts until the lesson's own cluster is restored.
 
 One key, the *continue key*, leads through the whole lesson. It shows every slide, and asks for confirmation before it
 skips a question or reveals a solution. Keys change the `LessonPlayer` through `LessonControl._move`. Several actions
@@ -136,10 +136,10 @@ class LessonControl:
             self._saved_move_count = move_count
             self._confirmation.dismiss()
             self.sitting.save()
-            self._playback.go_or_stand()
+            self._playback.update_frame_timer()
         if self._was_reacting != self.player.is_reacting:  # Free play records no moves, so it needs its own check.
             self._was_reacting = self.player.is_reacting
-            self._playback.go_or_stand()
+            self._playback.update_frame_timer()
 
     def _on_page_changed(self) -> None:
         """Discard the state of the previous page or stage, save progress, and prepare the new one."""
@@ -206,13 +206,13 @@ class LessonControl:
     def wanted_action(self) -> str:
         """The dashboard action whose key the current slide asks the reader to press; empty if there is none."""
         player = self.player
-        if player.has_strayed or player.is_explaining:
+        if player.is_in_free_play or player.is_explaining:
             return ""
 
         has_bet = player.stage is Stage.ASKING and player.number in player.bets
         is_ready = player.stage is Stage.READING or has_bet
         key = player.page.focus.press
-        if key and is_ready and not self.view.later and self.run.walk is None:
+        if key and is_ready and not self.view.slides_left and self.run.walk is None:
             return PRESSABLE[key].action
         return ""
 
@@ -225,7 +225,7 @@ class LessonControl:
 
     def action_grow(self) -> None:
         """Continue the lesson. In free play and at an open goal, the key adds a node instead, as on the dashboard."""
-        if self.player.has_strayed or self.view.is_at_open_goal:
+        if self.player.is_in_free_play or self.view.is_at_open_goal:
             raise SkipAction
         self._move(lambda: self._advance("grow"))
 
@@ -255,11 +255,11 @@ class LessonControl:
 
     def action_onward(self) -> None:
         """Open the answer field or submit the reader's code if the page needs that; otherwise continue."""
-        if self.player.has_strayed:
+        if self.player.is_in_free_play:
             self._restore_and_advance()
         elif self._needs_typed_answer and not self.view.has_more:
             self._open_answer_field()
-        elif self.player.stage is Stage.CODING and not self.view.later:
+        elif self.player.stage is Stage.CODING and not self.view.slides_left:
             self._move(lambda: self._voice.say(self.sitting.hand_in(self.player)))
         else:
             self._move(lambda: self._advance("onward"))
@@ -273,15 +273,15 @@ class LessonControl:
             return
 
         is_answered = player.asked is None or player.number in player.bets
-        if self.view.later:
+        if self.view.slides_left:
             self.view.index += 1
             self._voice.paint()
-        elif is_answered and not player.is_stuck and not self.wanted_action:
+        elif is_answered and not player.has_open_goal and not self.wanted_action:
             self._move(self.run.go_on)
 
     def _restore(self) -> None:
         """End free play, if any, and bring back the lesson's own cluster."""
-        if self.player.has_strayed:
+        if self.player.is_in_free_play:
             self._controls.console.close_if_open()
             self.view.open()
             self._move(self.player.restore)
@@ -290,7 +290,7 @@ class LessonControl:
     def on_console_skipped(self, _: Message) -> None:
         """Close the console when Enter is pressed on an empty line. That also ends free play."""
         self._controls.console.close()
-        if self.player.has_strayed:
+        if self.player.is_in_free_play:
             self._restore_and_advance()
 
     def takes(self, action: str) -> bool:
@@ -339,7 +339,7 @@ class LessonControl:
         if player.stage is Stage.OVER:
             if next_lesson := self.sitting.following():
                 self._open_lesson(next_lesson)
-        elif player.is_stuck:
+        elif player.has_open_goal:
             self._give_up(action)
         elif self.wanted_action:
             if self._confirmation.ask("sure-press", action, self.wanted_action):
@@ -353,7 +353,7 @@ class LessonControl:
         """Run the goal's solution. If the reader has never reached the goal, ask for confirmation first."""
         self.view.is_reading = True
         self._show_goal()
-        needs_confirmation = self.player.is_stuck and not self.player.was_reached
+        needs_confirmation = self.player.has_open_goal and not self.player.was_reached
         if not needs_confirmation or self._confirmation.ask("sure-solution", action):
             self.run.paused = False
             self.player.give_up()
@@ -371,7 +371,7 @@ class LessonControl:
 
     def action_branches(self) -> None:
         """Go back one slide. From free play, return to the slide at which it started."""
-        if self.player.has_strayed:
+        if self.player.is_in_free_play:
             self._restore()
         else:
             self._move(self._go_back)
@@ -394,7 +394,7 @@ class LessonControl:
 
     def action_repeat(self) -> None:
         """Repeat the page, with the cluster as the lesson expects it."""
-        if self.player.has_strayed and not self._is_goal_reached:
+        if self.player.is_in_free_play and not self._is_goal_reached:
             self._restore()
         else:
             self._move(self._repeat)
@@ -405,7 +405,7 @@ class LessonControl:
             self.player.turn_to(self._page)
             return
 
-        is_at_task = not self.view.later and (self.player.goal or self.player.asked) is not None
+        is_at_task = not self.view.slides_left and (self.player.goal or self.player.asked) is not None
         self.player.repeat()
         self.taught.first_slide = _LAST_SLIDE if is_at_task else len(self.player.decided)
 
@@ -429,7 +429,7 @@ class LessonControl:
             self.run.close()
             self._switch_to_run(LessonRun(self.taught, self.run.own_pace))
         elif not self.run.closed:
-            self._playback.go_or_stand()
+            self._playback.update_frame_timer()
 
     def _switch_to_run(self, run: LessonRun, greeting: str = "") -> None:
         """Show `run` on this screen if it has the same lesson and spec, and otherwise on a new screen."""
@@ -464,13 +464,13 @@ class LessonControl:
 
     def action_console(self) -> None:
         """Bring the goal into view, so that it stays visible during typing, and let the dashboard open the console."""
-        if not self.view.later:
+        if not self.view.slides_left:
             self._show_goal()
         raise SkipAction
 
     def _show_goal(self) -> None:
         """Show the page's goal, if it has one and neither a walk nor free play is in progress."""
-        if self.player.goal is not None and self.run.walk is None and not self.player.has_strayed:
+        if self.player.goal is not None and self.run.walk is None and not self.player.is_in_free_play:
             self.view.skip_to_task()
             self._voice.paint()
             self.view.tutor.skip_to_end()
@@ -484,7 +484,7 @@ class LessonControl:
         """Start or stop time where the reader controls it. If the page has more to read, show that first."""
         if not self.taught.holds():
             self._playback.action_pause()
-        elif self.player.has_strayed:
+        elif self.player.is_in_free_play:
             self._move(lambda: self.run.take_step("wait 1s"))
         elif self.view.has_more:
             self.view.turn(1)
@@ -543,9 +543,9 @@ class LessonControl:
             self._close_answer_field()
         elif character == "n" and self._yes_no.can_mark_no(follows_yes):
             self._move(self._yes_no.mark_no)
-        elif question is None or self.run.walk is not None or self.player.has_strayed or not character.isdigit():
+        elif question is None or self.run.walk is not None or self.player.is_in_free_play or not character.isdigit():
             return
-        elif self.view.later:
+        elif self.view.slides_left:
             self.view.turn(1)
         elif question.options:
             self.action_answer(character)

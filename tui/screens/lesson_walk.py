@@ -34,7 +34,7 @@ class WalkControl:
             self.action_out()  # Not so at the end of a reaction, which the run's next command continues.
         else:
             run.paused = False
-        self._playback.go_or_stand()
+        self._playback.update_frame_timer()
 
     action_grow = action_onward = action_pause
 
@@ -46,7 +46,7 @@ class WalkControl:
             run.paused = True
         else:
             self._controls.voice.warn(run.taught.player.say("first-step"))
-        self._playback.go_or_stand()
+        self._playback.update_frame_timer()
 
     def action_branches(self) -> None:
         """Go back a step. From the first one, the lesson goes back to its text."""
@@ -62,7 +62,7 @@ class WalkControl:
             raise SkipAction
         run.stop_following()
         run.paused = False
-        self._playback.go_or_stand()
+        self._playback.update_frame_timer()
 
     def action_lesson_hint(self) -> None:
         """The player may be on the next page already, whose goal the reader has not seen."""

@@ -52,7 +52,12 @@ class YesNoKeys:
     def option_for(self, key: str) -> str:
         """Return the number of the only option in sight that begins with Yes (`y`) or No (`n`); empty if none does."""
         question = self._player.asked
-        if question is None or self._view.later or self._view.run.walk is not None or self._player.has_strayed:
+        if (
+            question is None
+            or self._view.slides_left
+            or self._view.run.walk is not None
+            or self._player.is_in_free_play
+        ):
             return ""
         pattern = YES_OR_NO[key]
         numbers = [str(number) for number, option in enumerate(question.options, 1) if pattern.match(option.text)]

@@ -35,7 +35,7 @@ from tui.input.keys import BY_ACTION, FOOTER, KEYS, LONGEST_LABELS, OPTIONAL, SH
 from tui.input.layouts import in_latin, why_nothing
 from tui.input.remedies import has_bad_links, remedy_for
 from tui.live.live import LiveRun
-from tui.live.runs import go_to_work
+from tui.live.runs import run_until_ready
 from tui.screens.inquiry import Inquiry
 from tui.screens.restarting import Restarting, Shown
 from tui.screens.tools import Tools
@@ -117,7 +117,7 @@ class MainScreen(SteadyScreen[None]):
 
         With `coached`, a new user also gets the guided tour.
         """
-        go_to_work(self.run)
+        run_until_ready(self.run)
         self.selection.look_at(self.selection.able("elect") or self.selection.service)
         self.selection.select_leader()
         if coached and is_newcomer():

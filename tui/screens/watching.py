@@ -41,7 +41,7 @@ def first_glimpses(answer: Answer, seed: int | str) -> list[HistoryFrame]:
     # Without a keyframe, each arrow key would play the new run from time 0.
     run.branches.current.keyframes = other.keyframes
     play_again(run.session, other.recording, before)
-    run.keep()
+    run.save_keyframe()
     return glimpses((one, other), answer.effects[0].since + answer.telling_moment, answer.service)
 
 

@@ -4,8 +4,8 @@ A system's tile describes its machines in a `Graph`, and calls `draw_graph` if t
 Each machine is drawn as a *card*: its *chip* (the coloured name) above a few rows of status.
 
 The second half of the module computes the positions (`Places`). `arrange` puts the servers on an ellipse below the
-clients. A network partition is drawn as a *wall*: `parted` moves as few machines as possible behind it, and if that
-leaves no room, `arrange` gives each side its own ellipse.
+clients. A network partition is drawn as a *wall*: `arrange_partitioned` moves as few machines as possible behind it,
+and if that leaves no room, `arrange` gives each side its own ellipse.
 
 A *calm* scene omits details, and a *staged* one belongs to a lesson. The user may *follow* a request step by step, or
 follow the service's reaction to a fault, which is called a *walk*.
@@ -34,13 +34,13 @@ from tui.tiles.broken_links import BrokenLinks
 from tui.tiles.holdings import Written, with_answer
 from tui.tiles.member import (
     Member,
+    abbreviate,
     as_shown,
     countdown_words,
     draw_chip,
     draw_countdown,
     draw_tally,
     draw_timer,
-    fitting,
     wall_column,
 )
 from tui.tiles.parting import CLIENT_ROWS, Floor
@@ -53,7 +53,7 @@ _MIN_HEIGHT = 7
 
 MESH = 7
 """The most servers that are all connected by lines. With more, the lines would fill the graph."""
-MOST = 13
+MAX_SERVERS = 13
 """The most servers for which a graph is readable."""
 FEW_CLIENTS = 4
 """The most clients that a lesson shows even while they are idle."""
@@ -172,7 +172,7 @@ def _is_at_least(canvas: Canvas, size: tuple[int, int]) -> bool:
 def _place_machines(scene: Scene, width: int, height: int, clients: Sequence[Member]) -> Places:
     """Return the machines' positions. In a partition, prefer those that move the fewest machines."""
     client_names = tuple(client.name for client in clients)
-    places = parted(width, height, scene.topology, client_names, may_swap=scene.moment.aim.is_staged)
+    places = arrange_partitioned(width, height, scene.topology, client_names, may_swap=scene.moment.aim.is_staged)
     if places is None:
         places = arrange(width, height, scene.topology, client_names)
     assert places is not None, "The caller has asked whether the graph fits."
@@ -346,7 +346,7 @@ def _draw_card(canvas: Canvas, member: Member, point: Point, places: Places, occ
     spans = [draw_chip(canvas, middle, y, member, member.badge if is_tall else member.short_badge)]
 
     def add_row(text: str, color: str, is_bold: bool) -> None:
-        text = fitting(text, width)
+        text = abbreviate(text, width)
         if text == "…":
             text = ""
         row = y + len(spans)
@@ -443,7 +443,7 @@ def arrange(width: int, height: int, topology: Topology, clients: Names = ()) ->
     """
     server_count = sum(len(side.servers) for side in topology.sides)
     min_width = (CARD + 1) * max(2, len(topology.sides))
-    if server_count > MOST or width < min_width:
+    if server_count > MAX_SERVERS or width < min_width:
         return None
 
     for shown_clients, card_rows in ((clients, 3), (clients, 2), ((), 3), ((), 2)):
@@ -454,7 +454,7 @@ def arrange(width: int, height: int, topology: Topology, clients: Names = ()) ->
 
 
 @lru_cache(maxsize=64)
-def parted(width: int, height: int, topology: Topology, clients: Names, may_swap: bool) -> Places | None:
+def arrange_partitioned(width: int, height: int, topology: Topology, clients: Names, may_swap: bool) -> Places | None:
     """Return the arrangement of a two-sided partition that is closest to the arrangement without a partition.
 
     Return None if there are not exactly two sides, or if they do not fit. The first side is on the left, as in the

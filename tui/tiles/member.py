@@ -35,7 +35,7 @@ SHORTER = (
     ("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"), ("not on disk", "unsaved"),
     (" partitions", ""), (" partition", ""), ("wants to lead", "wants votes"),
 )  # fmt: skip
-"""The abbreviations that `fitting` tries, as pairs of a phrase and its replacement."""
+"""The abbreviations that `abbreviate` tries, as pairs of a phrase and its replacement."""
 
 _MAX_SPACED_TALLY = 7
 """The most symbols that a tally draws with gaps between them."""
@@ -182,7 +182,7 @@ def _without_hidden_details(scene: Scene, member: Member) -> Member:
     return member
 
 
-def fitting(text: str, width: int) -> str:
+def abbreviate(text: str, width: int) -> str:
     """Abbreviate a caption or a remark to at most `width` columns. It is truncated only if no abbreviation fits."""
     first_clause = text.partition(", ")[0]
     compact = first_clause.replace(" of ", "/")
@@ -379,7 +379,7 @@ def draw_state(row: Canvas, member: Member) -> None:
     badge_x = width - len(member.short_badge)
 
     if member.remark and not member.tally:
-        x = row.text(0, 0, fitting(member.remark, width), member.remark_color(row))
+        x = row.text(0, 0, abbreviate(member.remark, width), member.remark_color(row))
     elif member.countdown is not None:
         x = draw_countdown(row, 0, 0, countdown_words(member.countdown, width), member)
     elif member.timer is not None:
@@ -387,7 +387,7 @@ def draw_state(row: Canvas, member: Member) -> None:
         x = draw_timer(row, 0, 0, min(_ROW_TIMER_WIDTH, badge_x - badge_gap), member)
     else:
         x = row.sign(0, 0, member.sign, row.color_of(member.name), member.meaning) if member.sign else 0
-        x = row.text(x, 0, fitting(member.caption, width - x), member.color(row), member.loud)
+        x = row.text(x, 0, abbreviate(member.caption, width - x), member.color(row), member.loud)
 
     if x < badge_x:
         row.text(badge_x, 0, member.short_badge)

@@ -157,7 +157,7 @@ class DashboardView:
         run = self._controls.run
         view = self.viewpoint
         now = perf_counter()
-        animated = [service for service in view.tiles if view.zoom or run.is_lively(service)]
+        animated = [service for service in view.tiles if view.zoom or run.needs_every_frame(service)]
         if not everything:
             are_tiles_visible = view.zoom in ("", TILE)
             if not (animated and are_tiles_visible and self._controls.screen.is_active):

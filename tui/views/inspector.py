@@ -56,7 +56,7 @@ class Inspector:
         self.held = (self._view.zoom, run.paused)
         run.paused = True
         self._place.opened |= {("timers",): True, ("messages",): True}
-        self._controls.playback.go_or_stand()
+        self._controls.playback.update_frame_timer()
         self._zoom(TILE, NODE)
 
     def release(self) -> None:
@@ -65,7 +65,7 @@ class Inspector:
         self.held = None
         if held is not None and not held[1]:
             self._controls.run.paused = False
-            self._controls.playback.go_or_stand()
+            self._controls.playback.update_frame_timer()
 
     def press(self, key: str) -> bool:
         """Returns False for a key that keeps its usual meaning."""
@@ -124,7 +124,7 @@ class Inspector:
         is_running = run.session.world.machine(*machine) is not None
         had_turn = is_running and step_to_next(run, lambda: run.log.last_turns.get(machine))
         self._controls.voice.say("" if had_turn else f"{machine[0]} has not handled any events.")
-        self._controls.playback.go_or_stand()
+        self._controls.playback.update_frame_timer()
 
     def action_why(self) -> None:
         """Explain the field or the message under the cursor."""

@@ -106,21 +106,21 @@ class LessonView:
     # ------------------------------------------------------------ from slide to slide
 
     @property
-    def later(self) -> int:
+    def slides_left(self) -> int:
         """The number of slides on this page after the current one."""
         return len(self._slides) - 1 - self.index
 
     @property
     def has_more(self) -> bool:
         """Whether the page has more to read: further slides, or text below the visible part of this one."""
-        return bool(self.later) or (self.is_open and self.tutor.has_more)
+        return bool(self.slides_left) or (self.is_open and self.tutor.has_more)
 
     @property
     def is_at_open_goal(self) -> bool:
         """Whether the slide on the screen is a goal that the reader can work on now."""
         if self.player.stage is not Stage.TRYING:
             return False
-        return not (self.later or self.player.has_strayed or self.run.walk)
+        return not (self.slides_left or self.player.is_in_free_play or self.run.walk)
 
     @property
     def actions_for_goal(self) -> list[str]:
@@ -212,16 +212,16 @@ class LessonView:
         view = self._board.viewpoint
         self._slides = slides_of(player, self._narrates_run, self._command_keys)
         slide = self._slides[self.index]
-        player.is_before_goal = bool(self.later)
+        player.is_before_goal = bool(self.slides_left)
 
-        if player.has_strayed:
+        if player.is_in_free_play:
             slide = self._free_play_slide()
-        if self.later or player.has_strayed:
+        if self.slides_left or player.is_in_free_play:
             self._shown_slide = slide
         else:
             self._shown_slide = slide.followed_by(*self._closing_passages())
 
-        self._staging = staging_of(player, slide, self.later)
+        self._staging = staging_of(player, slide, self.slides_left)
         offers_keys = self.is_at_open_goal and self.actions_for_goal and not player.hides_commands
         if self._selection.is_on_node or offers_keys:
             # Nothing else in a staged picture indicates which node the keys would act on.

@@ -49,7 +49,7 @@ def _on_cluster(run: LessonRun, band: int) -> Iterator[Flaw]:
     while player.stage is not Stage.OVER and player.scene is run.scene:
         if not player.is_shown:
             yield from (Flaw(player.page.line, sentence, []) for sentence in _on_page(run, band))
-        if player.is_stuck:
+        if player.has_open_goal:
             player.give_up()
         else:
             player.advance()

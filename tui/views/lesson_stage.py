@@ -41,9 +41,9 @@ def hide_details(view: Viewpoint, player: LessonPlayer, slide: Slide) -> None:
         focus = player.page.focus
     view.replicas = player.scene.replicas
     view.modulo = focus.modulo if player.stage in (Stage.READING, Stage.ASKING) else ()
-    if player.has_strayed or (player.is_explaining and player.page.task is not None):
+    if player.is_in_free_play or (player.is_explaining and player.page.task is not None):
         view.modulo = ()
-    if player.has_strayed:
+    if player.is_in_free_play:
         view.hidden |= {"captions"}  # The caption has the tile's sentence, if that matters.
 
 

@@ -39,7 +39,7 @@ from playground.search.sweeps.sweep import Sweep
 from playground.search.sweeps.untouched import untouched_services, without_services
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil
 from playground.session.timings import cluster_line, short_timeouts
-from playground.session.variation import in_words
+from playground.session.variation import format_for_title
 
 USUAL_SEEDS = 5
 PREVIEW_GROWTH = 1.1
@@ -258,7 +258,7 @@ def _seeds(text: str, first: int | None, own: int) -> range:
 
 
 def _under(scenario: Scenario, settings: Sequence[str], design: Design) -> Scenario:
-    where = f"with {in_words(design)}" if design else "--set"
+    where = f"with {format_for_title(design)}" if design else "--set"
     scenario = edited(scenario, (*settings, *design), where)
     if design:
         refuse_too_few_nodes(scenario, where)

@@ -59,7 +59,7 @@ from playground.session.own_code import OPTIONS, node_of
 from playground.session.recording import save
 from playground.session.settings_in_force import set_lines
 from playground.session.spec import Spec
-from playground.session.variation import as_options, asked_by
+from playground.session.variation import as_options, values_by_key
 
 if TYPE_CHECKING:
     from playground.cli.handlers.compare import Comparison, Request
@@ -70,7 +70,7 @@ if TYPE_CHECKING:
 
 INTERRUPTED = 130
 """The exit code after Ctrl-C. As in a shell, it is 128 plus the number of SIGINT."""
-BY_GRAVITY = (EXIT_CODES["pass"], EXIT_CODES["undecided"], EXIT_CODES["fail"], BUG, INTERRUPTED)
+EXIT_CODES_BY_SEVERITY = (EXIT_CODES["pass"], EXIT_CODES["undecided"], EXIT_CODES["fail"], BUG, INTERRUPTED)
 """The exit codes of runs, in order of increasing severity. A command with several runs exits with the most severe."""
 
 
@@ -180,7 +180,7 @@ def run_all(
             exit_codes.append(exit_code)
             if exit_code == INTERRUPTED:
                 break
-    return max(exit_codes, key=BY_GRAVITY.index)
+    return max(exit_codes, key=EXIT_CODES_BY_SEVERITY.index)
 
 
 def print_script(names: Sequence[str]) -> int:
@@ -222,9 +222,9 @@ def _retry_saved_failure(names: list[str], options: Options) -> int | None:
     if node_options.changes or options.events.wanted or options.json or _output_files(options, names):
         return None
 
-    from playground.cli.handlers.test import retried
+    from playground.cli.handlers.test import retest_saved_failure
 
-    return retried(names[0], node_options.node)
+    return retest_saved_failure(names[0], node_options.node)
 
 
 # ---------------------------------------------------------------- planning
@@ -236,7 +236,7 @@ def _plan(
     """Decide what to run for one argument. `--compare` and `--set` override a script's value for the same setting."""
     option_alternatives = read_alternatives(comparing.texts, "--compare") if comparing else ()
     for compared in option_alternatives:
-        if compared.key in asked_by(settings):
+        if compared.key in values_by_key(settings):
             raise BadInput(f"--set and --compare both specify {visible(compared.key)}; use only one of them")
 
     explicit_settings = (*settings, *first_design(option_alternatives))
@@ -267,7 +267,7 @@ def _plan_each_fault(
     if alternatives:
         example_options = as_options(first_design(alternatives))
         raise BadInput(f"--each-fault tests one configuration; choose it with{example_options}")
-    if FAULT in asked_by(settings):
+    if FAULT in values_by_key(settings):
         raise BadInput(f"--set {FAULT} selects a single run, so it cannot be combined with --each-fault")
 
     example_fault = SingleFault(KILL, scenario.spec.nodes[0])
@@ -385,7 +385,7 @@ class _Recorders:
             from playground.debug.stored import saving
 
             seed = scenario.seed if options.seed is None else options.seed
-            self.notes = saving.Notes(scenario.under(seed).spec)
+            self.notes = saving.Notes(scenario.drawn_for_seed(seed).spec)
             self.observers += self.notes.observers
 
         self.observers += options.observers

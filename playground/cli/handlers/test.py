@@ -132,7 +132,7 @@ def test_code(
     return examination.exit_code
 
 
-def retried(path: str, node: str) -> int | None:
+def retest_saved_failure(path: str, node: str) -> int | None:
     """Retest the saved failure in `path` for `playground run PATH --node NODE`, and return the exit code.
 
     Returns None if the caller should run the file as an ordinary scenario. A JSON recording cannot be run that way.

@@ -366,7 +366,7 @@ class Graph:
         if life is None or type(event) is Started:
             life = self._machines[key] = _Life(point)
         if type(event) is Received:
-            flight = point.received = self.flights.get(self.session.world.taken)
+            flight = point.received = self.flights.get(self.session.world.received_message_number)
             if flight is not None:
                 point.cause = flight.sender if flight.sender.turn else None
                 flight.receiver = flight.receiver or point

@@ -61,7 +61,7 @@ from playground.io.amounts import duration
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.wording import difference, format_value, join_with_and
-from playground.runs.conditions.evaluation import calls_in, evaluate, look_up, tell
+from playground.runs.conditions.evaluation import calls_in, evaluate, format_answer, look_up
 from playground.runs.conditions.impossible import impossible
 from playground.runs.narration.captions.commands import sentence
 from playground.session.events.faults import fault_line
@@ -81,7 +81,7 @@ LONGEST = 14
 """The maximum number of turns in a chain. The user can continue from the last one with another query."""
 RECENT = 2_000_000
 """The final period of a run that is searched first for a change (us). Probing every turn can cost 1 ms per turn."""
-WHOLE = 40
+MAX_UNABRIDGED_LENGTH = 40
 """The longest value that is shown in full in a change (characters). For longer ones, only the difference is shown."""
 
 _MAX_FIELDS = 3
@@ -475,7 +475,7 @@ def of_role(graph: Graph, node: str, service: str) -> Explanation:
         if node not in session.world.nodes:
             return None
         role = inspection.current_role(session.world, service, node)
-        return None if role is None else tell(role).replace("_", "-")
+        return None if role is None else format_answer(role).replace("_", "-")
 
     return _explain_last_change(graph, f"role({node}, {service})", probe, graph.since)
 
@@ -731,7 +731,7 @@ def _describe_change(subject: str, before: object, after: object, when: str) -> 
 
     old_text = _format_briefly(before)
     new_text = _format_briefly(after)
-    if max(len(old_text), len(new_text)) > WHOLE:
+    if max(len(old_text), len(new_text)) > MAX_UNABRIDGED_LENGTH:
         location, old_text, new_text = difference(before, after)
         if location:
             subject += f", at {location},"
@@ -767,7 +767,7 @@ def _question_probe(subject: str, session: Session, service: str) -> tuple[str, 
         value = look_up(expression, state) if isinstance(expression, Call | Sum) else evaluate(expression, state)
         if value is None:
             return None
-        text = tell(value)
+        text = format_answer(value)
         return text.replace("_", "-") if subject.startswith("role(") else text
 
     full_subject = subject if expression == parsed else write_condition(expression)

@@ -135,7 +135,7 @@ class _Camera:
             self._is_disturbed = self._is_disturbed or type(seen) is not Lost
             return
         deciders = self._changed.setdefault(seen.service, [])
-        if type(seen.event) is Received and (message := self.messages.get(self.session.world.taken)):
+        if type(seen.event) is Received and (message := self.messages.get(self.session.world.received_message_number)):
             message.ended = seen.at
             message.lost = False
         for effect in seen.effects:

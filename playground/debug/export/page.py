@@ -104,7 +104,7 @@ def _player(title: str, branches: list[dict[str, Any]]) -> str:
 
 
 def _checked(run: Recording | Scenario) -> tuple[Recording, list[CheckResult], Origin]:
-    notes = Notes((run.under(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
+    notes = Notes((run.drawn_for_seed(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
     with Run.guarded(run, observers=notes.observers) as running:
         result = earned(running, running.play().result())
         if isinstance(run, Scenario):

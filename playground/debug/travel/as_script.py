@@ -21,7 +21,7 @@ from playground.session.recording import Intervention, Recording
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
 from playground.session.table_conversion import differences
-from playground.session.variation import asked_by, varied
+from playground.session.variation import values_by_key, varied
 from playground.session.zones import zone_names
 
 TITLE = "A session on the screen"
@@ -41,7 +41,7 @@ def header_of(run: Recording, seen: Collection[str] = ()) -> str:
     if (found := _cluster_of(run, seen)) is None:
         return ""
     name, settings = found
-    stated = asked_by(settings)
+    stated = values_by_key(settings)
     pinned = [f"{key}={edition}" for key, edition in _editions_of(run.spec).items() if key not in stated]
     settings = [*pinned, *settings]
     lines = (f"use {name}", *(f"set {setting}" for setting in settings), f"seed {run.seed}")

@@ -12,7 +12,7 @@ from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import add_everywhere, adds_node, free_name
 from playground.session.language import Ask, Command, parse, write
 from playground.session.language.requests import nodes_of
-from playground.session.language.resolve import bind, concerned
+from playground.session.language.resolve import affected_nodes, bind
 from playground.session.language.values import Group, Named, OnLinks, Partition, names_in
 from playground.session.recording import Intervention
 from playground.session.session import Session
@@ -53,7 +53,7 @@ class SameFaults:
             else:
                 command = self._carried_over(parse(typed), given.at)
                 done = parse(self._new.do(command).text)
-                for old, new in zip(names_in(concerned(decided)), names_in(concerned(done)), strict=False):
+                for old, new in zip(names_in(affected_nodes(decided)), names_in(affected_nodes(done)), strict=False):
                     if new not in self._counterparts.values():
                         self._counterparts.setdefault(old, new)
                 if write(command) != write(parse(typed)):
@@ -122,7 +122,7 @@ def _named(command: Command) -> tuple[str, ...]:
         case Ask(request):
             return names_in(nodes_of(request))
         case _:
-            return names_in(concerned(command))
+            return names_in(affected_nodes(command))
 
 
 def _belongs_to(command: Intervention, addition: Intervention) -> bool:

@@ -21,7 +21,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.conditions.evaluation import named
-from playground.runs.conditions.inquiry import Inquiry, tell
+from playground.runs.conditions.inquiry import Inquiry, format_answer
 from playground.runs.playing.result import EXERCISED, LIVENESS, STEPS
 from playground.runs.playing.run import Run
 from playground.runs.scenarios.scenario import Scenario
@@ -153,10 +153,10 @@ def _answer_to(asked: StepRequest, test: Scenario, at: int) -> _Missed:
     words = re.fullmatch(r"rpc (\S+) (.*?)(?: on \S+)?", request)
     server, what = words.groups() if words else ("the server", request)
     if answer == "failed":
-        return _Missed(f'{server} refused "{what}" ({tell(reason)})')
+        return _Missed(f'{server} refused "{what}" ({format_answer(reason)})')
     if reason or is_open:
         return _Missed(f'{server} did not answer "{what}"', is_unanswered=True)
-    return _Missed(f'{server} answered "{what}" with {tell(answer)}')
+    return _Missed(f'{server} answered "{what}" with {format_answer(answer)}')
 
 
 def _why_nobody_leads(test: Scenario, begin: int, end: int) -> str:

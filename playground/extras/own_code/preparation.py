@@ -149,10 +149,10 @@ def _of_programs(options: Options) -> Experiment:
     protocols = " and ".join(system.load_adapter().protocol for system in systems if system.adapter)
     against = protocols and f" against {protocols} on {counted(len(scenario.spec.nodes), 'server')}"
     opening = (
-        f"Testing {setup.in_words()}{against} in virtual time.",
+        f"Testing {setup.describe()}{against} in virtual time.",
         *(Remark(choice.topic, choice.what).sentence for choice in plan.choices if choice.is_announced),
         *timings_in_words(scenario.spec),
         *seen.unreal_timeouts,
     )
-    name = setup.in_words() if len(setup.lines) == 1 else "The code"
+    name = setup.describe() if len(setup.lines) == 1 else "The code"
     return Experiment(name, plan, scenario, tuple(map(visible, opening)))

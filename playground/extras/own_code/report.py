@@ -176,7 +176,7 @@ def _hint_rows(found: Found, knows_restart: bool, again: str) -> Iterator[Row]:
 
 def _survival_rows(examination: Examination, again: str) -> Iterator[Row]:
     """An exception in a thread may be harmless, so its reader needs to know what became of the data."""
-    if held := examination.data_that_held:
+    if held := examination.verified_data_properties:
         data = f"The data checks passed: {held}."
     elif examination.retrial is not None and examination.retrial.failure is not None:
         data = "Only that failure was replayed, so the data was not checked."

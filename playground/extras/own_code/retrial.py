@@ -121,7 +121,7 @@ class Retrial:
         """The saved run on today's cluster, and then variants: with other seeds, and some faster or slower."""
         recipe = self.recipe
         rng = Random(0)
-        spec = scenario.under(recipe.seed).spec if recipe.has_drawn_settings else scenario.spec
+        spec = scenario.drawn_for_seed(recipe.seed).spec if recipe.has_drawn_settings else scenario.spec
         for number in range(1 + VARIANTS):
             stretch = rng.uniform(0.7, 2) if number % 2 else 1
             faults = tuple(replace(fault, at=round(fault.at * stretch)) for fault in recipe.faults)
@@ -147,7 +147,7 @@ class Retrial:
 
     def _fail(self, failed: FailedRun, scenario: Scenario) -> None:
         if self.recipe.has_drawn_settings and not failed.settings:
-            draw = scenario.under(self.recipe.seed).swarm_draw
+            draw = scenario.drawn_for_seed(self.recipe.seed).swarm_draw
             failed = failed._replace(settings=draw.settings if draw else ())
         failed = without_harmless_switches(failed)
         self.failure = Failure.of_simulation(Found(cause_of(failed.check), failed, failed, self.recipe.seeds_needed))

@@ -50,7 +50,7 @@ from playground.search.causes import cause_of
 from playground.search.own_nodes import Searched, can_search, search_node
 from playground.search.sweeps.progress import SweepProgress, span
 
-ALONE = 0.2
+SINGLE_SERVER_FRACTION = 0.2
 """The fraction of the schedule search spent on a single server, if the plan includes that. Little can happen there."""
 MOST_STEPS_ALONE = 4_000
 """The maximum number of steps spent on a single server."""
@@ -244,8 +244,10 @@ class Examination:
         experiment = self.experiment
         plan = experiment.plan
         if experiment.alone is not None and plan.alone is not None:
-            steps = min(round(ALONE * self.limits.steps), MOST_STEPS_ALONE)
-            self.searched = self._run_schedule_search(experiment.alone, plan.alone, steps, time_fraction=ALONE)
+            steps = min(round(SINGLE_SERVER_FRACTION * self.limits.steps), MOST_STEPS_ALONE)
+            self.searched = self._run_schedule_search(
+                experiment.alone, plan.alone, steps, time_fraction=SINGLE_SERVER_FRACTION
+            )
         if self._should_continue:
             self.searched = self._run_schedule_search(experiment.scenario, plan, self.limits.steps)
         if self.searched is not None and self.limits.looks_for_worse and not self.is_interrupted:
@@ -554,7 +556,7 @@ class Examination:
         return coverage.checked(self.experiment, self.evidence, self.sweep.outcomes.known_checks)
 
     @property
-    def data_that_held(self) -> str:
+    def verified_data_properties(self) -> str:
         """A description of the data properties that held despite crashes, or "" if the runs establish none."""
         evidence = self._evidence_ignoring_crashes or self.sweep.evidence
         other_failed_checks = self.sweep.failed_checks - {NO_CRASH}

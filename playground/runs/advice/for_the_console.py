@@ -18,7 +18,7 @@ from playground.runs.advice.intents import INTENTS, KEY, ON_REBALANCING, Intent
 from playground.runs.advice.situation import Advice, Situation, capital, sentence
 from playground.runs.commands.implied_targets import read
 from playground.runs.conditions.unknown_names import declared_names
-from playground.session.language import Ask, concerned, parse, write, write_who
+from playground.session.language import Ask, affected_nodes, parse, write, write_who
 from playground.session.language.faults import undoing
 from playground.session.language.names import typo_of
 from playground.session.language.sockets import is_socket_line
@@ -403,7 +403,7 @@ def _with_machines(situation: Situation, words: str) -> str:
         for intervention in situation.session.interventions[-1:]
         if not is_socket_line(intervention.text)
     )
-    if last := " ".join(write_who(who) for command in commands for who in concerned(command)):
+    if last := " ".join(write_who(who) for command in commands for who in affected_nodes(command)):
         words = re.sub(r"^(it|them)\b", last, words)
     return words
 

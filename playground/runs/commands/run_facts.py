@@ -22,7 +22,7 @@ from playground.session.plugin.spelling import CLIENT
 from playground.session.real_names import read_setting
 from playground.session.recording import Intervention
 from playground.session.spec import ServiceSpec, Spec
-from playground.session.variation import asked_by
+from playground.session.variation import values_by_key
 from playground.session.zones import zone_names
 from playground.status.unavailability import MissingResource
 
@@ -32,7 +32,7 @@ class ProductionRun:
 
     def __init__(self, spec: Spec, settings: Sequence[str], commands: Sequence[Intervention], end: int) -> None:
         self.spec = spec
-        self.asked = asked_by(settings)
+        self.asked = values_by_key(settings)
         self._end = end
         commands = [command for command in commands if not is_wire_line(command.text)]
         given = given_commands(commands, (*spec.nodes, *spec.clients))

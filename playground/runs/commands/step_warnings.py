@@ -321,7 +321,7 @@ def _awaits_packets(standing: StandingFault) -> bool:
 def _has_met(standing: StandingFault, world: World) -> bool:
     for _, (source, target, *kind) in standing.parts:
         link = world.network.link(source, target)
-        if (link.kinds.get(kind[0], link) if kind else link).met_at >= standing.at:
+        if (link.kinds.get(kind[0], link) if kind else link).last_exposed_at >= standing.at:
             return True
     return False
 

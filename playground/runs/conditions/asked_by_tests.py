@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from playground.io.errors import BadInput
-from playground.runs.conditions.evaluation import Nodes, evaluate, explain, look_up, named, tell
+from playground.runs.conditions.evaluation import Nodes, evaluate, explain, format_answer, look_up, named
 from playground.runs.conditions.impossible import impossible
 from playground.runs.conditions.unit_mistakes import misread
 from playground.session.language import Names, names_of, parse_condition
@@ -38,11 +38,11 @@ class TextQuestion:
         """The answer now, as a plain value and as text."""
         if not isinstance(self._condition, Word | Constant | Call | Sum):
             self.refuse_if_impossible()
-            return (held := self.holds()), tell(held)
+            return (held := self.holds()), format_answer(held)
         value = look_up(self._condition, self._session, named(self._names))
         if isinstance(value, Nodes):
-            return next(iter(value.names), None) if value.single else list(value.names), tell(value)
-        return value, tell(value)
+            return next(iter(value.names), None) if value.single else list(value.names), format_answer(value)
+        return value, format_answer(value)
 
     def timeout(self, within: float) -> TimeoutError:
         """The error for a wait that was in vain for `within` seconds."""

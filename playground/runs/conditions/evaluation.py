@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, assert_never
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
-from playground.runs.conditions.inquiry import Inquiry, Nodes, Value, tell
+from playground.runs.conditions.inquiry import Inquiry, Nodes, Value, format_answer
 from playground.runs.conditions.unit_mistakes import UNITS
 from playground.session.language.conditions import (
     Both,
@@ -36,7 +36,7 @@ from playground.status.values import Health
 if TYPE_CHECKING:
     from playground.session.session import Session
 
-__all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "holds", "look_up", "named", "tell"]
+__all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "format_answer", "holds", "look_up", "named"]
 
 ROUNDED = 10
 """From so many milliseconds on, a measured time is told in whole ones."""
@@ -137,7 +137,7 @@ def with_unit(call: Call, value: Value) -> str:
         if value >= SECOND / MS:
             return f"{math.ceil(value) * MS / SECOND:,.3f} s"
         return f"{round(value, 3) if value < ROUNDED else math.ceil(value):g} ms"
-    return visible(tell(value))
+    return visible(format_answer(value))
 
 
 def asks_for_figures(step: Step) -> bool:

@@ -54,7 +54,7 @@ It raises BadInput if the arguments name something that does not exist.
 """
 
 
-def tell(value: Value) -> str:
+def format_answer(value: Value) -> str:
     """Format a value for display."""
     if isinstance(value, bool):
         return "true" if value else "false"
@@ -69,7 +69,7 @@ class Inquiry(Subjects):
 
         Raises BadInput if an argument names something that does not exist.
         """
-        words = [tell(argument) for argument in arguments]
+        words = [format_answer(argument) for argument in arguments]
         # A plug-in may override a built-in question, and the parser may not have known the cluster's plug-ins.
         function = question_meant(function, words, self._kinds)
 

@@ -28,7 +28,7 @@ from playground.runs.commands.step_warnings import NOT_ADDED, FaultEffects, Step
 from playground.runs.narration.captions.commands import command_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.story.actions import action_lines
-from playground.session.language import Ask, Command, concerned, faults_of, parse, write
+from playground.session.language import Ask, Command, affected_nodes, faults_of, parse, write
 from playground.session.language.requests import is_several, nodes_of, verb_of, whole_shutdown
 from playground.session.language.validity import is_left_to_cluster, service_to_change
 from playground.session.language.values import (
@@ -169,7 +169,7 @@ def _fault(situation: Situation, typed: Command, done: Command, before: dict[str
         return f"Done: {command_clause(done, Naming(situation.services))}."
     text = " ".join(line.text for line in action_lines(0, faults, situation.servers))
     is_restart = isinstance(done, OnNodes) and done.fault == "restart"
-    if is_restart and (up := [name for name in names_in(concerned(done)) if before[name] != "down"]):
+    if is_restart and (up := [name for name in names_in(affected_nodes(done)) if before[name] != "down"]):
         text += f" That killed {listed(up, ALL)} first, which {'were' if up[1:] else 'was'} up."
     return text + _role(situation, typed, done)
 
@@ -188,10 +188,10 @@ def _role(situation: Situation, typed: Command, done: Command) -> str:
 
 def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterator[str]:
     world = situation.session.world
-    names = names_in(concerned(done))
+    names = names_in(affected_nodes(done))
     fault = typed.fault if isinstance(typed, OnNodes) else ""
     is_cut_off = fault == "isolate" or (isinstance(typed, Partition) and typed.groups[1:] == ((Some(Choice.REST),),))
-    is_a_pair = len(names) == 2 and set(names) == set(names_in(concerned(typed)))
+    is_a_pair = len(names) == 2 and set(names) == set(names_in(affected_nodes(typed)))
     if is_cut_off and is_a_pair and not (world.network.blocked(*names) or world.network.blocked(*names[::-1])):
         way = offer(situation, "cut it", f"cut {' '.join(names)}")
         yield f"The link between {listed(names)} is not cut.{way}"

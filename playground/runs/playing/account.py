@@ -14,7 +14,7 @@ from playground.io.wording import join_with_and
 from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
 from playground.runs.commands.given_commands import GivenCommand
 from playground.runs.conditions.evaluation import calls_in
-from playground.runs.conditions.inquiry import Nodes, Value, tell
+from playground.runs.conditions.inquiry import Nodes, Value, format_answer
 from playground.runs.conditions.unit_mistakes import UNITS
 from playground.runs.narration.captions.answers import AnswerCaption, answer_caption
 from playground.runs.narration.captions.conditions import condition_clause
@@ -224,6 +224,8 @@ def _clause(condition: Condition, values: Mapping[Call, Value], naming: Naming) 
         if isinstance(value, Nodes) and len(value.names) == len(calls) == 1:
             return condition_clause(ValueComparison("==", Word(value.names[0]), call), naming)
         if isinstance(value, int | float) and not isinstance(value, bool):
-            numbers.append(f"{round(value, 1):,g} {UNITS[call.function]}" if call.function in UNITS else tell(value))
+            numbers.append(
+                f"{round(value, 1):,g} {UNITS[call.function]}" if call.function in UNITS else format_answer(value)
+            )
     clause = condition_clause(condition, naming)
     return f"{clause} ({' vs. '.join(numbers)})" if numbers else clause

@@ -11,7 +11,7 @@ from nodes.work import NO_LIMIT
 from playground.session.language.values import Named, OnNodes, SetLoad
 from playground.session.load import busy_clients, load_of, usual_rate
 from playground.session.session import Session
-from playground.session.workload import TRICKLE
+from playground.session.workload import IDLE_LOAD_FACTOR
 
 AFTER_EARLY_END = 0.1
 """The load after a comparison has ended a run early. The ring may wait 20 s for its hints then."""
@@ -46,7 +46,7 @@ def ease(session: Session) -> None:
     """Lower the load to a trickle, or further if a trickle of some workload would still be heavy."""
     spec = session.spec
     highest = max(usual_rate(spec, service.name) for service in spec.services)
-    factor = FAINT if highest * TRICKLE >= HEAVY_RATE else TRICKLE
+    factor = FAINT if highest * IDLE_LOAD_FACTOR >= HEAVY_RATE else IDLE_LOAD_FACTOR
     if load_of(session.world, spec) > factor:
         _set_load(session, factor)
 

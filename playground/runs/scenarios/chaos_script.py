@@ -69,11 +69,11 @@ from playground.session.timings import REAL_SETTLE, REAL_START
 from playground.session.variation import (
     MOST_EXAMINED,
     USE,
-    asked_by,
-    in_words,
+    format_for_title,
     is_other_name_of_setting,
     is_setting,
     remarks_on,
+    values_by_key,
     varied,
 )
 
@@ -164,7 +164,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
 
     # The setting `fault`, which `--each-fault` uses, supplies a step of its own.
     step_texts = _without_header(texts)
-    has_single_fault = FAULT in asked_by(settings)
+    has_single_fault = FAULT in values_by_key(settings)
     if not step_texts and not has_single_fault:
         advice = 'write one per line, such as "kill leader" followed by "wait 2s"'
         if texts:
@@ -180,7 +180,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
 
     alternatives = undecided(header.alternatives, settings)
     overrides = (*first_design(alternatives), *without_fault(settings))
-    place = f"{where} (with {in_words(overrides)})" if overrides else where
+    place = f"{where} (with {format_for_title(overrides)})" if overrides else where
     spec, all_settings = _build_cluster(header, overrides, place)
 
     lines = tuple(read_steps(step_texts, spec, place))
@@ -202,7 +202,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
         lines=lines,
         settle=settle,
         alternatives=alternatives,
-        cluster=asked_by(all_settings).get(USE, header.cluster),
+        cluster=values_by_key(all_settings).get(USE, header.cluster),
         remarks=(
             *bare_set_remarks,
             *_full_width_remarks(step_texts),
@@ -580,7 +580,7 @@ def _generated_wait(duration: int) -> Line:
 
 def has_real_start(spec: Spec, settings: Iterable[str]) -> bool:
     """Return whether the settings enable `real_timings` for a script, so that its servers take seconds to start."""
-    return spec.script_rules and not spec.production and asked_by(settings).get("real_timings") is True
+    return spec.script_rules and not spec.production and values_by_key(settings).get("real_timings") is True
 
 
 def after_real_start(lines: tuple[Line, ...]) -> tuple[Line, ...]:

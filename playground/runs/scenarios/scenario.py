@@ -82,7 +82,7 @@ from playground.session.saved_files import keep_new
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_spec, with_workloads
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, as_options, asked_by, in_words, key_of
+from playground.session.variation import USE, as_options, format_for_title, key_of, values_by_key
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_chaos", "read_scenario"]
 
@@ -167,7 +167,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """Whether the report has a table that compares all services."""
     typed: str = ""
     swarm_draw: SwarmDraw | None = field(default=None, name="climate")
-    """The settings and kinds of faults that a seed has drawn; None until `under` has been called."""
+    """The settings and kinds of faults that a seed has drawn; None until `drawn_for_seed` has been called."""
     is_edited: bool = False
     """Whether the settings differ from those for which the scenario's labels and reasons were written."""
     source: ScriptSource | None = None
@@ -218,7 +218,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         typed = typed_with(self, f" --profile {profile}", self.spec)
         return replace(self, chaos=chaos, recipe=recipe, typed=typed)
 
-    def under(self, seed: int | str) -> Scenario:
+    def drawn_for_seed(self, seed: int | str) -> Scenario:
         """Return the scenario with the settings and fault kinds that this seed draws, if the profile varies them."""
         if self.chaos is None or self.swarm_draw is not None:
             return self
@@ -244,7 +244,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         step_requests: list[Ask] = []
         for line in self.lines:
             step_requests += requests(line.step)
-        return random_faults(self.chaos, seed, self.spec, tuple(step_requests), self.under(seed).swarm_draw)
+        return random_faults(self.chaos, seed, self.spec, tuple(step_requests), self.drawn_for_seed(seed).swarm_draw)
 
 
 def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
@@ -463,7 +463,7 @@ def _read_script_file(source: str, path: str, settings: Sequence[str], edition: 
 
     try:
         # With `use`, even the script's own settings apply to another cluster. With `fault`, it needs other waits.
-        requested = asked_by(settings)
+        requested = values_by_key(settings)
         needs_settings = USE in requested or FAULT in requested
         if not needs_settings:
             return script_scenario(source, name, where, edition_settings)
@@ -486,7 +486,7 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
     question, description = map(visible, question_of(text))
     title = question or name
     if overrides := (*first_design(script.alternatives), *settings):
-        title += f" (with {in_words(overrides)})"
+        title += f" (with {format_for_title(overrides)})"
 
     return replace(
         Scenario.of_spec(script.spec, name, title, settle),

@@ -22,7 +22,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.production import longest_reaction
 from playground.session.spec import Spec
 from playground.session.timings import time_to_start
-from playground.session.variation import asked_by, key_of
+from playground.session.variation import key_of, values_by_key
 from playground.session.zones import nodes_in, zone_names
 
 FAULT = "fault"
@@ -95,7 +95,7 @@ def with_fault(lines: tuple[Line, ...], spec: Spec, settings: Sequence[str], whe
 
     It follows the last command or wait. Expectations of figures move behind it, or they would say nothing about it.
     """
-    if (asked := asked_by(settings).get(FAULT)) is None:
+    if (asked := values_by_key(settings).get(FAULT)) is None:
         return lines
     if own := next((line for line in lines if _has_fault(line.step)), None):
         raise BadInput(f'{where}, line {own.number}: {ONLY_FAULT}; remove "{brief(write_step(own.step))}"')

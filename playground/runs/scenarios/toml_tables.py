@@ -32,7 +32,7 @@ from playground.session.production import derived_settings
 from playground.session.spec import Spec
 from playground.session.spec_tables import read_names, read_production_edition
 from playground.session.table_conversion import cluster_table, workload_table
-from playground.session.variation import asked_by, varied
+from playground.session.variation import values_by_key, varied
 
 NO_PROGRAMS = f'this profile targets services of kind "{PROGRAM}", but this cluster has none'
 
@@ -125,7 +125,7 @@ def _derived_tables(base: Spec, cluster: Table) -> dict[str, Any]:
     for service in base.services:
         service_table = cluster.values.get(service.name)
         if isinstance(service_table, dict):
-            derived = asked_by(derived_settings(service, service_table, edition))
+            derived = values_by_key(derived_settings(service, service_table, edition))
             lines += [f"cluster.{key} = {json.dumps(value)}" for key, value in derived.items()]
     return tomllib.loads("\n".join(lines))
 

@@ -30,7 +30,7 @@ from playground.runs.steps.show import GAP
 from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import names_of, parse_step, write_step
 from playground.session.language.names import no_such
-from playground.session.language.resolve import concerned
+from playground.session.language.resolve import affected_nodes
 from playground.session.language.steps import Show, commands_in
 from playground.session.language.validity import checks_of
 from playground.session.language.values import AnyOf, Partition
@@ -38,7 +38,7 @@ from playground.session.product_names import without_products
 from playground.session.real_names import conflicts_in, outline, relative_settings
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, time_to_settle
-from playground.session.variation import USE, as_options, asked_by, in_words, key_of, remarks_on, varied
+from playground.session.variation import USE, as_options, format_for_title, key_of, remarks_on, values_by_key, varied
 
 
 def load_edited(name: str | Path, settings: Sequence[str] = ()) -> Scenario:
@@ -61,7 +61,7 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
         edition = varied(scenario.spec, naming, where).production_edition
         if (in_edition := _in_edition(scenario, edition, where)) is not None:
             return edited(replace(in_edition, is_edition_typed=True), others, where)
-    if scenario.chaos and FAULT in asked_by(settings):
+    if scenario.chaos and FAULT in values_by_key(settings):
         raise BadInput(f"{scenario.where}: {ONLY_FAULT}; remove the random faults ([chaos] or --profile)")
     changed = (
         _read_again(scenario, scenario.source, settings) if scenario.source else _varied(scenario, settings, where)
@@ -101,12 +101,12 @@ def _read_again(scenario: Scenario, source: ScriptSource, settings: Sequence[str
 
 
 def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario:
-    if USE in asked_by(settings) and (scenario.lines or scenario.chaos):
+    if USE in values_by_key(settings) and (scenario.lines or scenario.chaos):
         reason = "only a chaos script or the dashboard can switch to another preset"
         raise BadInput(f'{scenario.name} defines its own cluster; {reason}. In TOML, write use = "production"')
-    told = in_words(settings)
+    told = format_for_title(settings)
     settings = without_products(scenario.spec, settings)
-    again = relative_settings(outline(scenario.spec, asked_by(settings)), scenario.stated)
+    again = relative_settings(outline(scenario.spec, values_by_key(settings)), scenario.stated)
     spec = varied(scenario.spec, [*again, *without_fault(settings)], where)
     _check(scenario, spec, where)
     lines = with_fault(scenario.lines, spec, settings, scenario.where)
@@ -145,7 +145,7 @@ def refuse_too_few_nodes(scenario: Scenario, where: str) -> None:
         names = names_after(line.step, names, scenario.spec)
         servers = len(scenario.spec.nodes) + len(names.added)
         for command in commands_in(line.step):
-            groups = command.groups if isinstance(command, Partition) else (concerned(command),)
+            groups = command.groups if isinstance(command, Partition) else (affected_nodes(command),)
             if any(isinstance(who, AnyOf) and who.number > servers for who in chain(*groups)):
                 step = f'the scenario\'s step "{write_step(line.step)}"'
                 raise BadInput(

@@ -7,7 +7,7 @@ from collections.abc import Callable, Generator, Iterator
 from nodes.random_streams import RandomStream
 from playground.runs.conditions.evaluation import explain, holds
 from playground.runs.conditions.inquiry import Inquiry
-from playground.session.language import concerned, resolve, write_duration, write_who
+from playground.session.language import affected_nodes, resolve, write_duration, write_who
 from playground.session.language.conditions import Call, ValueComparison, Word
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Command, OnNodes, Who
@@ -29,7 +29,7 @@ def roll(
     `act` carries out commands. The `session` is asked anew each time, since going back in time replaces it.
     """
     choice = RandomStream(session().seed, "rolling restart")
-    for node in (*concerned(resolve(servers, session().world, session().spec, choice)), None):
+    for node in (*affected_nodes(resolve(servers, session().world, session().spec, choice)), None):
         latest = session().world.now + _longest_wait(session())
         while not holds(HEALTHY, Inquiry(session()), {}):
             if session().world.now >= latest:

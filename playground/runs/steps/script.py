@@ -253,7 +253,7 @@ class Script(ScriptState):
 
     # ------------------------------------------------------------ the results
 
-    def miss(self) -> None:
+    def fail_unfired_triggers(self) -> None:
         """Fail each `when` step whose trigger never fired. A `whenever` step is allowed not to fire."""
         world = self.session.world
         for line, command_text in self.awaited:

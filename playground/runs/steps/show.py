@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
-from playground.runs.conditions.evaluation import Bound, look_up, tell, with_unit
+from playground.runs.conditions.evaluation import Bound, format_answer, look_up, with_unit
 from playground.session.language import write_term
 from playground.session.language.conditions import Call, Word
 from playground.session.language.steps import HOLDINGS, Show
@@ -69,7 +69,7 @@ class ShowEvaluator:
             return self._holdings(step.label, at)
         label = step.label or write_term(step.what)
         value = look_up(step.what, self.session, bound)
-        answer = tell(value)
+        answer = format_answer(value)
         line = label.replace(GAP, answer) if GAP in label else f"{label}: {answer}"
         text = with_unit(step.what, value) if isinstance(step.what, Call) else visible(answer)
         number = value if isinstance(value, int | float) and not isinstance(value, bool) else None

@@ -44,7 +44,9 @@ class RunLog(EventLog):
         if len(self.commands) > self._noticed:
             self._notice(seen)
         if self.world is not None:
-            self._message = self.world.taken if type(seen) is Turn and type(seen.event) is Received else 0
+            self._message = (
+                self.world.received_message_number if type(seen) is Turn and type(seen.event) is Received else 0
+            )
         super().__call__(seen)
         if type(seen) is Turn:
             if type(seen.event) is Asked:

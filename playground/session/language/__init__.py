@@ -22,7 +22,7 @@ from playground.session.language.faults import faults_of
 from playground.session.language.grammar import parse, parse_condition, parse_step
 from playground.session.language.names import Names
 from playground.session.language.requests import verb_of
-from playground.session.language.resolve import bind, concerned, resolve, resolve_node
+from playground.session.language.resolve import affected_nodes, bind, resolve, resolve_node
 from playground.session.language.steps import Step, introduced
 from playground.session.language.table import COMMANDS, QUESTIONS, SELECTORS, STEPS
 from playground.session.language.validity import names_of
@@ -44,9 +44,9 @@ __all__ = [
     "Step",
     "Term",
     "Who",
+    "affected_nodes",
     "bind",
     "complete",
-    "concerned",
     "faults_of",
     "introduced",
     "names_of",

@@ -34,7 +34,7 @@ from playground.session.language.namesakes import OWN_RULE, question_meant
 from playground.session.language.parser_tables import owners
 from playground.session.language.requests import whole_shutdown
 from playground.session.language.steps import HOLDINGS
-from playground.session.language.table import asked_of_services, language, question_for
+from playground.session.language.table import language, question_for, service_function_names
 from playground.session.language.words import GrammarError, Words, role_in_partition
 from playground.session.plugin.catalogue import all_forms, service_called
 from playground.session.plugin.forms import NUMBER, Question
@@ -326,8 +326,8 @@ class Builder(Words):
         question = question_for(qualified_name, [word for word in words if word])
         if question is None and qualified_name == function and function not in language().roles:
             question_names = tuple(candidate.name for candidate in language().questions)
-            suggestions = (*asked_of_services(), *question_names)
-            self._known(function, "function", asked_of_services(), suggestions, question_names)
+            suggestions = (*service_function_names(), *question_names)
+            self._known(function, "function", service_function_names(), suggestions, question_names)
 
         return conditions.Call(qualified_name, self._check_arguments(function, question, arguments))
 

@@ -84,7 +84,7 @@ DEEPEST = 50
 _AMOUNT_WITH_COMMA = re.compile(r"(?<![\w.,])\d{1,3},\d{3}(?:us|ms|s|min|h|%|[kMG]?B|(?![\w.,]))")
 """Matches an amount such as `1,500ms`."""
 
-MANY = 5
+MIN_VERBS_TO_ABBREVIATE = 5
 """If at least this many verbs are valid at some point, an error message says "a command" instead of listing them."""
 
 
@@ -576,7 +576,7 @@ def _format_expected(expected: set[str]) -> str:
     words = _literals_of(expected)
     all_verbs = {form.verb for form in language().commands}
     verbs = [word for word in words if word in all_verbs]
-    if len(verbs) < MANY:
+    if len(verbs) < MIN_VERBS_TO_ABBREVIATE:
         choices += [f'"{word}"' for word in words]
     else:
         choices += [f'"{word}"' for word in words if word not in verbs]

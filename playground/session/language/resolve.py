@@ -5,7 +5,7 @@ A *selector*, such as `leader(raft)` or `majority`, stands for nodes that depend
 only names, so it means the same whenever it runs, and the session can record it.
 
 - `bind` runs first. It substitutes the names that a scenario defines: those from `let`, and `it` for the nodes of the
-  previous command, which `concerned` returns.
+  previous command, which `affected_nodes` returns.
 - `resolve` then evaluates the selectors, using one `Resolution` per command. It draws from the caller's random stream,
   and uses only its `random()` method.
 
@@ -152,7 +152,7 @@ def _substitute(who: Who, names: Mapping[str, Group]) -> Group:
             return (who,)
 
 
-def concerned(command: Command) -> Group:
+def affected_nodes(command: Command) -> Group:
     """Return the nodes that `it` refers to after this resolved command; empty if it is about no particular nodes."""
     match command:
         case OnNodes(_, nodes):

@@ -421,7 +421,7 @@ def roles() -> tuple[str, ...]:
     return tuple(all_roles)
 
 
-def asked_of_services() -> tuple[str, ...]:
+def service_function_names() -> tuple[str, ...]:
     """Return the names, beyond `QUESTIONS`, that a condition can call as `NAME(SERVICE)`.
 
     These are the roles, and the questions that installed plug-ins declare in their `Inspection`.

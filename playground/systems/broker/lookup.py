@@ -268,7 +268,7 @@ class HangingTransaction(NamedTuple):
         return f"{self.partition}@{self.offset}: the transaction of {who} is open, and no coordinator will end it"
 
 
-def hanging(world: World, service: str) -> tuple[HangingTransaction, ...]:
+def hanging_transactions(world: World, service: str) -> tuple[HangingTransaction, ...]:
     """Return the open transactions that no coordinator will end (KIP-664); none while a coordinator is unavailable."""
     image = newest_image(world, service)
     if image is None:

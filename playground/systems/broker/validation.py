@@ -139,7 +139,7 @@ def _topic_sizes(service: str, world: World) -> dict[str, int]:
 def _must_hang(partition: TopicPartition, service: str, world: World) -> None:
     """Neither the partition's leader nor the client can know whether a coordinator still has the transaction."""
     replica = lookup.leading_replica(world, service, partition)
-    hanging = any(transaction.partition == partition for transaction in lookup.hanging(world, service))
+    hanging = any(transaction.partition == partition for transaction in lookup.hanging_transactions(world, service))
     if replica is not None and replica.producers.open_count and not hanging:
         raise BadInput(f"the transaction in {partition} is in progress; its coordinator or its timeout will end it")
 

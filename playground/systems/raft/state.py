@@ -104,7 +104,7 @@ class RaftState(ElectionState):
         if len(wiped) in (0, len(self.voters)):
             return ()
         missing = self.servers.missing([name for name in self.voters if name not in wiped])
-        steps = [self.servers.way_back(missing)] if missing else []
+        steps = [self.servers.recovery_commands(missing)] if missing else []
         steps += [self.removal, f"restart {' '.join(wiped)}", f"{self.service}: members {' '.join(self.voters)}"]
         commands = ", then ".join(f'"{step}"' for step in steps)
         subject = they(wiped, "was wiped and exits", "were wiped and exit")
@@ -126,7 +126,7 @@ class RaftState(ElectionState):
         force = f", or: {self.service}: members {' '.join(present)} --force" if present else ""
         return (
             f"the membership change is waiting for {self.servers.awaited(missing)}; "
-            f"{self.servers.way_back(missing)}{force}",
+            f"{self.servers.recovery_commands(missing)}{force}",
         )
 
 

@@ -2,7 +2,7 @@
 
 `RingState` supplies the ring's health and status sentence to the dashboard and to reports. `RingSettling` drives the
 *settle phase* that ends a run: all faults are healed, and the ring must become *calm*, with nothing left to repair or
-move. `unrest` explains why a ring is not calm yet.
+move. `why_not_calm` explains why a ring is not calm yet.
 
 A key's *home nodes* are its N replicas. A *hint* is a write that a *holder* keeps for an unreachable *target*. A *side*
 is a group of running members that can communicate. A node is *evicted* when it is removed automatically for being dead.
@@ -51,7 +51,7 @@ if TYPE_CHECKING:
 
 MOST_COPIES = 10_000
 """The most stored copies for which each key's replicas are counted. More would make every status update too slow."""
-HELD_UP = "rebalance is blocked"
+REBALANCE_BLOCKED = "rebalance is blocked"
 """The headline for a membership change that cannot make progress."""
 
 _MOST_HINT_TARGETS = 3
@@ -125,7 +125,7 @@ class RingState(ServiceState):
             self.hints[state.name, target] += count
 
     @property
-    def is_estranged(self) -> bool:
+    def sides_consider_each_other_dead(self) -> bool:
         """Whether the network is split, and each node considers every node of the other sides dead."""
         for side, other_side in permutations(self.sides, 2):
             for watcher, name in product(side, other_side):
@@ -134,7 +134,7 @@ class RingState(ServiceState):
         return self.is_split
 
     @cached_property
-    def owed(self) -> Counter[tuple[str, str]]:
+    def deliverable_hints(self) -> Counter[tuple[str, str]]:
         """The `hints` that can be replayed now, because their holder can reach their target."""
         return Counter({pair: count for pair, count in self.hints.items() if self.servers.talk(*pair)})
 
@@ -177,7 +177,7 @@ class RingState(ServiceState):
     @property
     def unsettled(self) -> str:
         """The first reason why the ring is not calm; empty if it is."""
-        return unrest(self.world, self.service)
+        return why_not_calm(self.world, self.service)
 
     @property
     def has_stuck_shards(self) -> bool:
@@ -347,7 +347,7 @@ class RingState(ServiceState):
         if undetected:
             return self._detection_status(undetected)
         if not self.missing and (cut := self.servers.broken_link(self.present)):
-            return Status(Health.DEGRADED, self.servers.short_cuts(self.present), f"{cut}.")
+            return Status(Health.DEGRADED, self.servers.cut_links_headline(self.present), f"{cut}.")
         if self.ring.coming:
             return self._rebalance_status()
 
@@ -357,7 +357,7 @@ class RingState(ServiceState):
         if closed:
             sentence = f"{they(closed, 'rejects', 'reject')} clients while starting or stopping."
             return Status(Health.DEGRADED, "closed to clients", sentence)
-        if self.owed:
+        if self.deliverable_hints:
             return self._handoff_status()
         return self._absence_status() if self.missing else self._connected_status()
 
@@ -460,12 +460,12 @@ class RingState(ServiceState):
         if has_one_way_link:
             sentence = f"{self.servers.broken_link(running)}."
             episode = DETECTING if due else ""  # Gossip crosses one way, so a node may never be declared dead.
-            return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
+            return Status(Health.DEGRADED, self.servers.cut_links_headline(running), sentence, episode, due=due)
 
         # A node does not probe those that are missing from its ring table, so it would never declare them dead.
         if any(not set(running).issubset(self.states[name].everyone) for name in running):
             return Status(Health.DEGRADED, SPLIT, "The nodes disagree about the ring's membership.")
-        if not self.is_estranged:
+        if not self.sides_consider_each_other_dead:
             other_sides = "other sides" if len(self.sides) > 2 else "other side"
             sentence = f"Some nodes have not yet declared the {other_sides} dead."
             return Status(Health.DEGRADED, SPLIT, sentence, DETECTING, due=due)
@@ -551,10 +551,11 @@ class RingState(ServiceState):
 
     def _handoff_status(self) -> Status:
         """Return the status while hints are waiting to be replayed to reachable nodes."""
-        timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.owed))
+        timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.deliverable_hints))
         due = max((timer.due for timer in timers if timer is not None), default=0)
 
-        sentence = f"{counted(self.owed.total(), 'hint')} must still be replayed to {listed(self.targets(self.owed))}"
+        hints = self.deliverable_hints
+        sentence = f"{counted(hints.total(), 'hint')} must still be replayed to {listed(self.targets(hints))}"
         if self.missing:
             sentence += f"; {self.servers.absence(self.missing)}"
         return Status(Health.DEGRADED, "hints to replay", f"{sentence}.", "hand-off", due=due)
@@ -564,7 +565,7 @@ class RingState(ServiceState):
         ring = self.ring
         stopped = [name for name in self.missing if not self.servers.runs(name)]
         if blocked := blocked_move(ring, self.states, stopped, self.settings):
-            return Status(Health.DEGRADED, HELD_UP, blocked.sentence(self.servers))
+            return Status(Health.DEGRADED, REBALANCE_BLOCKED, blocked.sentence(self.servers))
 
         arrived, total = self.copies
         verb = "has" if arrived == 1 or total == 1 else "have"
@@ -579,7 +580,7 @@ class RingState(ServiceState):
             obstacle = self.servers.full_disks(full) if blames_disks else self.servers.absence(stopped)
             sentence = f"{progress_text}; {obstacle}." if arrived < total else f"{obstacle}."
             if lacks_majority or awaits_full_disk:
-                return Status(Health.DEGRADED, HELD_UP, sentence)
+                return Status(Health.DEGRADED, REBALANCE_BLOCKED, sentence)
         elif arrived != total:
             sentence = f"{progress_text}."
         elif total > 1:
@@ -612,7 +613,7 @@ def _replica_sets(ring: HashRing, n: int) -> frozenset[frozenset[str]]:
 # ---------------------------------------------------------------- recovery
 
 
-def unrest(world: World, service: str, may_differ: bool = False, hint_age: int = 0) -> str:
+def why_not_calm(world: World, service: str, may_differ: bool = False, hint_age: int = 0) -> str:
     """Return the first reason why the ring is not calm, or an empty string if it is calm.
 
     With `may_differ`, replicas with different content are ignored. So are hints younger than `hint_age`, unless their
@@ -622,7 +623,8 @@ def unrest(world: World, service: str, may_differ: bool = False, hint_age: int =
 
 
 def _reasons_for_unrest(world: World, service: str, may_differ: bool, hint_age: int) -> Iterator[str]:
-    """Yield the reasons for `unrest`. Only the first may be consumed: later checks assume that all members are up."""
+    """Yield the reasons for `why_not_calm`. Only the first may be consumed: later checks assume that all members are
+    up."""
     states = servers(world, service)
     ring = table(world, service)
     if ring is None:
@@ -764,7 +766,7 @@ class RingSettling:
         settings = self._session.state(self._service).settings
         # Healthy writes leave hints too if `replica_timeout` is short, so in overtime only the earlier ones count.
         hint_age = 0 if self._overtime_since is None else now - self._overtime_since
-        self._unrest = unrest(world, self._service, hint_age=hint_age)
+        self._unrest = why_not_calm(world, self._service, hint_age=hint_age)
         if not self._unrest:
             return "a fresh write could be read, all replicas matched and no data was moving"
 
@@ -772,7 +774,7 @@ class RingSettling:
         # time, each write that missed a replica during the faults has left its hint.
         all_hints_exist = now > self._written_at + max(JUST_NOW, settings.operation_timeout)
         if all_hints_exist and waits_for_an_operator(settings):
-            self._unrest = unrest(world, self._service, may_differ=True, hint_age=hint_age)
+            self._unrest = why_not_calm(world, self._service, may_differ=True, hint_age=hint_age)
             if not self._unrest:
                 return "a fresh write could be read, no hints remained and no data was moving"
         return None

@@ -87,7 +87,7 @@ def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[
             yield owner, Save(PREFIX + key, versions)
 
 
-def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+def configure_client(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
     """Add what a client needs to know about the servers to its factory. Other factories are returned unchanged."""
     settings = _ring_settings(service)
     if not isinstance(factory, partial):
@@ -119,8 +119,8 @@ def _settings_for_driver(service: ServiceSpec, spec: Spec) -> Record:
 
 
 def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-    """Complete a factory with `situate`, and switch to the machine's TCP variant if the cluster has TCP."""
-    factory = situate(factory, service, spec, seed)
+    """Complete a factory with `configure_client`, and switch to the machine's TCP variant if the cluster has TCP."""
+    factory = configure_client(factory, service, spec, seed)
     if not spec.has_tcp or not isinstance(factory, partial):
         return factory
 

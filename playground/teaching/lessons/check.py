@@ -245,7 +245,7 @@ class _Checker:
             player.run_on()
         if player.scene.meets(goal):
             self.flaw(line, f'the goal "{goal.text}" is already reached at the start')
-        if player.is_stuck:
+        if player.has_open_goal:
             player.give_up()
             player.run_on()
         self._failures(scene := player.scene)

@@ -48,7 +48,7 @@ def choices_in(lesson: Lesson) -> list[Choice]:
     bets: dict[int, Bet] = {}
     with closing(LessonPlayer(lesson)) as player:
         while player.stage is not Stage.OVER:
-            if player.is_stuck:
+            if player.has_open_goal:
                 player.give_up()
             else:
                 player.advance()

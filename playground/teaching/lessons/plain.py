@@ -146,7 +146,7 @@ class _Dialogue:
 
     def _go_on(self) -> None:
         player = self.player
-        if player.has_strayed and player.asked is not None:
+        if player.is_in_free_play and player.asked is not None:
             player.restore()
             self.told = sheet(player).body  # The question is asked again.
         elif player.was_reached and not player.scene.commands:
@@ -225,7 +225,7 @@ class _Dialogue:
         """A new page whole, and of the same page what has changed."""
         self._tell_replicas()
         player = self.player
-        if player.has_strayed:
+        if player.is_in_free_play:
             caption = self.experiment.caption(*player.scene.session.timelines)
             self.print("\n".join(map(spoken, free_play(player, [caption]))))
             return

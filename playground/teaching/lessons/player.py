@@ -108,7 +108,7 @@ class LessonPlayer:
         """Whether the lesson is running, or has run, the solution on this page."""
 
         # The cluster
-        self.has_strayed = False
+        self.is_in_free_play = False
         """Whether the reader is in free play. The `stage` is then suspended until `restore`."""
         self._meddled = False
         """Whether the reader has acted on this cluster."""
@@ -147,14 +147,14 @@ class LessonPlayer:
         return self.goal.exercise if self.goal is not None else None
 
     @property
-    def is_stuck(self) -> bool:
+    def has_open_goal(self) -> bool:
         """Whether a goal is open, so that the lesson continues only once it is reached or the solution is shown."""
         return self.stage in (Stage.TRYING, Stage.CODING)
 
     @property
     def hides_commands(self) -> bool:
         """Whether the list of commands for the open goal is hidden until the reader takes the free hint."""
-        if not self.is_stuck or self.goal is None:
+        if not self.has_open_goal or self.goal is None:
             return False
         has_taken_hint = self.hints > 0 or self.number in self._free_hints
         return has_free_hint(self.lesson, self.goal) and not has_taken_hint
@@ -163,10 +163,10 @@ class LessonPlayer:
     def was_reached(self) -> bool:
         """Whether the open goal was reached on an earlier visit. Its points are then kept, whatever the reader does."""
         mark = self.attempt.marks.get(self.number)
-        return self.is_stuck and mark is not None and mark.reached
+        return self.has_open_goal and mark is not None and mark.reached
 
     @property
-    def changes(self) -> list[str]:
+    def broken_claims(self) -> list[str]:
         """The reasons why claims that the page's text relies on do not hold, for the lesson's author."""
         reasons = []
         for premise in self.page.premises:
@@ -176,24 +176,24 @@ class LessonPlayer:
     @property
     def is_running(self) -> bool:
         """Whether the lesson's own commands are running."""
-        return self.stage is Stage.RUNNING and not self.has_strayed
+        return self.stage is Stage.RUNNING and not self.is_in_free_play
 
     @property
     def is_reacting(self) -> bool:
         """Whether the cluster is still reacting to the reader's last command or step."""
-        return self.scene.is_busy and (self.has_strayed or self.stage is Stage.TRYING)
+        return self.scene.is_busy and (self.is_in_free_play or self.stage is Stage.TRYING)
 
     @property
     def has_manual_time(self) -> bool:
         """Whether the open goal is about a race, so that time does not pass automatically after a command."""
-        if self.goal is None or self.stage is not Stage.TRYING or self.has_strayed:
+        if self.goal is None or self.stage is not Stage.TRYING or self.is_in_free_play:
             return False
         return self._is_race(self.goal)
 
     def asks_for(self, text: str) -> bool:
         """Return whether `text` is the command for which the page asks the reader to press a key."""
         task = self.page.task
-        if not self.page.focus.press or not isinstance(task, Demonstration) or self.has_strayed:
+        if not self.page.focus.press or not isinstance(task, Demonstration) or self.is_in_free_play:
             return False
 
         commands = chain.from_iterable(commands_in(line.step) for line in task.lines)
@@ -233,7 +233,7 @@ class LessonPlayer:
         if self.is_running:
             # No move is recorded here: its state digest could depend on a rejected command, which the record omits.
             return
-        if self.has_strayed or (self._meddled and self.stage is Stage.READING):
+        if self.is_in_free_play or (self._meddled and self.stage is Stage.READING):
             self.restore()
         self._note("next")
         self._go_on()
@@ -263,7 +263,7 @@ class LessonPlayer:
         """Restore the lesson's own cluster at the current place in the lesson. A run in progress is rewound."""
         self._note("restore")
         self._meddled = False
-        self.has_strayed = False
+        self.is_in_free_play = False
         if self.exercise is not None and self.scene.code is not None:
             return  # Commands are rejected on a cluster that runs the reader's code, so it is unchanged.
 
@@ -301,7 +301,7 @@ class LessonPlayer:
         if not self.hides_commands:
             self.hint()
             return
-        if self.has_strayed:
+        if self.is_in_free_play:
             self.restore()
         self._free_hints.add(self.number)
 
@@ -461,7 +461,7 @@ class LessonPlayer:
     def _is_outside_script(self) -> bool:
         """Return whether a command of the reader would be free play now."""
         if self.stage is Stage.TRYING:
-            return self.has_strayed or self.is_before_goal
+            return self.is_in_free_play or self.is_before_goal
         return self.stage is not Stage.OVER
 
     def _watch_reaction(self) -> ReactionWatch | None:
@@ -476,26 +476,26 @@ class LessonPlayer:
         self.scene.end_reaction()
         self.scene.reaction = reaction
         if self._is_outside_script():
-            self.has_strayed = True
+            self.is_in_free_play = True
             self.scene.abandon()
 
     def _require_open_goal(self) -> Goal:
         """Return the goal that the reader is working on. Raises BadInput if there is none."""
         self.catch_up()
-        if not self.is_stuck or self.goal is None:
+        if not self.has_open_goal or self.goal is None:
             raise BadInput(self.say("no-goal"))
         return self.goal
 
     def _note(self, verb: Verb, text: str = "") -> None:
         """Record a move in the attempt. Any move other than turning to a page or restoring first ends free play."""
         self.catch_up()
-        if self.has_strayed and verb not in ("page", "restore"):
+        if self.is_in_free_play and verb not in ("page", "restore"):
             self.restore()
         if self.stage is Stage.OVER and verb != "page":
             return
 
         # Time that has passed in free play is not part of the record.
-        at = self.attempt.until if self.has_strayed else self.scene.now
+        at = self.attempt.until if self.is_in_free_play else self.scene.now
         self.attempt.note(Move(self.number, at, verb, text), self.scene.session.world, self.scene.setup.bug)
 
     # ------------------------------------------------------------ passing time
@@ -525,7 +525,7 @@ class LessonPlayer:
 
     def _sync_with_scene(self) -> None:
         """Record the scene's progress in the attempt, and finish the goal or the page once the scene is idle."""
-        if self.has_strayed:
+        if self.is_in_free_play:
             return
         self.attempt.reach(self.scene.session.world)
         if self.wants_at is not None:
@@ -644,7 +644,7 @@ class LessonPlayer:
         self.number = page
         self._meddled = False
         self.bets = {}
-        self.has_strayed = False
+        self.is_in_free_play = False
         self._arrive()
         self._recall_answers()
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from algorithms.machine import Record
 from playground.io.amounts import whole_in
 from playground.io.escaping import brief
-from playground.runs.conditions.evaluation import Value, tell
+from playground.runs.conditions.evaluation import Value, format_answer
 from playground.teaching.lessons.lesson import Option, Predict, Quiz
 from playground.teaching.lessons.scene import Scene
 
@@ -56,7 +56,7 @@ def truths(asked: Predict | Quiz, scene: Scene) -> tuple[str, ...]:
 
 def rounded(value: Value) -> str:
     """A value for people, with two decimals at most."""
-    return f"{value:.2f}".rstrip("0").rstrip(".") if isinstance(value, float) else brief(tell(value), 160)
+    return f"{value:.2f}".rstrip("0").rstrip(".") if isinstance(value, float) else brief(format_answer(value), 160)
 
 
 def option_of(asked: Predict | Quiz, answer: str) -> Option:

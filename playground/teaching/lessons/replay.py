@@ -50,7 +50,7 @@ class RecordPlayer(LessonPlayer):
 
     def _arrive(self) -> None:
         super()._arrive()
-        self._was_warned = bool(self.changes)
+        self._was_warned = bool(self.broken_claims)
 
     def _needs_new_scene(self, page: Page) -> bool:
         goal = page.task
@@ -60,7 +60,7 @@ class RecordPlayer(LessonPlayer):
         return goal.faults is not None or bool(goal.forbidden or page.preparation) or is_decided
 
     def _would_be_spoilt(self) -> bool:
-        if self.changes:
+        if self.broken_claims:
             return True
         if not isinstance(self.page.task, Demonstration) or self.scene.setup.chaos is not None:
             return False

@@ -268,7 +268,7 @@ def _describe_goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Pa
     if player.was_reached and not scene.commands:
         yield Passage("good", "", say("reached-before"))
 
-    if player.is_stuck and (reason := why_lost(goal, scene, say)):
+    if player.has_open_goal and (reason := why_lost(goal, scene, say)):
         # The checklist is omitted, because its ticks would suggest that the goal is still close.
         yield Passage("bad", say("start-again", reason), say("lost"))
         if has_free_hint(player.lesson, goal) and not player.hides_commands:
@@ -298,7 +298,7 @@ def _instructions(goal: Goal, player: LessonPlayer, keys: Mapping[str, str]) -> 
     if player.hides_commands:
         if not player.scene.commands:  # After the first command, the row is needed to explain a failed try.
             yield Passage("muted", player.say("free-hint"))
-    elif player.is_stuck:
+    elif player.has_open_goal:
         yield from needed(player.as_typed(goal), player.say, keys)
     if player.has_manual_time:
         yield Passage("muted", player.say("manual-time"))

@@ -39,7 +39,7 @@ def services_on(lesson: Lesson, number: int) -> list[str]:
 
 def advance_and_walk(player: LessonPlayer) -> list[Step]:
     """Go on. If that starts a run with a walk, play it to its end, and return the steps that the screen shows."""
-    if player.has_strayed:
+    if player.is_in_free_play:
         player.restore()
     service = walked_service(player.lesson, player.number)
     session = player.scene.session

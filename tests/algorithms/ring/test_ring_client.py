@@ -24,7 +24,7 @@ from helpers.ring.values import clock, deleted, written
 from algorithms.lives import Life
 from algorithms.machine import Asked, CancelTimer, Cell, Failed, Ok, Save, Saved, Send, Started, Unknown
 from algorithms.ring import rules
-from algorithms.ring.client import RingClient, words
+from algorithms.ring.client import RingClient, describe_command
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import AddNode, Delete, Found, Quorum, Read, RemoveNode, SetWeight, Write
 from algorithms.ring.messages import ChangeRequest, ReadRequest, WriteRequest
@@ -431,13 +431,17 @@ def test_a_request_stays_with_the_home_at_which_it_began() -> None:
     machine.home = ""
     effects = fire(machine, "try 1")
     assert targets(effects) == ["n3"]
-    assert explained(effects, rules.RETRY_THE_SAME) == [{"request": words(PUT), "server": "n3", "target": "n3"}]
+    assert explained(effects, rules.RETRY_THE_SAME) == [
+        {"request": describe_command(PUT), "server": "n3", "target": "n3"}
+    ]
 
 
 def test_the_note_of_a_retry_names_the_silent_server_and_the_next() -> None:
     machine = client()
     ask(machine)
-    assert explained(fire(machine, "try 1"), rules.RETRY) == [{"request": words(PUT), "server": "n2", "target": "n3"}]
+    assert explained(fire(machine, "try 1"), rules.RETRY) == [
+        {"request": describe_command(PUT), "server": "n2", "target": "n3"}
+    ]
 
 
 def test_a_refusal_of_the_second_try_leaves_a_write_unknown_because_the_first_may_have_been_duplicated() -> None:
@@ -462,4 +466,4 @@ def test_a_refused_read_has_failed_even_after_an_unanswered_try() -> None:
     fire(machine, "try 1")
     effects = reply(machine, "n3", "refused", reason="no")
     assert outcome(effects) == Failed("no")
-    assert explained(effects, rules.OUTCOME) == [{"request": words(GET), "failure": "no", "silent": ()}]
+    assert explained(effects, rules.OUTCOME) == [{"request": describe_command(GET), "failure": "no", "silent": ()}]

@@ -6,7 +6,7 @@ import pytest
 from helpers.ring.values import written
 
 from algorithms.ring import rules
-from algorithms.ring.client import words
+from algorithms.ring.client import describe_command
 from algorithms.ring.commands import (
     AddNode,
     Delete,
@@ -57,7 +57,7 @@ def test_the_key_of_a_manifest_gives_the_name_back_and_is_no_chunk_of_another_fi
     ],
 )
 def test_notes_name_a_command_as_it_is_typed(command, told):
-    assert words(command) == told
+    assert describe_command(command) == told
 
 
 @pytest.mark.parametrize(("value", "size"), [(CHUNK, 1_000), ("text", 0), (MANIFEST, 0)])

@@ -58,7 +58,7 @@ class Reader:
         if screen.run.walk is not None:
             screen.run.stop_following()
         screen.run.paused = True
-        screen.playback.go_or_stand()
+        screen.playback.update_frame_timer()
         await self.pilot.pause()
         self.screen._refresh_layout()  # Textual's own waits for a timer.
         await self.pilot.pause()

@@ -8,17 +8,17 @@ from math import inf
 from playground.session.spec import Spec
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
-from tui.live.runs import fresh, go_to_work
+from tui.live.runs import fresh, run_until_ready
 
 _KEYFRAMES = {}
 
 
 def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = True, then: int = 0) -> LiveRun:
-    """What `fresh` and `go_to_work` give, `then` microseconds later."""
+    """What `fresh` and `run_until_ready` give, `then` microseconds later."""
     key = repr(spec), seed, then
     if key not in _KEYFRAMES:
         with closing(fresh(spec, seed, pace, defers_host=True)) as first:
-            go_to_work(first)
+            run_until_ready(first)
             first.run_to(first.now + then)
             assert first.keep()
             _KEYFRAMES[key] = first.branches.keyframes.kept[-1]
@@ -27,7 +27,7 @@ def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = Tr
     session.world.add_observer(log)
     monitor.attach()
     run = LiveRun(session, log, pace, paused, watchers, monitor)
-    go_to_work(run)
+    run_until_ready(run)
     return run
 
 

@@ -39,7 +39,7 @@ def test_the_counts_agree_with_the_history_in_every_system() -> None:
             if each.f not in ("poll", "commit")
         ]
         certain = [meter.ends[each] for each in (End.OK, End.REFUSED, End.FAILED)]
-        running = len(meter.open) + sum(each.kind is Kind.BLOCKING for each in meter.lengthy.values())
+        running = len(meter.open) + sum(each.kind is Kind.BLOCKING for each in meter.open_non_plain.values())
         unknown = meter.ends[End.UNKNOWN] + meter.ends[End.WAITING]
         assert [*certain, running + unknown + meter.uncounted] == [
             ends.count(each) for each in ("ok", "refused", "fail", "info")

@@ -15,7 +15,7 @@ from playground.session.recording import Recording, save
 from playground.session.recording import load as load_recording
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
-from playground.session.table_conversion import must_be_possible
+from playground.session.table_conversion import validate_spec
 from playground.teaching.lessons.library import load as load_lesson
 from playground.teaching.lessons.library import names as lessons
 
@@ -27,7 +27,7 @@ SPECS = {"default": Spec, "play": side_by_side, "working": working}
 @pytest.mark.parametrize("name", cases(quick=SPECS, slow=lessons()))
 def test_every_cluster_that_we_ship_can_be_told_as_a_scenario(name: str) -> None:
     """test_scenario_files.py has those of the built-in scenarios."""
-    must_be_possible(SPECS[name]() if name in SPECS else load_lesson(name).spec, name)
+    validate_spec(SPECS[name]() if name in SPECS else load_lesson(name).spec, name)
 
 
 def recorded() -> dict[str, Any]:

@@ -110,7 +110,7 @@ def test_a_refused_command_leaves_the_lesson_as_it_is():
     player = LessonPlayer(lesson(ELECT))
     with pytest.raises(BadInput):
         player.command("kill leader")
-    assert (player.has_strayed, player.wants_at) == (False, None)
+    assert (player.is_in_free_play, player.wants_at) == (False, None)
 
 
 def test_the_page_after_a_goal_has_the_cluster_of_the_lessons_own_solution():
@@ -147,7 +147,7 @@ def stray(player, rng):
             enter(player, stray_command(player, rng))
         except BadInput:
             continue
-        if player.has_strayed:
+        if player.is_in_free_play:
             player.run_until(player.scene.now + rng.randrange(500_000))
 
 

@@ -28,7 +28,7 @@ async def walk(app, pilot, until):
     headers = []
     for _ in range(40):
         to_next_step(app.main.run)
-        app.main.playback.go_or_stand()
+        app.main.playback.update_frame_timer()
         await pilot.pause()
         headers.append(shown(app).splitlines()[0])
         if until in app.main.run.following.followed.steps[-1].text:
@@ -204,7 +204,7 @@ async def test_r_replays_the_last_fault_step_by_step_and_returns_to_the_present(
         while app.main.run.following is not None and app.main.run.now < present:
             app.main.run.advance(0.05)
             app.main.run.work(5.0)
-            app.main.playback.go_or_stand()
+            app.main.playback.update_frame_timer()
             assert not app.main.run.paused or app.main.run.following is None
         run = app.main.run
         assert (run.now, texts(app), run.following, len(run.branches.all)) == (present, commands, None, 1)
@@ -220,7 +220,7 @@ def replayed(app):
         if not run.paused:
             run.advance(3.0)
             run.work(60.0)
-            app.main.playback.go_or_stand()
+            app.main.playback.update_frame_timer()
             continue
         steps[run.following.service] = run.following.followed.steps
         assert app.main.selection.service == run.following.service
@@ -291,7 +291,7 @@ async def test_a_replay_that_has_stopped_beyond_the_present_goes_on_as_a_walk():
         await press(pilot, "R")
         await walk(app, pilot, "stays a member until")
         await press(pilot, "space")
-        app.main.playback.go_or_stand()
+        app.main.playback.update_frame_timer()
         await walk(app, pilot, "copies must move")
         assert app.main.run.following.present is None
 

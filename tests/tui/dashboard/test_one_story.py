@@ -134,5 +134,5 @@ def test_the_overview_goes_on_from_a_keyframe_and_gives_no_count_of_requests_tha
 def test_a_tile_of_two_runs_side_by_side_has_its_stale_reads():
     running = played(scenario_of('set services=["ring"]\nwait 1s\npartition n1 n2 app2 | *\nwait 3s'))
     recording = running.recording_before_settling
-    totals = Side("main", recording, Keyframes()).glimpse(recording.until, "ring").picture.totals("ring")
+    totals = Side("main", recording, Keyframes()).frame_at(recording.until, "ring").picture.totals("ring")
     assert totals.stale == len(running.experiences()["ring"].stale_at) > 0

@@ -28,7 +28,7 @@ async def to_the_next_stop(app, pilot):
         run.advance(0.1)
         run.work(5.0)
     assert run.standing
-    app.main.playback.go_or_stand()
+    app.main.playback.update_frame_timer()
     await pilot.pause()
     return run.now
 

@@ -12,7 +12,7 @@ from helpers.screen.pictures import SMALL_TILE, drawn
 from playground.runs.commands.topology import arrange as topology
 from playground.session.variation import varied
 from tui.drawing.style import Look
-from tui.tiles.graph import CARD, arrange, parted
+from tui.tiles.graph import CARD, arrange, arrange_partitioned
 
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 CLIENTS = ("c1", "c2")
@@ -27,14 +27,14 @@ def split(servers, side):
 @pytest.mark.parametrize(("side", "count"), [(("n2", "c2"), 0), (("n3", "c1"), 0), (("n1", "c1"), 1)])
 def test_a_wall_cuts_a_corner_off_a_triangle_without_a_move_and_its_top_with_one(size, side, count):
     before = arrange(*size, split(SERVERS[:3], ()), CLIENTS).points
-    after = parted(*size, split(SERVERS[:3], side), CLIENTS, may_swap=True).points
+    after = arrange_partitioned(*size, split(SERVERS[:3], side), CLIENTS, may_swap=True).points
     assert sum(after[name] != before[name] for name in before) == count
 
 
 @pytest.mark.parametrize("size", [(36, 12), (55, 14), (116, 26)])
 def test_each_machine_stands_on_its_side_and_covers_no_other(size):
     for minority in combinations(SERVERS, 2):
-        places = parted(*size, split(SERVERS, (*minority, "c2")), CLIENTS, may_swap=False)
+        places = arrange_partitioned(*size, split(SERVERS, (*minority, "c2")), CLIENTS, may_swap=False)
         (wall,) = places.walls
         assert {name for name, (x, _) in places.points.items() if x > wall} == {*minority, "c2"}
         for (x, y), (a, b) in combinations((places.points[name] for name in SERVERS), 2):

@@ -1,6 +1,6 @@
 """Draws the notes below the broker's table of partitions: consumer groups, their members, and open transactions.
 
-`tui.systems.broker.tile` reserves rows with the help of `waiting_of` and `rows_of_members`, and then calls
+`tui.systems.broker.tile` reserves rows with the help of `unassigned_consumers` and `rows_of_members`, and then calls
 `draw_notes`. Only the first group appears in the table, so only its members are listed here.
 
 A `Reader` is a consumer. Under the consumer group protocol it has a *plan*, the coordinator's record of its epoch and
@@ -39,7 +39,7 @@ _MOST_TRANSACTIONS = 2
 _COLUMN_GAP = 2
 
 
-def waiting_of(group: Group, lists_members: bool) -> list[tuple[Sequence[str], str]]:
+def unassigned_consumers(group: Group, lists_members: bool) -> list[tuple[Sequence[str], str]]:
     """Return the consumers that appear in no partition's row, as pairs of their names and the reason.
 
     With `lists_members`, consumers that have a plan are omitted, because the list of members covers them.
@@ -69,7 +69,7 @@ def draw_notes(
     flow = Flow(canvas)
     group = groups[0] if groups else NOBODY
     lists_members = rows_of_members(scene, group, canvas.width) > 0
-    for consumers, reason in waiting_of(group, lists_members):
+    for consumers, reason in unassigned_consumers(group, lists_members):
         names = " ".join(map(label, consumers))
         if len(names) + len(reason) >= canvas.width:
             reason = reason.partition(":")[0]

@@ -23,7 +23,7 @@ from tui.systems.broker.graph import graph_of
 from tui.systems.broker.key import draw_key
 from tui.systems.broker.lesson_partition import draw_partition
 from tui.systems.broker.lesson_topic import TopicPicture, topic_fits
-from tui.systems.broker.notes import draw_notes, rows_of_members, waiting_of
+from tui.systems.broker.notes import draw_notes, rows_of_members, unassigned_consumers
 from tui.systems.broker.partitions import Partition, partitions_of
 from tui.systems.broker.readers import NOBODY, Group, groups_of
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs
@@ -213,7 +213,7 @@ def _allocate_rows(
     table_rows = min(partition_count, USUAL_PARTITIONS) + 1  # With the heading.
     group = groups[0] if groups else NOBODY
     member_rows = rows_of_members(scene, group, canvas.width)
-    note_rows = len(waiting_of(group, lists_members=member_rows > 0))
+    note_rows = len(unassigned_consumers(group, lists_members=member_rows > 0))
     if member_rows:
         note_rows += member_rows
         # Each group also gets a row, as far as the table leaves room.

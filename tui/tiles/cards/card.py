@@ -16,7 +16,7 @@ from tui.frame.moment import Moment
 from tui.frame.scene import Scene
 from tui.tiles.cards.layout import LARGE
 from tui.tiles.election import election_timer
-from tui.tiles.member import Member, Tally, as_shown, draw_tally, draw_timer, fitting
+from tui.tiles.member import Member, Tally, abbreviate, as_shown, draw_tally, draw_timer
 
 QUIET_TINT = 0.09
 LOUD_TINT = 0.24
@@ -52,7 +52,7 @@ class Row(NamedTuple):
     def fitted(self, width: int) -> str:
         """The words in their longest form that fits."""
         if cell_len(self.words) > width:
-            return fitting(self.words.replace("votes for", "voted"), width)
+            return abbreviate(self.words.replace("votes for", "voted"), width)
         return self.words
 
 

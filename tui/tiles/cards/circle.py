@@ -13,7 +13,7 @@ from tui.tiles.broken_links import BrokenLinks
 from tui.tiles.cards.card import badges_of, cards_of, draw_card
 from tui.tiles.cards.layout import Box, Layout, lay_out
 from tui.tiles.graph import TALLEST, WITH_CLIENTS, Graph, Painter, clients_shown, spokes_of
-from tui.tiles.member import Member, as_shown, draw_chip, fitting, mark_acting, wall_column
+from tui.tiles.member import Member, abbreviate, as_shown, draw_chip, mark_acting, wall_column
 from tui.tiles.parting import CLIENT_ROWS
 from tui.tiles.traffic import Cell, Traffic
 
@@ -99,7 +99,7 @@ def _draw_clients(canvas: Canvas, clients: Sequence[Member], layout: Layout, tak
             client = Member(client.name, "paused", ill=True)
         begin, end = draw_chip(own, box.width // 2, 0, client, "")
         taken.update(_cells(Box(box.x + begin - 1, box.y, end - begin + 2, 1)))
-        words = fitting(client.remark or client.caption, box.width)
+        words = abbreviate(client.remark or client.caption, box.width)
         color = client.remark_color(canvas) if client.remark else client.color(canvas)
         begin = own.start_of(box.width // 2, len(words))
         end = own.text(begin, 1, words, color, bold=client.tone != "plain")

@@ -348,7 +348,7 @@ def limits_table() -> str:
     return "\n".join(parts)
 
 
-def served(path: str) -> str:
+def table_from_module(path: str) -> str:
     """Return the table that a module defines with `COLUMNS` and `rows()`. `path` is relative to `playground.extras`."""
     module = import_module(f"playground.extras.{path}")
     return table(module.COLUMNS, module.rows())
@@ -369,13 +369,13 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "kinds of faults": fault_kinds,
     "profiles": _profiles_table,
     "limits": limits_table,
-    "Kafka requests": lambda: served("protocols.kafka.served"),
-    "Kafka settings without effect": lambda: served("protocols.kafka.without_effect"),
-    "Redis server's settings": lambda: served("protocols.redis_server.served"),
-    "differences from Linux": lambda: served("hosts.program.differences"),
-    "names of variables": lambda: served("hosts.variables.names"),
-    "Redis commands": lambda: served("protocols.redis.served"),
-    "ZooKeeper requests": lambda: served("protocols.zookeeper.served"),
+    "Kafka requests": lambda: table_from_module("protocols.kafka.served"),
+    "Kafka settings without effect": lambda: table_from_module("protocols.kafka.without_effect"),
+    "Redis server's settings": lambda: table_from_module("protocols.redis_server.served"),
+    "differences from Linux": lambda: table_from_module("hosts.program.differences"),
+    "names of variables": lambda: table_from_module("hosts.variables.names"),
+    "Redis commands": lambda: table_from_module("protocols.redis.served"),
+    "ZooKeeper requests": lambda: table_from_module("protocols.zookeeper.served"),
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
     "supporting types": lambda: _format_names(SUPPORTING) + "\n",

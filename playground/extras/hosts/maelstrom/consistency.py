@@ -21,7 +21,7 @@ from playground.checks.histories.lines import write_lines
 from playground.checks.holds import WORST_FIRST, as_verdict
 from playground.checks.models import check
 from playground.checks.search import never
-from playground.checks.verdict import MOST, CheckResult, Finding, linearizability_result
+from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding, linearizability_result
 from playground.extras.hosts.maelstrom.rules.declared import declared_in
 from playground.extras.hosts.maelstrom.rules.requests import checked
 from playground.extras.hosts.maelstrom.settings import MaelstromSettings
@@ -77,7 +77,7 @@ def consistency(
         return CheckResult(CONSISTENCY, "unknown", str(error))
     result = min(results, key=lambda each: WORST_FIRST.index(each.holds))
     if result.holds is False:
-        return CheckResult(CONSISTENCY, "fail", result.text(), tuple(map(_finding, result.proofs[:MOST])))
+        return CheckResult(CONSISTENCY, "fail", result.text(), tuple(map(_finding, result.proofs[:MAX_FINDINGS])))
     seen = Evidence(seen=(_values_read(operations), _writes(operations))) if workload.startswith("txn") else None
     meaning = f" {MEANINGS[workload]}" if result.holds and workload in MEANINGS else ""
     return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline + meaning, seen=seen)
@@ -99,7 +99,7 @@ def _by_own_model(
         return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
     findings = (
         replace(_finding(proof), sentence=f"the model allows no ordering of {these(len(proof.operations))}")
-        for proof in result.proofs[:MOST]
+        for proof in result.proofs[:MAX_FINDINGS]
     )
     return CheckResult(CONSISTENCY, "fail", result.text(), tuple(findings))
 
@@ -179,4 +179,4 @@ def _lock(operations: Sequence[Operation]) -> CheckResult:
     for finding in found:
         findings.add(CONSISTENCY, finding.sentence, at=finding.at)
     result = findings.result(CONSISTENCY, f"{counted(len(grants), 'holder')}, one at a time, with increasing tokens")
-    return replace(result, findings=tuple(found[:MOST]))
+    return replace(result, findings=tuple(found[:MAX_FINDINGS]))

@@ -83,7 +83,7 @@ def with_leader(plan: Plan, seen: ProgramObservations) -> Plan:
             fact = "the programs appear to elect a leader, but no output line identifies the leader and its term"
             advice = r"""print "became leader in term 3", or add --leader 'PATTERN (\d+)'"""
             plan = plan.remarking(
-                Remark("no-leader", fact, advice), forbids_a_pass=not setup.client and not setup.states_more
+                Remark("no-leader", fact, advice), forbids_a_pass=not setup.client and not setup.has_stated_property
             )
         return plan
     what = f'output such as "{brief(seen.leader.example.text, 70)}" identifies the leader'

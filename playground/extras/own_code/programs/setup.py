@@ -189,7 +189,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         return has_servers and not self.scenario and not self.systems()
 
     @property
-    def states_more(self) -> bool:
+    def has_stated_property(self) -> bool:
         """Whether the user has stated a property to check."""
         return any(self.promises.get(key) for key in PROMISES if key not in ("patience", "variables"))
 
@@ -213,7 +213,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         """Whether any command line redirects its standard input with `< FILE`."""
         return any(start_line(line).input for line in self.lines)
 
-    def in_words(self) -> str:
+    def describe(self) -> str:
         """Describe the programs under test, for a heading."""
         servers = [f"{self.servers[0]} on each server"] if len(self.servers) == 1 else self.servers
         programs = self.programs

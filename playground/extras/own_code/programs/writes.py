@@ -75,7 +75,7 @@ def doubting_idleness(plan: Plan, seen: ProgramObservations) -> Plan:
     setup = plan.setup
     lives = [life for _, life in seen.lives]
     holds_elections = len({step.reading.term for step in seen.consensus_steps}) > 1
-    has_work = holds_elections or setup.client or setup.writes or setup.states_more or seen.has_called()
+    has_work = holds_elections or setup.client or setup.writes or setup.has_stated_property or seen.has_called()
     if seen.has_crashed or any(death.is_own for life in lives for death in life.raised):  # The runs report it.
         return plan
     if setup.writes and not any(life.writes for life in lives):

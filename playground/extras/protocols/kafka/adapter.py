@@ -64,7 +64,7 @@ LARGEST_WITHOUT_RECORDS = 1 << 20
 """The maximum size of any other request, in bytes."""
 LONGEST_CLIENT_ID = 100
 """The length to which a client id is truncated in the name of its connection."""
-START = struct.Struct(">hhi")
+REQUEST_PREFIX = struct.Struct(">hhi")
 """Every request begins with its API key, its version and its correlation id."""
 FIRST_REPEAT = 500_000
 """The initial backoff before a message is resent. It doubles until it reaches `SLOWEST_REPEAT`."""
@@ -226,9 +226,9 @@ class KafkaGateway(Gateway[KafkaConnection]):
         frame = connection.frame(LARGEST_REQUEST)
         if frame is None:
             return False
-        if len(frame) < START.size:
+        if len(frame) < REQUEST_PREFIX.size:
             raise ProtocolError(f"a request of {len(frame)} bytes is too short for its header")
-        key, version, correlation_id = START.unpack_from(frame)
+        key, version, correlation_id = REQUEST_PREFIX.unpack_from(frame)
 
         edition = EDITIONS[self.edition]
         call_type = edition.calls.get(key)

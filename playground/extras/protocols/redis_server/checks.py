@@ -11,14 +11,14 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.harm import Harm
-from playground.checks.verdict import LINEARIZABLE, ONE_COPY, CheckResult
+from playground.checks.verdict import LINEARIZABILITY_GUARANTEE, LINEARIZABLE, CheckResult
 from playground.extras.protocols.redis_server.messages import Position
 from playground.extras.protocols.redis_server.server import RedisServer
 from playground.extras.protocols.redis_server.views import described
 from playground.io.escaping import brief, visible
 
 LOST_WRITE = "lost-write"
-GUARANTEES = {LOST_WRITE: "no acknowledged write is lost", LINEARIZABLE: ONE_COPY}
+GUARANTEES = {LOST_WRITE: "no acknowledged write is lost", LINEARIZABLE: LINEARIZABILITY_GUARANTEE}
 
 
 class LostWrites:

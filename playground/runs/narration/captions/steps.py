@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from playground.runs.narration.captions.commands import command_clause, sentence
 from playground.runs.narration.captions.conditions import condition_clause
 from playground.runs.narration.captions.naming import Naming
-from playground.session.language import Command, concerned, values, write_step
+from playground.session.language import Command, affected_nodes, values, write_step
 from playground.session.language.names import IT
 from playground.session.language.steps import (
     Acting,
@@ -86,7 +86,7 @@ def captions(
             found.append(Caption(place, words, isinstance(step, Acting)))
         text = write_step(step) if actions else ""
         used = [binding for name, binding in names.items() if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text)]
-        is_alone = not used[1:] and not any(concerned(action.command)[1:] for action in actions)
+        is_alone = not used[1:] and not any(affected_nodes(action.command)[1:] for action in actions)
         for name in used:
             if is_alone and not name.used_in:  # "The machine of step 3" must be the only one there.
                 name.used_in = number
@@ -135,7 +135,7 @@ def _as_done(step: Step, done: Command | None, naming: Naming) -> Step:
         return step
     action = step.actions[0]
     typed = action.command
-    nodes = concerned(done)
+    nodes = affected_nodes(done)
     if isinstance(typed, OnNodes) and any(not isinstance(who, Named) or who.name == IT for who in typed.nodes):
         if len(nodes) == 1 and isinstance(typed.nodes[0], InRole | PlaceSelector):
             nodes = (Named(naming.group(nodes) + _aside(naming.group(typed.nodes))),)

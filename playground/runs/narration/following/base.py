@@ -16,7 +16,7 @@ from nodes.losses import BY_CHANCE, IS_DOWN, NO_SERVICE, WENT_DOWN
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.runs.commands.no_effect import is_void, worth_telling
 from playground.runs.narration.following.ending import Ending
-from playground.runs.narration.story.actions import action_lines, fired
+from playground.runs.narration.story.actions import action_lines, attribute_to_trigger
 from playground.runs.narration.story.monitor import Monitor
 from playground.session.plugin.followed import Carrier, Followed, Remark, Step
 from playground.session.plugin.following import Following, Reaction, Tracer, Trail
@@ -194,7 +194,7 @@ class BaseFollower:
         if faults:
             self._notice_faults(faults)
         for line in action_lines(world.now, faults, servers):
-            self._trail.tell(fired(line, self._trigger).text, *line.nodes, tone="waiting")
+            self._trail.tell(attribute_to_trigger(line, self._trigger).text, *line.nodes, tone="waiting")
         for node in (fault.node for fault in exits if type(fault) is Kill):
             self._trail.tell(f"{node} has shut down.", node, tone="waiting")
         while self._effects:

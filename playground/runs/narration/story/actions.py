@@ -1,9 +1,9 @@
 """Describes the faults that a user or a scenario injects, as sentences for the event log.
 
-One command can expand into many faults: isolating a node cuts each of its links in both directions. `continues` decides
-which consecutive faults belong together, and `action_line` turns such a group into one `Line`, such as "Cut n1 off from
-n2 and n3." Most sentences come from the template that `wording_of` returns for the fault. Partitions, cuts and triggers
-(faults that wait for an event on a node) are formatted here.
+One command can expand into many faults: isolating a node cuts each of its links in both directions. `can_share_line`
+decides which consecutive faults belong together, and `action_line` turns such a group into one `Line`, such as "Cut n1
+off from n2 and n3." Most sentences come from the template that `wording_of` returns for the fault. Partitions, cuts and
+triggers (faults that wait for an event on a node) are formatted here.
 
 `Monitor` and the followers call this module. `servers` always lists the nodes that are not clients.
 """
@@ -35,7 +35,7 @@ _Link = tuple[str, str]
 """One direction of a link: its source and its target."""
 
 
-def continues(earlier: Fault, fault: Fault) -> bool:
+def can_share_line(earlier: Fault, fault: Fault) -> bool:
     """Return whether two simultaneous faults can share a sentence, because they differ only in their targets."""
     if isinstance(earlier, LinkFault) and isinstance(fault, LinkFault):
         return _describe_link_fault(earlier, "") == _describe_link_fault(fault, "")
@@ -44,7 +44,7 @@ def continues(earlier: Fault, fault: Fault) -> bool:
     return hasattr(fault, "node") and _fill_template(earlier, node="") == _fill_template(fault, node="")
 
 
-def fired(line: Line, trigger: faults.When | None) -> Line:
+def attribute_to_trigger(line: Line, trigger: faults.When | None) -> Line:
     """Return the line reworded to attribute its faults to `trigger`, or unchanged if `trigger` is None."""
     if trigger is None:
         return line
@@ -57,7 +57,7 @@ def action_lines(at: int, done: Sequence[Fault], servers: Sequence[str]) -> list
     """Describe the faults in `done`, with one line for each run of faults that can share a sentence."""
     groups: list[list[Fault]] = []
     for fault in done:
-        if groups and continues(groups[-1][-1], fault):
+        if groups and can_share_line(groups[-1][-1], fault):
             groups[-1].append(fault)
         else:
             groups.append([fault])
@@ -65,7 +65,7 @@ def action_lines(at: int, done: Sequence[Fault], servers: Sequence[str]) -> list
 
 
 def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
-    """Describe one fault, or several of which each `continues` the previous one, in a single line."""
+    """Describe one fault, or several of which each `can_share_line` the previous one, in a single line."""
     return replace(_build_line(at, done, servers), faults=tuple(done))
 
 

@@ -24,7 +24,7 @@ from playground.figures.recovery import RecoveryWork
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.halts import Halts
 from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
-from playground.runs.narration.story.actions import action_line, continues, fired
+from playground.runs.narration.story.actions import action_line, attribute_to_trigger, can_share_line
 from playground.runs.narration.story.episode import Episode
 from playground.runs.narration.story.service_monitor import ServiceMonitor
 from playground.session.load import load_of
@@ -218,7 +218,7 @@ class Monitor:
         elif isinstance(fault, LinkFault) or not has_no_effect:
             if ends_partition(fault, world):
                 line = Line(at, "", "Ended the earlier partition.", faults=(fault,))
-                self.tell(fired(line, world.firing))
+                self.tell(attribute_to_trigger(line, world.firing))
             self._log_fault(at, fault)
 
     def _on_crash(self, crash: Crashed) -> None:
@@ -270,7 +270,7 @@ class Monitor:
             self._lines.pop()
             self.told -= 1
 
-        self.tell(fired(action_line(at, group, self._servers()), trigger))
+        self.tell(attribute_to_trigger(action_line(at, group, self._servers()), trigger))
         self._last_line_faults = group
         self._last_line_trigger = trigger
 
@@ -279,7 +279,7 @@ class Monitor:
         if not self._lines or not self._last_line_faults:
             return False
         is_same_occasion = self._lines[-1].at == at and self._last_line_trigger == trigger
-        return is_same_occasion and continues(self._last_line_faults[-1], fault)
+        return is_same_occasion and can_share_line(self._last_line_faults[-1], fault)
 
 
 def _degrades_link(fault: Fault) -> bool:

@@ -192,7 +192,7 @@ class ServiceMonitor:
         self._note_unserved(status)
         self.losses.tell(now)
         is_well = status.health is Health.OK and not status.episode
-        self.has_recovered = is_well and not self.meter.behind_by(now)
+        self.has_recovered = is_well and not self.meter.consumer_delay(now)
         self._monitor.episode.look()
         self.timeline.sample(state)
         since = now if self._disturbed_at is None else self._disturbed_at
@@ -251,7 +251,7 @@ class ServiceMonitor:
         response = response or self._plain_response()
         down = frozenset[str]() if status.is_starting else self.shards_down()
         is_unserved = bool(down) or (not status.is_starting and self.requests.are_suffering(self._world.now))
-        is_suffering = is_unserved or (not status.is_starting and self.meter.behind_by(self._world.now) > 0)
+        is_suffering = is_unserved or (not status.is_starting and self.meter.consumer_delay(self._world.now) > 0)
         has_stayed_unserved = is_unserved and self._has_had_time(response.stage)
         is_unexplained = response.stage is Stage.DONE or (response.stage is Stage.WORKING and has_stayed_unserved)
         load = self.present_load()

@@ -45,7 +45,7 @@ class Ending(NamedTuple):
     @classmethod
     def of(cls, scenario: Scenario, script: Script, seen: Mapping[str, Harm] | None = None) -> Ending:
         """The ending of a script that is over. Its session must still be at that instant."""
-        script.miss()
+        script.fail_unfired_triggers()
         failed = (claim for claim in script.checked_claims() if not claim.held)
         unmet = tuple(unmet_caption(claim, scenario.lines, script) for claim in failed)
         return cls(scenario, script.session.recording(), unmet, seen or {}, is_as_written=True)

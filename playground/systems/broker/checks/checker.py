@@ -33,7 +33,7 @@ from playground.systems.broker.checks.real_consumers import RealConsumers
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.stalled_readers import Readers
 from playground.systems.broker.checks.written import WrittenValues
-from playground.systems.broker.lookup import hanging
+from playground.systems.broker.lookup import hanging_transactions
 
 HANGING = "hanging-transaction"
 _CONTINUOUS_CHECKS = (*groups.NAMES, *replication.NAMES, *isr_joins.NAMES, *stalled_readers.NAMES)
@@ -139,7 +139,7 @@ class BrokerChecker:
     def _check_hanging_transactions(self, world: World, reader: LastReader) -> CheckResult:
         """Return a verdict with one finding for each open transaction that no coordinator will end."""
         findings = Findings(world)
-        for transaction in hanging(world, self._service):
+        for transaction in hanging_transactions(world, self._service):
             cause = "no coordinator knows this producer"
             if transaction.transactional_id:
                 name = transaction.transactional_id

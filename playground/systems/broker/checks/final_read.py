@@ -27,7 +27,7 @@ from playground.systems.broker.lookup import (
     brokers,
     cleanup_policies,
     client_of,
-    hanging,
+    hanging_transactions,
     has_restarted,
     leading_replica,
     newest_image,
@@ -176,7 +176,9 @@ class LastReader:
     def _excuses_for_blocking(self) -> dict[str, tuple[int, Excuse]]:
         names = {replica.partition: name for name, replica in self._replicas.items() if replica is not None}
         found: dict[str, tuple[int, Excuse]] = {}
-        for transaction in sorted(hanging(self._world, self._service), key=lambda candidate: candidate.offset):
+        for transaction in sorted(
+            hanging_transactions(self._world, self._service), key=lambda candidate: candidate.offset
+        ):
             if transaction.partition in names and (excuse := self.excuse_for_hanging(transaction)):
                 found.setdefault(names[transaction.partition], (transaction.offset, excuse))
         return found
@@ -197,7 +199,7 @@ class LastReader:
 
     def _undecided(self) -> dict[object, None]:
         """The values in open transactions that a coordinator will end."""
-        stuck = [transaction.partition for transaction in hanging(self._world, self._service)]
+        stuck = [transaction.partition for transaction in hanging_transactions(self._world, self._service)]
         replicas = [
             replica for replica in self._replicas.values() if replica is not None and replica.partition not in stuck
         ]
@@ -221,7 +223,9 @@ class LastReader:
         for where in (where for client in early for where in client.consumer.consumed_view()):
             if where.partition not in self._collector.sought:
                 positions[where.partition] = max(where.position, positions.get(where.partition, -1))
-        stuck = {transaction.partition: str(transaction) for transaction in hanging(self._world, self._service)}
+        stuck = {
+            transaction.partition: str(transaction) for transaction in hanging_transactions(self._world, self._service)
+        }
         found: dict[str, str] = {}
         for name, replica in self._replicas.items():
             if replica is None:

@@ -72,7 +72,7 @@ class Seeks:
         """Return the highest offset that the group has requested to commit; 0 if there is none."""
         return self._highest.get(where, 0)
 
-    def sought(self, where: Place, offset: int, committed: int) -> None:
+    def record_seek(self, where: Place, offset: int, committed: int) -> None:
         """Record a seek to `offset` by a group whose committed offset is `committed`."""
         highest = max(offset, committed, self.highest(where))
         self._unused.setdefault(where, []).append(range(offset, highest + 1))
@@ -169,7 +169,7 @@ class GroupRules:
         """Record a client's seeks and commit requests, and check its results."""
         if type(turn.event) is Asked and type(seek := turn.event.command) is Seek:
             group, committed = self._group_and_offset_of(turn.node, seek.partition)
-            self._seeks.sought((group, seek.partition), seek.offset, committed)
+            self._seeks.record_seek((group, seek.partition), seek.offset, committed)
         elif type(turn.event) is Received:
             self._follow_resets(turn.node, turn.event.message)
         for effect in turn.effects:
@@ -206,7 +206,7 @@ class GroupRules:
                 # A higher commit may still be in flight.
                 committed = max(committed, self._seeks.highest((group, listed.partition)))
                 if (client, listed.partition) in self._before_log_start and listed.offset < committed:
-                    self._seeks.sought((group, listed.partition), listed.offset, committed)
+                    self._seeks.record_seek((group, listed.partition), listed.offset, committed)
                 self._seeks.reset((group, listed.partition), listed.offset)
                 self._before_log_start.discard((client, listed.partition))
 
@@ -275,7 +275,7 @@ class GroupRules:
             log = (entry.partition, image.topic_id(entry.partition.topic))
             committed, _ = self._offsets.get((request.group, log), (0, 0))
             if entry.offset < max(committed, self._last_requested.get(key, 0)):
-                self._seeks.sought(key, entry.offset, committed)
+                self._seeks.record_seek(key, entry.offset, committed)
             self._last_requested[key] = entry.offset
 
     def _forget_unconfirmed(self) -> None:

@@ -88,7 +88,7 @@ class Readers:
         ways += [own for way in ways for kind, own in way.kinds.items() if kind in FETCHES]
         is_paused = self._world.node(client).paused or self._world.node(replica.leader).paused
         is_thin = any(way.limit and min(way.limit, way.queue) < THIN for way in ways)
-        return is_paused or is_thin or any(way.undelivered > LOST for way in ways)
+        return is_paused or is_thin or any(way.undelivered_probability > LOST for way in ways)
 
     def _found(self, place: _Place, replica: Replica, waited: int) -> None:
         partition = replica.partition

@@ -231,7 +231,7 @@ ANSWERS: dict[str, Answer] = {
     "records": _records,
     "key-records": _key_records,
     "lost": partial(_of_ledger, _lost),
-    "doubled": partial(_of_ledger, BrokerLedger.doubled),
+    "doubled": partial(_of_ledger, BrokerLedger.count_duplicates),
     "stopped": partial(_of_ledger, _stopped),
     "unread": _unread,
     "unread-each": _unread_each,

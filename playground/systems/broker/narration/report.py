@@ -318,7 +318,7 @@ class BrokerLedger:
             if not (is_in_deleted_topic or is_below_start or is_replaced):
                 yield record
 
-    def doubled(self, topic: str) -> int | None:
+    def count_duplicates(self, topic: str) -> int | None:
         """Count the duplicates in the topic: the records stored in excess of those sent. None if that is unknown."""
         stored = self._count_stored_values(topic)
         if stored is None:

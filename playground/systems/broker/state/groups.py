@@ -67,13 +67,15 @@ class GroupState:
     @property
     def former(self) -> list[str]:
         """The members whose clients have restarted since they joined, each named like `the old c1`."""
-        names = {self.called(member) for member in self.group.members.values()}
+        names = {self.display_name(member) for member in self.group.members.values()}
         return sorted(names.difference(self.members))
 
     @property
     def restarted(self) -> list[str]:
         """The client nodes of the `former` members."""
-        return sorted({member.client for member in self.group.members.values() if self.called(member) != member.client})
+        return sorted(
+            {member.client for member in self.group.members.values() if self.display_name(member) != member.client}
+        )
 
     @property
     def cannot_rebalance(self) -> bool:
@@ -81,7 +83,7 @@ class GroupState:
         return self.group.state in REBALANCING and not self._coordinator.enough_in_sync(self.home)
 
     @property
-    def is_telling(self) -> bool:
+    def is_sending_assignments(self) -> bool:
         """Whether a reachable member has not yet received the partitions that it was just assigned."""
         for member in self.group.members.values():
             client = self._client(member.client)
@@ -173,7 +175,7 @@ class GroupState:
             return self._session_timeout_status(expiring)
 
         if self.group.state in REBALANCING:
-            sentence = _describe_rebalance(self.group, self.called)
+            sentence = _describe_rebalance(self.group, self.display_name)
             due = self._next_heartbeat_due()
             return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance", due=due)
         if self.former:
@@ -191,7 +193,7 @@ class GroupState:
         episode = "rebalance" if self.group.state in REBALANCING else DETECTING
         return Status(Health.DEGRADED, headline, sentence, episode, due=due)
 
-    def called(self, member: ConsumerMember | Member) -> str:
+    def display_name(self, member: ConsumerMember | Member) -> str:
         """Return a member's display name: its node, or `the old c1` if that client has restarted since it joined.
 
         A restarted consumer is a member twice, until the session of its previous incarnation expires.

@@ -119,7 +119,7 @@ def _why_unowned(state: BrokerState, members: Members, running: Sequence[str], p
 
 def _is_rebalancing(known: GroupState, clients: Sequence[BrokerClient]) -> bool:
     """From the first member's wish to join until the last has found out where to read."""
-    if known.group.state in REBALANCING or known.is_telling or known.is_finding_offsets:
+    if known.group.state in REBALANCING or known.is_sending_assignments or known.is_finding_offsets:
         return True
     return any(client.consumer.state_word != "stable" for client in clients)
 

@@ -158,7 +158,7 @@ class PartitionState(ServiceState):
                 waiting.setdefault(awaited, []).append(write_partition(record.partition))
         return tuple(
             f"the reassignment of {listed(partitions)} is waiting for {self.servers.awaited(awaited)}; "
-            f"{self.servers.way_back(awaited)}, or: reassign {partitions[0]} cancel"
+            f"{self.servers.recovery_commands(awaited)}, or: reassign {partitions[0]} cancel"
             for awaited, partitions in waiting.items()
         )
 

@@ -196,7 +196,11 @@ class BrokerSettling:
         self._unrest = self._session.state(self._service).unsettled or self._work()
         if self._unrest:
             return None
-        read = "everything before a hanging transaction" if lookup.hanging(world, self._service) else "everything"
+        read = (
+            "everything before a hanging transaction"
+            if lookup.hanging_transactions(world, self._service)
+            else "everything"
+        )
         return f"every partition had a leader, all replicas were in sync, and {read} was read"
 
     def begin_overtime(self, spec: ServiceSpec) -> int:
@@ -241,7 +245,7 @@ class BrokerSettling:
         if unfinished:
             return f"the transaction of {unfinished} is not complete"
         # Its producer's next marker may still end it. If none has in the usual time, `hanging-transaction` tells.
-        if not self._is_in_overtime and (stuck := lookup.hanging(world, service)):
+        if not self._is_in_overtime and (stuck := lookup.hanging_transactions(world, service)):
             return str(stuck[0])
         return self._unowned() or self._unread()
 

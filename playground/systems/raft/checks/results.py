@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from enum import Enum
 
 from algorithms.machine import Record
-from playground.checks.verdict import MOST, CheckResult, Finding, in_total
+from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding, in_total
 from playground.systems.replicated.checks import checker as log_checks
 
 
@@ -82,7 +82,7 @@ def _rule_result(rule: Rule, violations: list[Violation]) -> CheckResult:
         return CheckResult(name, "pass", SOURCES[rule])
     findings = tuple(
         Finding(violation.sentence.removesuffix("."), violation.at, violation.nodes, violation.cause)
-        for violation in violations[:MOST]
+        for violation in violations[:MAX_FINDINGS]
     )
     detail = f"{findings[0]} [{SOURCES[rule]}]{in_total(len(violations))}"
     return CheckResult(name, "fail", detail, findings, promise=SOURCES[rule], total=len(violations))

@@ -7,12 +7,18 @@ from collections.abc import Callable
 from nodes.observation import Observer
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
-from playground.checks.verdict import LINEARIZABLE, ONE_COPY, CheckResult, linearizability_result, with_guarantees
+from playground.checks.verdict import (
+    LINEARIZABILITY_GUARANTEE,
+    LINEARIZABLE,
+    CheckResult,
+    linearizability_result,
+    with_guarantees,
+)
 from playground.systems.replicated.checks.agreement import SAME_STORE, Agreement
 
 GUARANTEES = {
     SAME_STORE: "two servers hold the same data after applying the same entries",
-    LINEARIZABLE: ONE_COPY,
+    LINEARIZABLE: LINEARIZABILITY_GUARANTEE,
 }
 
 

@@ -14,7 +14,7 @@ from algorithms.machine import counted
 from algorithms.ring.versions import Versions
 from algorithms.units import SECOND
 from algorithms.wording import join_with_and
-from playground.checks.verdict import MOST, CheckResult, Finding
+from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Written
@@ -137,7 +137,7 @@ class Findings:
         if self.unguaranteed:
             size += f" ({self.unguaranteed:,} more with R+W≤N, which promise nothing)"
         if self.lost:
-            findings = tuple(map(self._finding, self.lost[:MOST]))
+            findings = tuple(map(self._finding, self.lost[:MAX_FINDINGS]))
             detail = f"{self._tell(self.lost)}; {size} [{GUARANTEE}]"
             began_at = tuple(write.acked_at for write in self.lost if write.acked_at)
             return CheckResult(ACKNOWLEDGED_WRITES, "fail", detail, findings, total=len(self.lost), began_at=began_at)

@@ -67,7 +67,7 @@ GUARANTEES = {
 NAMES = tuple(GUARANTEES)
 """The names of the checks, in the order of a report."""
 
-COLLECTING = "tombstones"
+TOMBSTONE_TIMER = "tombstones"
 """The name of the timer on which a server collects old tombstones."""
 LOOK = 100_000
 """The minimum virtual time between two comparisons of the replicas (us)."""
@@ -175,7 +175,7 @@ class RingChecker:
             self.reads.count_if_stale(pending, response.versions)
         else:
             responders = self.quorums.behind(response)
-            self.reads.came_back(pending, source, response, at, responders)
+            self.reads.check_read(pending, source, response, at, responders)
             self.monotonic.came_back(pending, source, response, at)
 
     def _on_acknowledgement(self, written: Written) -> None:
@@ -234,7 +234,7 @@ class RingChecker:
         self.durable.stored(key, held)
         if before is not None and before != held:
             self.durable.changed(node, cell, key, before, held)
-            if held is None and isinstance(turn.event, TimerFired) and turn.event.name == COLLECTING:
+            if held is None and isinstance(turn.event, TimerFired) and turn.event.name == TOMBSTONE_TIMER:
                 self._record_collection(turn, key, before)
 
         if held is not None:

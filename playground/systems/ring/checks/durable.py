@@ -13,7 +13,7 @@ from itertools import islice
 from algorithms.machine import Erase, Save, counted
 from algorithms.ring.versions import Dot, Versions
 from nodes.disk import Disk
-from playground.checks.verdict import MOST, CheckResult, Finding
+from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.holdings import key_of, versions_in
@@ -118,7 +118,7 @@ class DurableCopies:
     def result(self) -> CheckResult:
         """The verdict so far."""
         if self._violations:
-            findings = tuple(islice(self._violations.values(), MOST))
+            findings = tuple(islice(self._violations.values(), MAX_FINDINGS))
             return CheckResult(DURABLE_COPIES, "fail", f"{findings[0].sentence}{more(len(self._violations))}", findings)
         size = f"checked {counted(self.looked, 'time')}; acknowledged writes always had a durable copy"
         return CheckResult(DURABLE_COPIES, "pass", size)

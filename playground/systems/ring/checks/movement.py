@@ -18,7 +18,7 @@ from algorithms.ring.table import Ring, placement
 from algorithms.ring.versions import NOTHING, Dot, Version, Versions
 from algorithms.ring.view import RingView
 from algorithms.units import SECOND
-from playground.checks.verdict import MOST, CheckResult, Finding
+from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows, together, value_bytes
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.sentences import more
@@ -219,7 +219,7 @@ class LeastMoved:
         """The verdict so far."""
         if self._wrong:
             detail = f"{self._wrong[0].sentence}{more(len(self._wrong))}"
-            return CheckResult(LEAST_MOVED, "fail", detail, tuple(self._wrong[:MOST]))
+            return CheckResult(LEAST_MOVED, "fail", detail, tuple(self._wrong[:MAX_FINDINGS]))
         if not self.changes:
             return CheckResult(LEAST_MOVED, "pass", "no membership change was completed")
         moved = f"{self.taken:,} bytes of values moved (minimum at the start: {self.least:,})"

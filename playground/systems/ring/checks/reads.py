@@ -51,7 +51,7 @@ class Reads:
         self.stale = 0
         """The number of reads that missed an acknowledged write, whether or not their quorum allowed that."""
 
-    def came_back(
+    def check_read(
         self, asking: PendingRequest, source: str, response: RingResponse, at: int, answered: tuple[str, ...] = ()
     ) -> None:
         """Check a completed read against the writes that were acknowledged when it started.

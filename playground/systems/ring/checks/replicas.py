@@ -14,7 +14,7 @@ from algorithms.ring.connections import USER_TIMEOUT
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import VectorClock, Version, Versions
 from algorithms.units import SECOND
-from playground.checks.verdict import MOST, CheckResult, Finding
+from playground.checks.verdict import MAX_FINDINGS, CheckResult, Finding
 from playground.systems.ring.checks.dots import within
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.sentences import found, moment, more, names
@@ -206,7 +206,7 @@ def replicas_placed(evidence: Evidence) -> CheckResult:
             findings.append(Finding(wrong[-1], evidence.world.now, tuple(copies)))
     if wrong:
         detail = f"at {moment(evidence.world.now)} {wrong[0]}{more(len(wrong))}"
-        return CheckResult(REPLICAS_PLACED, "fail", detail, tuple(findings[:MOST]))
+        return CheckResult(REPLICAS_PLACED, "fail", detail, tuple(findings[:MAX_FINDINGS]))
     homes = counted(min(evidence.settings.n, len(zones)), "node")
     size = f"{counted(keys - busy, 'key')}, each on its {homes} and on no other{_on_the_way(busy)}"
     return CheckResult(REPLICAS_PLACED, "pass", size)

@@ -53,7 +53,7 @@ class BlockedMove(NamedTuple):
         return f"remove node {self.awaited[0]} --force"
 
     def _ways_out(self, servers: Servers) -> str:
-        way_back = servers.way_back(self.awaited)
+        way_back = servers.recovery_commands(self.awaited)
         return f"{way_back}, or: {self._force}" if self.can_force else way_back
 
 

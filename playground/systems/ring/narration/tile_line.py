@@ -162,7 +162,7 @@ def _short_of_copies(state: RingState, census: KeysByReplicaCount) -> Response:
     else:
         longest = fact
     wordings = longest, fact, f"{counted(count, 'key')}: {left} {noun}", "keys under-replicated"
-    if state.ring.coming or (not state.missing and (state.settings.anti_entropy or state.owed)):
+    if state.ring.coming or (not state.missing and (state.settings.anti_entropy or state.deliverable_hints)):
         return working(*wordings)
     return done(*wordings) if state.missing else stuck(*wordings)
 
@@ -182,8 +182,8 @@ def _at_rest(state: RingState, status: Status, census: KeysByReplicaCount | None
     if state.servers.cuts(state.present):
         link = state.servers.broken_link(state.present)
         return done(f"{link}, but the store is available", f"available, although {link}", "up despite a cut link")
-    if state.owed:
-        targets = state.targets(state.owed)
+    if state.deliverable_hints:
+        targets = state.targets(state.deliverable_hints)
         return working(
             f"{they(targets, 'is', 'are', 3)} receiving missed writes",
             f"{they(targets, 'is', 'are', 3)} catching up",

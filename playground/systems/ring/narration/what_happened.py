@@ -344,7 +344,7 @@ class RingNarrator(Narrator):
         """Report when the sides of a partition have declared each other dead."""
         have_sides_changed = self._sides != state.sides
         self._sides = state.sides
-        if self._is_estranged or not state.is_estranged:
+        if self._is_estranged or not state.sides_consider_each_other_dead:
             return
         self._is_estranged = True
         if have_sides_changed:
@@ -364,13 +364,13 @@ class RingNarrator(Narrator):
         if len(surviving_sides) > 1:
             is_doubted = any(name in state.suspected or name in state.dead for name in running)
             # Gossip can go round a cut link through a third node, but hints cannot. So every link must be back.
-            if state.owed or is_doubted or self.servers.cuts(running):
+            if state.deliverable_hints or is_doubted or self.servers.cuts(running):
                 return
             if self._is_estranged or self._has_delivered:
                 self.say(self._describe_reunion(state, running), running, is_outcome=True)
 
         self._dead = [name for name in state.dead if name not in running]
-        self._hinted = state.targets(state.hints - state.owed)
+        self._hinted = state.targets(state.hints - state.deliverable_hints)
         self._suspected = [name for name in self._suspected if name not in self._dead]
         self._sides = []
         self._is_estranged = False
@@ -389,7 +389,7 @@ class RingNarrator(Narrator):
     def _report_hints(self, state: RingState) -> None:
         """Report the first node that keeps hints which it cannot deliver, and record their targets."""
         members = state.ring.everyone
-        undeliverable = state.hints - state.owed
+        undeliverable = state.hints - state.deliverable_hints
         stuck = []
         for holder, target in undeliverable:
             has_full_disk = bool(self.servers.full((holder,)))

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from algorithms.broker.log.partition_log import PartitionLog
 from playground.checks.findings import Excuse, Findings
-from playground.checks.verdict import MOST
+from playground.checks.verdict import MAX_FINDINGS
 from playground.cli.handlers.shrink import shrinker_of
 from playground.debug.event_report import story_of
 from playground.debug.travel.sharing import as_scenario
@@ -82,7 +82,7 @@ def test_one_record_that_no_power_loss_took_fails_the_run_and_every_tool_finds_i
     run = script_run(f"{BLACKOUT}; restart n1 n2 n3; wait 2s; produce orders k late; wait 500ms").play()
     lost = check_of(run.result(), "lost-write")
     assert lost.verdict == "fail"
-    assert lost.total > MOST
+    assert lost.total > MAX_FINDINGS
     assert "the record late" in lost.findings[0].sentence
     assert shrinker_of(run.scenario).violation.findings == lost.findings
     assert fatal_moment(run.scenario)[1].findings == lost.findings
@@ -113,9 +113,12 @@ def test_a_weakness_is_shrunk_only_by_its_name():
 
 def test_excused_findings_never_crowd_out_another():
     findings = Findings()
-    for excuse in [*[Excuse("weakness", "cause", ())] * MOST, None]:
+    for excuse in [*[Excuse("weakness", "cause", ())] * MAX_FINDINGS, None]:
         findings.add("check", "a violation", excuse=excuse)
-    assert [finding.weakness for finding in findings.result("check", "").findings] == ["", *["weakness"] * (MOST - 1)]
+    assert [finding.weakness for finding in findings.result("check", "").findings] == [
+        "",
+        *["weakness"] * (MAX_FINDINGS - 1),
+    ]
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from helpers.tiers import cases
 from helpers.true_reports import served_while_down, untold_outages, watch_for_stale_diagnoses, wrongly_blamed
 from msgspec.structs import replace
 
-from playground.checks.verdict import MOST
+from playground.checks.verdict import MAX_FINDINGS
 from playground.debug.reports.page import chapter
 from playground.figures.measure.diagnosis import Diagnosis
 from playground.figures.measure.shard_outages import ShardOutages
@@ -238,7 +238,7 @@ def test_all_lost_writes_stand_under_the_step_in_which_they_were_acknowledged():
     _, result = script("at 1s isolate n1 n2 for 1.5s\nat 3.5s skew n3 +1ms\nwait 1s", BROKER, "acks=1")
     lost = result.figures["broker"].lost_writes
     told = [(it.time, text) for it in timeline_of_run(result, False).entries for _, text in it.lines if "lost" in text]
-    assert lost > MOST
+    assert lost > MAX_FINDINGS
     assert [(time, text.split()[0]) for time, text in told] == [("1.0 s", str(lost))]
 
 

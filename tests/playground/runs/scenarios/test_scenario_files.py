@@ -14,7 +14,7 @@ from playground.runs.steps.line import Line
 from playground.session.language import write_step
 from playground.session.language.steps import At, Let, Wait
 from playground.session.spec import Spec
-from playground.session.table_conversion import must_be_possible
+from playground.session.table_conversion import validate_spec
 
 SOURCE = '''
 title = "A story"
@@ -81,7 +81,7 @@ def test_a_built_in_scenario_tells_a_story_and_does_something(name: str) -> None
     assert scenario.lines or scenario.chaos
     weak = scenario.expect.fails or scenario.expect.may_fail
     assert bool(scenario.expect.fails) <= bool(scenario.expect.because) <= bool(weak)
-    must_be_possible(scenario.spec, name)
+    validate_spec(scenario.spec, name)
 
 
 def test_the_built_in_scenarios_are_well_printed() -> None:

@@ -8,7 +8,7 @@ from playground.io.errors import BadInput
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
 from playground.session.default_cluster import showcase
-from playground.session.table_conversion import must_be_possible
+from playground.session.table_conversion import validate_spec
 from playground.session.variation import varied
 
 
@@ -22,7 +22,7 @@ def test_settings_that_repeat_a_changed_one_follow_it():
     broker = broker_of(spec)
     assert (spec.members("raft"), broker.settings.controllers, spec.work("broker").round_robin) == (("n1", "n2"), 3, 2)
     assert {broker.client_settings(name).acks for name in spec.clients} == {"1"}
-    must_be_possible(spec, "a saved run")
+    validate_spec(spec, "a saved run")
 
 
 @pytest.mark.parametrize(

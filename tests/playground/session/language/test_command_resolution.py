@@ -11,7 +11,7 @@ from algorithms import kv
 from algorithms.replicated.messages import ChangeConfiguration, TransferLeadership
 from nodes import faults as faults
 from playground.io.errors import BadInput
-from playground.session.language import Ask, bind, concerned, faults_of, parse, resolve, resolve_node, write
+from playground.session.language import Ask, affected_nodes, bind, faults_of, parse, resolve, resolve_node, write
 from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.values import Named
 from playground.systems.raft.system import SYSTEM
@@ -204,7 +204,7 @@ def test_names_that_a_scenario_gave_are_replaced() -> None:
     ("text", "whom"), [("kill n1 n2", "n1 n2"), ("cut n1 -> n2", "n1"), ("partition n1 | n2", "n1"), ("heal", "")]
 )
 def test_it_means_the_nodes_of_the_previous_command(text: str, whom: str) -> None:
-    assert " ".join(who.name for who in concerned(parse(text)) if isinstance(who, Named)) == whom
+    assert " ".join(who.name for who in affected_nodes(parse(text)) if isinstance(who, Named)) == whom
 
 
 # ---------------------------------------------------------------- faults

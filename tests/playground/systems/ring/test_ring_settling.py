@@ -8,7 +8,7 @@ from algorithms.ring.machine import RingMachine
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions
 from playground.session.session import Session
-from playground.systems.ring.state import RingSettling, unrest
+from playground.systems.ring.state import RingSettling, why_not_calm
 
 SECOND = 1_000_000
 
@@ -41,17 +41,17 @@ def settled(session: Session) -> list[str]:
 
 
 def test_all_is_well(written: Session) -> None:
-    assert unrest(written.world, "ring") == ""
+    assert why_not_calm(written.world, "ring") == ""
 
 
 def test_replicas_that_differ_are_no_calm(written: Session) -> None:
     state(written, homes(written)[1]).storage.keys["x"] = Versions()
-    assert unrest(written.world, "ring") == "replicas of x differ"
+    assert why_not_calm(written.world, "ring") == "replicas of x differ"
 
 
 def test_a_replica_that_lacks_a_key_is_no_calm(written: Session) -> None:
     del state(written, homes(written)[1]).storage.keys["x"]
-    assert unrest(written.world, "ring") == "x has 2 of 3 replicas"
+    assert why_not_calm(written.world, "ring") == "x has 2 of 3 replicas"
 
 
 def test_a_home_may_forget_a_deleted_key_before_the_others_do(written: Session) -> None:
@@ -61,20 +61,20 @@ def test_a_home_may_forget_a_deleted_key_before_the_others_do(written: Session) 
     written.run_until(4 * SECOND)
     first = state(written, homes(written)[0])
     deleted = first.storage.keys.pop("x")
-    assert unrest(written.world, "ring") == "x has 2 of 3 replicas"
+    assert why_not_calm(written.world, "ring") == "x has 2 of 3 replicas"
     first.tombstones.forget("x", deleted, until=9 * SECOND)
-    assert unrest(written.world, "ring") == ""
+    assert why_not_calm(written.world, "ring") == ""
 
 
 def test_a_stray_is_no_calm(written: Session) -> None:
     outside = next(name for name in written.spec.nodes if name not in homes(written))
     state(written, outside).storage.keys["x"] = state(written, homes(written)[0]).storage.keys["x"]
-    assert unrest(written.world, "ring") == f"{outside} holds 1 key that belongs to others"
+    assert why_not_calm(written.world, "ring") == f"{outside} holds 1 key that belongs to others"
 
 
 def test_a_member_that_is_down_is_no_calm(written: Session) -> None:
     written.do("kill n3")
-    assert unrest(written.world, "ring") == "n3 is a member and is down"
+    assert why_not_calm(written.world, "ring") == "n3 is a member and is down"
 
 
 def test_a_removed_node_that_has_not_heard_of_it_is_no_calm(written: Session) -> None:
@@ -82,17 +82,17 @@ def test_a_removed_node_that_has_not_heard_of_it_is_no_calm(written: Session) ->
     written.do("kill n5")
     written.do("remove node n5")
     written.run_until(8 * SECOND)
-    assert unrest(written.world, "ring") == ""
+    assert why_not_calm(written.world, "ring") == ""
     written.do("restart n5")
-    assert unrest(written.world, "ring") == "n5 is at epoch 1, but the latest is 3"
+    assert why_not_calm(written.world, "ring") == "n5 is at epoch 1, but the latest is 3"
     written.run_until(12 * SECOND)
-    assert unrest(written.world, "ring") == ""
+    assert why_not_calm(written.world, "ring") == ""
 
 
 def test_a_doubt_is_no_calm(written: Session) -> None:
     written.do("pause n3")
     written.run_until(6 * SECOND)
-    assert unrest(written.world, "ring") == "n1 believes that n3 is dead"
+    assert why_not_calm(written.world, "ring") == "n1 believes that n3 is dead"
 
 
 def test_a_hint_is_no_calm(written: Session) -> None:
@@ -104,19 +104,19 @@ def test_a_hint_is_no_calm(written: Session) -> None:
     written.do("heal")
     for name in written.spec.nodes:
         state(written, name).membership.standing.clear()
-    assert f"hint for {owner}" in unrest(written.world, "ring")
+    assert f"hint for {owner}" in why_not_calm(written.world, "ring")
 
 
 def test_ranges_that_move_are_no_calm(written: Session) -> None:
     written.do("add node n6")
     while not state(written, "n1").ring.coming:
         written.run_until(written.world.now + 1_000)
-    assert unrest(written.world, "ring") == "ranges are still moving in epoch 2"
+    assert why_not_calm(written.world, "ring") == "ranges are still moving in epoch 2"
 
 
 def test_a_ring_that_is_down_is_not_calm(written: Session) -> None:
     written.do("kill all")
-    assert unrest(written.world, "ring") == "no server of ring is up"
+    assert why_not_calm(written.world, "ring") == "no server of ring is up"
 
 
 # ---------------------------------------------------------------- the way there

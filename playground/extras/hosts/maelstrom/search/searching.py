@@ -58,13 +58,13 @@ OF_A_CLASS = (5_000, 60_000)
 IN_A_SANDBOX = (5_000, 30_000)
 OF_A_PROGRAM = (2_000, 12_000)
 
-AFTER_AN_EDIT = 2_000
+REPLAY_SHRINKING_TURNS = 2_000
 """The turns that `follow` may spend on shrinking, if the earlier failure now needs additional steps."""
 SLACK = 6
 """The time limit of a sandboxed batch, as a multiple of the limit of one server. It is far more than a batch needs."""
 LONG_RUNS = (0, 8, 32, 128)
 """The indexes of the batches that include one long fault-free run. Such runs are expensive and vary little."""
-READABLE = 30
+READABLE_STEPS = 30
 """A counterexample with at most this many steps is short enough to end the search."""
 MOST_EXCESS = 1
 """The maximum number of turns spent looking for a shorter counterexample, as a multiple of the shrinking budget."""
@@ -152,7 +152,7 @@ def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[S
     if not earlier.follows_setup:  # Such a schedule has no steps that deliver a node's messages to itself.
         plan = replace(plan, settings=replace(plan.settings, latency_to_itself=0))
 
-    task = Task(plan, seed="", steps=0, shrinking=AFTER_AN_EDIT, has_long_run=False, earlier=earlier)
+    task = Task(plan, seed="", steps=0, shrinking=REPLAY_SHRINKING_TURNS, has_long_run=False, earlier=earlier)
     result = run_batch(code.path, code.source, task) if code else run_batch(node, None, task)
     findings = Findings(scenario.spec, plan, code.sources if code else (), _fault_kinds(scenario, faults))
     findings.take(result)
@@ -310,7 +310,7 @@ class Findings:
         if self._failure is None:
             return len(self._doubts) >= MOST_DOUBTS
 
-        excess_length = min(self._failure.steps / READABLE - 1, MOST_EXCESS)
+        excess_length = min(self._failure.steps / READABLE_STEPS - 1, MOST_EXCESS)
         extra_turns = excess_length * shrinking
         if extra_turns < CHANCES * self._turns_to_find:
             return True

@@ -79,7 +79,7 @@ OF_LOST_RECORDS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
 """The checks that fail when a record is lost."""
 USUAL_DELAY = 2_000_000
 """Work that has been outstanding for less than this does not count as a backlog."""
-LOOK = 100_000
+POLL_INTERVAL = 100_000
 """The interval between polls for a lack of progress."""
 _MAX_QUOTED_LINE = 200
 
@@ -456,7 +456,7 @@ class PromiseChecker:
 
         Waiting for the end of the run would miss a program that recovers only when a dead server returns.
         """
-        if self._settings.lasting and self._polled_at < world.now < self._polled_at + LOOK:
+        if self._settings.lasting and self._polled_at < world.now < self._polled_at + POLL_INTERVAL:
             return  # The settle phase polls far more often than necessary, and may last minutes.
         self._polled_at = world.now
         if self._settings.lasting:
@@ -776,12 +776,12 @@ class ProgramWatcher:
         return (*self._crashes.violations, *broken_promises)
 
     def observe(self, observation: Observation) -> None:
-        """Pass an observation to the checkers, and poll for stalls at intervals of `LOOK`."""
+        """Pass an observation to the checkers, and poll for stalls at intervals of `POLL_INTERVAL`."""
         if type(observation) is Turn and observation.service != self._service:
             self._promises.observe_client(observation)
         elif type(observation) is not Lost:
             self._crashes.observe(observation)
             self._promises.observe(observation)
-        if observation.at >= self._polled_at + LOOK:
+        if observation.at >= self._polled_at + POLL_INTERVAL:
             self._polled_at = observation.at
             self._promises.look(self._world)

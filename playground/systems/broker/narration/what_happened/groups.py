@@ -177,7 +177,7 @@ class GroupNarrator:
 
     def _is_about_to_read(self, state: BrokerState, group: GroupState) -> bool:
         """Whether it is a moment too early to say who reads what."""
-        if group.is_telling:
+        if group.is_sending_assignments:
             return True
         return self._narrator.awaits_holders and group.is_finding_offsets and not state.blocked()
 
@@ -185,7 +185,7 @@ class GroupNarrator:
 def _given_up(state: BrokerState, group: Group, ids: list[str]) -> list[str]:
     """The members that have dropped their partitions to join again; none while another one may still read."""
     servers = state.servers
-    called = state.groups[group.name].called
+    called = state.groups[group.name].display_name
     owners = [
         member for member in group.members.values() if member.member_id in ids and called(member) == member.client
     ]
@@ -228,7 +228,9 @@ def _shares(state: BrokerState, group: Group) -> str:
     known = state.groups[group.name]
     members = sorted(group.members.values(), key=lambda member: member.client)
     verb = "get" if known.absent or known.former else "read"  # A member can go between joining and its share.
-    shares = [f"{known.called(member)} {verb}s {state.names(member.assignment) or 'nothing'}" for member in members]
+    shares = [
+        f"{known.display_name(member)} {verb}s {state.names(member.assignment) or 'nothing'}" for member in members
+    ]
     if len(text := "; ".join(shares)) <= 60 and " partitions" not in text:
         return text
     busy = sum(bool(member.assignment) for member in members)
