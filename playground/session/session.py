@@ -13,11 +13,13 @@ a command through four stages:
 3. Record the resolved command and its time as an *intervention*.
 4. Perform it on the *world*, the simulator: send a client's request, or inject faults.
 
-A *service* is a named instance of a *system*, such as Raft. A command can also use names that stand for nodes: those
-that a scenario defines with `let`, and `it` for the nodes of the previous command.
+A *service* is a named instance of a *system*, such as Raft. An `Ask` is a command that sends a client's request to a
+service, and its *form*, from `request_of`, holds the hooks that the system declares for that type of request. A command
+can also use names that stand for nodes: those that a scenario defines with `let`, and `it` for the nodes of the
+previous command.
 
-A command takes effect after all other events of the same instant. So the spec, the seed and the interventions always
-reproduce the same history. Times are microseconds of virtual time.
+A command takes effect after all other events of the same instant. So the spec (the cluster's configuration), the seed,
+the interventions and any planted bug reproduce the same history. Times are microseconds of virtual time.
 """
 
 from __future__ import annotations
@@ -82,6 +84,10 @@ class Session:
 
     A new session has already run through the spec's `head_start`, and is at time 0. With `stops_at_boot`, the caller
     must call `play_head_start` instead. That lets it first attach observers that need the session itself.
+
+    After that, alternate `run_until`, which advances time, with `do`, which executes a command at the current time.
+    `do` does not wait for the response to a request: keep the `request_id` of its result, advance time, and collect the
+    response with `outcome`. `recording` and `fork` can be called at any point, and a session needs no closing.
     """
 
     def __init__(
@@ -99,7 +105,7 @@ class Session:
         self.plant = planted_now()
         """The name of the planted bug (a deliberately broken rule of an algorithm) at the start of the run, if any."""
         self.answers = Answers()
-        """The client requests that commands have sent, and their outcomes."""
+        """The client requests that commands have sent, and their outcomes. `answers.look` updates it from the world."""
         self.interventions: list[Intervention] = []
         """The commands so far, resolved, with their times."""
 
@@ -132,6 +138,7 @@ class Session:
     def run_until(self, at: int) -> None:
         """Advance the simulation to the virtual time `at`, in microseconds. Skewed node clocks do not affect `at`."""
         # A background job advances in short strides, so that it can report its progress and be cancelled.
+        # `checkpoint` does both, and returns False outside such a job.
         while checkpoint(self.world.now) and self.world.now + JOB_STRIDE < at:
             self.world.run_until(self.world.now + JOB_STRIDE)
         self.world.run_until(at)
@@ -207,16 +214,19 @@ class Session:
         else:
             text = write(Ask(as_request(event), client, service))
         self.interventions.append(Intervention(self.world.now, text))
-        self.world.tell(client, service, event)
+        self.world.tell(client, service, event)  # A one-way message, which gets no response.
         return Done(text)
 
     def note_duration(self, lasts: int) -> None:
-        """Record that the last command had a duration, as in `kill n1 for 2s`. `lasts` is in microseconds."""
+        """Record that the last command had a duration, as in `kill n1 for 2s`. `lasts` is in microseconds.
+
+        Call this directly after that command. It only annotates the recording, and does not end the fault.
+        """
         self.interventions[-1] = msgspec.structs.replace(self.interventions[-1], lasts=lasts)
 
     def note_name(self, name: str, who: Who, node: str) -> None:
         """Record that `let` has bound `name` to `node` through the selector `who`, for the commands that use it."""
-        origin = Name(name, len(self.interventions), self.world.now, write_who(who))
+        origin = Name(name, place=len(self.interventions), at=self.world.now, selector=write_who(who))
         self._names[name, (Named(node),)] = origin
 
     # ------------------------------------------------------------ parsing and resolving
@@ -258,16 +268,20 @@ class Session:
                 self._rng[text] = rng
 
     def pick(self, who: Who) -> str:
-        """Return the single node that the selector `who` denotes now. Raises BadInput if there is none."""
+        """Choose the single node that the selector `who` denotes now, advancing that selector's random stream.
+
+        Raises BadInput if it denotes no node, or several.
+        """
         text = write_who(who)
         if text not in self._rng:
             self._rng[text] = RandomStream(self.seed, "command", text)
         return resolve_node(who, self.world, self.spec, self._rng[text])
 
     def choose_like(self, other: Session) -> None:
-        """Adopt the random streams and name bindings of `other`, so that selectors choose as they would there.
+        """Share the random streams and name bindings of `other`, so that selectors choose as they would there.
 
         A replayed session needs this: its commands were already resolved, so it has not advanced its random streams.
+        Nothing is copied, so further choices in either session affect both.
         """
         self._rng = other._rng
         self._names = other._names
@@ -276,7 +290,7 @@ class Session:
 
     def _execute(self, command: Command, typed: str, name_origins: tuple[Name, ...]) -> Done:
         """Resolve, record and perform a command."""
-        self._finish_instant()
+        self._finish_instant()  # Selectors must see the state on which the command will act.
         resolved = self._resolve(command)
         if isinstance(resolved, Ask):
             if isinstance(resolved.request, Several):
@@ -288,13 +302,13 @@ class Session:
         text = write(resolved)
         nodes = affected_nodes(resolved)
         if nodes:
-            self._names[IT, nodes] = Name(IT, len(self.interventions))
+            self._names[IT, nodes] = Name(IT, place=len(self.interventions))  # The intervention appended below.
         typed_if_different = "" if typed == text else typed
         self.interventions.append(Intervention(self.world.now, text, typed=typed_if_different, names=name_origins))
 
         if isinstance(resolved, Ask):
             request_id = self._send_request(resolved)
-            return Done(text, request_id, nodes, resolved.client)
+            return Done(text, request_id=request_id, nodes=nodes, client=resolved.client)
         if isinstance(resolved, SetLoad):
             set_load(self.world, self.spec, resolved.factor)
         self._inject_faults(resolved)
@@ -317,7 +331,7 @@ class Session:
             self.world.inject(fault)
             if isinstance(fault, WipeDisk):
                 reinstall(self.world, self.spec, fault.node)
-        self.world.end_faults()
+        self.world.end_faults()  # Notifies the observers that the command is complete; it does not undo the faults.
 
     def _send_request(self, ask: Ask) -> int | None:
         """Deliver the request that was just recorded. Return its id, or None if no response will come."""
@@ -339,7 +353,7 @@ class Session:
             self.world.tell(ask.client, ask.service, command.message)
             return None
 
-        if isinstance(command, AtServer):
+        if isinstance(command, AtServer):  # The request bypasses the client, and goes directly to one server.
             request_id = self.world.ask(command.node, ask.service, command.command)
         else:
             request_id = self.world.ask(ask.client, ask.service, command)
@@ -375,7 +389,7 @@ class Session:
 
     def remark(self, request_id: int) -> str:
         """Return a note on a completed request, such as whether a file was read back intact. Most requests have ""."""
-        self.answers.look(self.world)
+        self.answers.look(self.world)  # Copies new outcomes, and leaves them in the world for `outcome`.
         ask = self.answers.requests.get(request_id)
         outcome = self.answers.outcome(request_id)
         if ask is None or outcome is None:

@@ -7,6 +7,10 @@ change: a lost leader or quorum, a campaign, a winner, a missing or recovered vo
 The state describes each server as a `Voter`, whose `aim` is the term that it leads or campaigns for. `quorum_margin`
 counts how many servers a group has beyond a quorum, and is negative without one. A *turn* is one server's handling of
 one event.
+
+A voter's `to_win` and `to_commit` are the quorums that it needs to be elected and to commit. Each is a tuple of
+(servers, votes required), with two entries during a membership change and otherwise one. `state.eligible` lists the
+servers that could be elected now, and `state.reached(name)` the voters that a server can exchange messages with.
 """
 
 from __future__ import annotations
@@ -49,6 +53,23 @@ class ElectionNarrator(Narrator):
     """A narrator that reports lost leaders, campaigns, winners, missing and returning voters, and membership changes.
 
     In its methods, a `view` is the `Voter` of one server: what that server believes, which may be out of date.
+
+    The private fields record what has been reported, so that nothing is reported twice. `_has_leader` and `_has_quorum`
+    form three states:
+
+    - No leader, but a quorum (the initial state). Up to `MOST_ROUNDS` rounds of the election are reported.
+    - A leader, entered by `_report_winner`. Only here are missing voters and membership changes reported.
+    - No quorum, so no server can be elected. `_report_leader_loss` enters this state or the first, on each call of
+      `narrate` without a leader.
+
+    These members are inherited from `Narrator`:
+
+    - `say` adds a sentence about some nodes to the log. `is_outcome` marks the end of an incident, as `say_elected`
+      always does, and `last_outcome` is the time of the latest such end.
+    - `servers` tells whether a server `runs`, whether two can `talk` in both directions, and the `trouble` of a missing
+      one, such as "down". `world` is the simulator, and `timeline` is the history of the service.
+    - `timer_set` holds, by server, when a message last reset the election timer, whose name is `timer`.
+    - `is_expecting`, if set, requests another call of `narrate` after the very next turn.
     """
 
     timer = ElectionState.timer
@@ -66,7 +87,9 @@ class ElectionNarrator(Narrator):
         self._campaign_terms: list[int] = []
         """The terms of the election rounds that have been reported since the last leader was lost."""
         self._has_reported_unwinnable = False
+        """Whether a candidate without a quorum has been reported. It is reset when returned voters have caught up."""
         self._is_blocked_by_full_disks = False
+        """Whether full disks blocked the service at the last call of `narrate`."""
         self._catch_up_targets: dict[str, int | None] = {}
         """By voter: None while it is missing, and once it is back, the `Voter.committed` that it must reach."""
 
@@ -84,11 +107,21 @@ class ElectionNarrator(Narrator):
 
         if not state.leader:
             self._report_leader_loss(state)
-        elif not self._awaits_followers(state):
+        elif self._awaits_followers(state):
+            self.is_expecting = True
+        else:
+            # The winner comes first: it marks the voters that were already unreachable, so that they are not reported.
             self._report_winner(state)
             self._report_voter_changes(state)
             self._report_membership(state)
+        self._report_full_disks(state)
 
+        # `ASKING` is the role during a pre-vote.
+        if turn is not None and turn.node in voters and voters[turn.node].role in (ASKING, CANDIDATE):
+            self._report_campaign(state, turn)
+
+    def _report_full_disks(self, state: ElectionState) -> None:
+        """Report that full disks have started to block the service, or note the time at which they stop."""
         is_blocked = bool(state.full_disk_clause)
         if is_blocked and not self._is_blocked_by_full_disks:
             self.say(state.status.sentence, (), Health.DOWN)
@@ -96,13 +129,10 @@ class ElectionNarrator(Narrator):
             self.last_outcome = self.world.now  # The clients need a moment before their requests succeed again.
         self._is_blocked_by_full_disks = is_blocked
 
-        if turn is not None and turn.node in voters and voters[turn.node].role in (ASKING, CANDIDATE):
-            self._report_campaign(state, turn)
-
     def _awaits_followers(self, state: ElectionState) -> bool:
         """Return whether the old leader has regained its links, but a quorum does not follow it yet.
 
-        Such a leader may still step down, so it is not reported. `narrate` runs again after the next turn.
+        Such a leader may still step down, so it is not reported yet.
         """
         leader = state.leader
         voters = state.everyone
@@ -110,10 +140,7 @@ class ElectionNarrator(Narrator):
             return False
 
         supporters = [name for name in state.reached(leader) if leader in (name, voters[name].leader)]
-        lacks_quorum = quorum_margin(voters[leader].to_commit, supporters) < 0
-        if lacks_quorum:
-            self.is_expecting = True
-        return lacks_quorum
+        return quorum_margin(voters[leader].to_commit, supporters) < 0
 
     def _is_last_winner(self, leader: str, term: int) -> bool:
         return leader == self._last_winner and term == self._last_winner_term
@@ -271,12 +298,13 @@ class ElectionNarrator(Narrator):
             terms.append(view.aim)
 
     def _report_unwinnable(self, state: ElectionState, candidate: str, reachable: list[str]) -> None:
-        """Report a candidate that reaches too few voters. This happens only once, because it will keep retrying."""
+        """Report a candidate that reaches too few voters. Its retries, and other such candidates, are not reported."""
         if not self._has_quorum or self._has_reported_unwinnable:
             return
 
         view = state.everyone[candidate]
         # Numbers would be confusing if the candidate counted different voters than the screen does.
+        # The slice keeps only the first group, so a candidate in the middle of a membership change never matches.
         has_same_voters = view.to_win == state.quorums[:1]
         count = f"only {len(reachable)} of {len(view.voters)}" if has_same_voters else "too few"
         text = f"{candidate} cannot win an election: it can reach {count} {state.voters_noun}, including itself."
@@ -288,7 +316,8 @@ class ElectionNarrator(Narrator):
         candidate = turn.node
         view = state.everyone[candidate]
         action = "starts a pre-vote" if view.role == ASKING else "starts an election"
-        if not self._last_winner and view.aim <= 1:
+        is_first_election = not self._last_winner and view.aim <= 1
+        if is_first_election:
             self.say(f"{candidate} starts the first election.", (candidate,), Health.DEGRADED)
         elif type(turn.event) is TimerFired:
             self.say(f"{candidate} {self._describe_timeout(candidate)} and {action}.", (candidate,), Health.DOWN)
@@ -345,7 +374,7 @@ class ElectionNarrator(Narrator):
         voters, quorum_size = leader_view.to_win[0]
         if old_voters:
             text = f"The {state.voters_noun} are now {listed(voters, _MAX_LISTED_VOTERS)}; {are_needed(quorum_size)}."
-            added_or_removed = sorted(set(old_voters) ^ set(voters))
+            added_or_removed = sorted(set(old_voters).symmetric_difference(voters))
             self.say(text, (state.leader,), is_outcome=True, kind=LineKind.REBALANCED, subjects=added_or_removed)
         self._reported_voters = voters
 
@@ -361,7 +390,7 @@ class ElectionNarrator(Narrator):
             members = " ".join((*leader_view.voters, name))
             explanation = state.outsider.format(command=f"{state.service}: members {members}")
             offer = None
-            if state.can_add_voters:
+            if state.can_add_voters:  # An offer is an action that the user can take with one key press.
                 offer = Offer("voter", f"{name} has no vote. To give it one, {{press}}.")
             self.say(f"{name} {explanation}.", (name,), offer=offer)
 

@@ -35,7 +35,8 @@ from playground.runs.steps.state import GRID, LONGEST_WAIT, ScriptState, Thread
 from playground.session.language import parse
 from playground.session.language.names import IT
 from playground.session.language.requests import is_several, request_of
-from playground.session.language.resolve import NoLeader, bind, resolve
+from playground.session.language.resolve import bind, resolve
+from playground.session.language.selection import NoLeader
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Command, Group, Named, OnNodes, OnPoint, Who
 

@@ -5,7 +5,9 @@
 omits arrives as None. Checks that the grammar cannot express are made here, and raise GrammarError with a column.
 
 The base class, `Words`, handles names, amounts and strings. A *system*, such as Raft, handles the rules that it adds to
-the grammar in its own `Verbs` class. A *question* is a function that a condition can call, such as `term(n1)`.
+the grammar in its own `Verbs` class. A *question* is a function that a condition can call, such as `term(n1)`. A
+*service* is a named instance of a system, and an `Ask` is a request that a client sends to one. A `Who` is a node name
+or a selector such as `leader(raft)`, and a `Group` is a tuple of them.
 
 All times are in microseconds unless stated otherwise.
 """
@@ -98,6 +100,15 @@ class Builder(Words):
     """A Lark transformer that builds the value of one line.
 
     If `names` is given, every node and service that the line mentions must be among them.
+
+    Each public method is a callback for the grammar rule or alias of the same name, so the two must be renamed
+    together. A `meta` argument is the rule's position in the line, for error messages. These members are inherited:
+
+    - `_names` holds the names that exist in the cluster, or None if they are unknown and so cannot be checked.
+    - `_node` and `_service` check a token against those names, and return its text.
+    - `_known` does the same for any set of names, `known` (None accepts all). Its error suggests one of `words`.
+    - `_must_be_possible` rejects a request that no service of the cluster supports.
+    - `_share` converts `20%` to 0.2, and `quoted` decodes a string literal.
     """
 
     def __init__(self, names: Names | None = None) -> None:
@@ -113,19 +124,22 @@ class Builder(Words):
         if data in BY_RULE:
             return self._build_fault(BY_RULE[data], children)
 
-        verbs = self._verbs_of(owners()[str(data)])
+        package = owners()[str(data)]
+        verbs = self._load_verbs(package)
         verbs.meta = meta
-        return getattr(verbs, data.removeprefix(OWN_RULE))(*children)
+        # A plug-in's rule has this prefix in the grammar if a built-in rule has the same name. Its method does not.
+        method_name = data.removeprefix(OWN_RULE)
+        return getattr(verbs, method_name)(*children)
 
     def _convert_percentage(self, child: Any) -> Any:
         """Convert a token such as `20%` to a fraction, and return any other child unchanged."""
         return self._share(child) if _is_token(child, "PERCENT") else child
 
-    def _verbs_of(self, package: str) -> Words:
+    def _load_verbs(self, package: str) -> Words:
         """Return the transformer for the grammar rules of a system, importing it on first use."""
         if package not in self._verbs_by_package:
             module = import_module(all_forms()[package].verbs)
-            self._verbs_by_package[package] = module.Verbs(sharing=self)
+            self._verbs_by_package[package] = module.Verbs(sharing=self)  # It shares `_names` with this builder.
         return self._verbs_by_package[package]
 
     @v_args(inline=True, meta=True)
@@ -159,16 +173,19 @@ class Builder(Words):
                 raise GrammarError(client, f"the request already specifies a client: {request.client}")
             return values.Ask(request.request, request.client, service)
 
-        reach = values.Reach()
+        quorum_sizes = values.Reach()
         if isinstance(request, tuple):
-            request, reach = request
+            request, quorum_sizes = request
         client_name = self._node(client) if client else None
-        return values.Ask(request, client_name, service, reach)
+        return values.Ask(request, client_name, service, reach=quorum_sizes)
 
     # ------------------------------------------------------------ faults with a description
 
     def _build_fault(self, description: Description, children: list[Any]) -> values.Command:
-        """Build a fault from its description. The children are its subject (what it affects) and its arguments."""
+        """Build a fault from its `Description`, the declaration of its syntax in the package `faults`.
+
+        One child is the *subject* that the fault affects: nodes, links or one message. The others are its arguments.
+        """
         subject_index = 0
         if description.subject == "nodes":
             # Nodes can follow an argument, as in `stop raft on n1`. They are the first tuple among the children.
@@ -184,7 +201,7 @@ class Builder(Words):
             return values.OnNodes(description.name, subject, arguments)
         if description.subject == "links":
             sources, targets, is_bidirectional = subject
-            return values.OnLinks(description.name, sources, targets, is_bidirectional, arguments)
+            return values.OnLinks(description.name, sources, targets, both=is_bidirectional, arguments=arguments)
         return values.OnMessage(description.name, subject, arguments)
 
     def copies(self, count: Token) -> int:
@@ -213,8 +230,8 @@ class Builder(Words):
         """Build a fault that is injected when a node receives, sends, saves or syncs `what`."""
         subject = self.quoted(what) if what.type == "STRING" else str(what)
         if trigger in ("receives", "sends") and self._names and self._names.messages:
-            self._known(what, "message", self._names.messages, self._names.messages)
-        return values.OnPoint(who, trigger, subject, fault, always)
+            self._known(what, "message", known=self._names.messages, words=self._names.messages)
+        return values.OnPoint(who, trigger, subject, fault, always=always)
 
     # ------------------------------------------------------------ link faults
 
@@ -223,7 +240,8 @@ class Builder(Words):
         if kind is None:
             return command
         message_types = self._names.messages if self._names else None
-        message = self._known(kind, "message", message_types or None, message_types or ())
+        # There are no message types if a system does not declare its own. Any name is then accepted.
+        message = self._known(kind, "message", known=message_types or None, words=message_types or ())
         return replace(command, message=message)
 
     @v_args(inline=True, meta=True)
@@ -232,7 +250,8 @@ class Builder(Words):
         if len(nodes) != 2:
             examples = '"cut n1 n2" or "cut n1 -- n2 n3" ("isolate n1" disconnects one node)'
             raise GrammarError(meta, f"cut requires two endpoints, as in {examples}")
-        return values.OnLinks("cut", nodes[:1], nodes[1:], True)
+        source, target = nodes
+        return values.OnLinks("cut", (source,), (target,), both=True)
 
     def constant(self, latency: int) -> faults.Latency:
         """Build a fixed latency."""
@@ -318,7 +337,7 @@ class Builder(Words):
         """Build a function call such as `term(n1)` or `leader(raft)`, and check its name and arguments."""
         arguments = [argument for argument in given if argument is not None]
         words = [_text_of_word(argument) for argument in arguments]
-        if words:
+        if words:  # `leader(orders/0)` stands for `partition-leader(orders/0)`.
             function = function.update(value=role_in_partition(function, words[0]))
 
         # If a plug-in's question shadows a built-in one here, the name gets the prefix `PLUGIN:`.
@@ -327,7 +346,8 @@ class Builder(Words):
         if question is None and qualified_name == function and function not in language().roles:
             question_names = tuple(candidate.name for candidate in language().questions)
             suggestions = (*service_function_names(), *question_names)
-            self._known(function, "function", service_function_names(), suggestions, question_names)
+            # This raises, unless the name is a role or a question of an installed plug-in.
+            self._known(function, "function", known=service_function_names(), words=suggestions, listed=question_names)
 
         return conditions.Call(qualified_name, self._check_arguments(function, question, arguments))
 
@@ -358,7 +378,8 @@ class Builder(Words):
         if not min_count <= len(positional) <= max_count:
             raise GrammarError(function, f"wrong number of arguments for {function}; usage: {usage}")
 
-        placeholders = _PLACEHOLDER.findall(usage.partition("(")[2])
+        _, _, parameter_list = usage.partition("(")
+        placeholders = _PLACEHOLDER.findall(parameter_list)
         for index, (argument, placeholder) in enumerate(zip(positional, placeholders, strict=False)):
             if isinstance(argument, conditions.Word):
                 positional[index] = self._check_argument(function, argument.text, placeholder)
@@ -373,7 +394,7 @@ class Builder(Words):
         if self._names is None:
             return conditions.Word(word)
 
-        nodes = (*self._names.nodes, IT)
+        nodes = (*self._names.nodes, IT)  # `it` stands for the nodes of the previous command.
         services = self._names.services
         names_by_placeholder = {
             "NODE": nodes,
@@ -386,7 +407,7 @@ class Builder(Words):
         valid_names = names_by_placeholder.get(placeholder)  # None accepts any word.
 
         if placeholder in ("SERVICE", "SERVICE | NODE") and word not in nodes:
-            word = service_called(word, kinds_in(self._names))
+            word = service_called(word, kinds_in(self._names))  # A product name, such as kafka, can mean a service.
         if valid_names is not None and word not in valid_names:
             noun = placeholder.lower().replace("|", "or")
             raise GrammarError(function, no_such(noun, word, valid_names, valid_names))
@@ -457,8 +478,10 @@ class Builder(Words):
             request = replace(command.request, arguments=arguments)
             return steps.StepAction(replace(command, request=request))
 
+        # A `shut down` without a service or a client is a fault of the whole node, and so can be undone.
         command = whole_shutdown(command) or command
-        if not isinstance(command, values.SetLoad) and undoing(command) is None:
+        is_reversible = isinstance(command, values.SetLoad) or undoing(command) is not None
+        if not is_reversible:
             raise GrammarError(meta, '"for" applies only to reversible faults, as in "kill n1 for 2s"')
         if not duration:
             raise GrammarError(meta, 'the fault duration must be greater than 0, as in "kill n1 for 2s"')
@@ -493,7 +516,7 @@ class Builder(Words):
         """Build `when SELECTOR changes COMMAND`, or its `whenever` form if `always` is set."""
         match who:
             case values.PlaceSelector() | values.InRole(role="leader"):
-                return steps.Changes(who, actions, always)
+                return steps.Changes(who, actions, always=always)
             case _:
                 raise GrammarError(meta, '"changes" requires a single-node selector such as leader(SERVICE)')
 

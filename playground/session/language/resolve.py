@@ -7,14 +7,18 @@ only names, so it means the same whenever it runs, and the session can record it
 - `bind` runs first. It substitutes the names that a scenario defines: those from `let`, and `it` for the nodes of the
   previous command, which `affected_nodes` returns.
 - `resolve` then evaluates the selectors, using one `Resolution` per command. It draws from the caller's random stream,
-  and uses only its `random()` method.
+  and uses only its `random()` method. What each selector means is defined in `selection`.
+
+A command is either a fault or an `Ask`: a request that a client sends to a *service*, which is a named instance of a
+*system* such as Raft. A request's *form*, from `request_of`, holds the options and hooks that its system declares for
+that type of request. A *gateway* is a client node that relays the traffic of real client programs.
 
 A selector that matches no node raises BadInput. The caller decides whether that ends the run.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from functools import reduce
 from itertools import chain, product
 from typing import TYPE_CHECKING, assert_never
@@ -28,22 +32,19 @@ from nodes.world import World
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES
-from playground.io.wording import join_with_and
 from playground.session.language.faults import description_of
-from playground.session.language.names import IT, next_name, no_such, no_such_zone
+from playground.session.language.names import IT, next_name, no_such
 from playground.session.language.requests import nodes_of, request_of, with_nodes
+from playground.session.language.selection import NodeSelection, as_group
 from playground.session.language.sockets import is_socket_request
-from playground.session.language.table import language, no_such_node
 from playground.session.language.validity import (
     is_left_to_cluster,
     messages_of,
     names_of,
-    refusal,
     resizing_service,
     service_to_change,
 )
 from playground.session.language.values import (
-    ZONE,
     AnyOf,
     Ask,
     But,
@@ -52,40 +53,28 @@ from playground.session.language.values import (
     Command,
     Group,
     HealAll,
-    InRole,
-    InZone,
     Named,
     OnLinks,
     OnMessage,
     OnNodes,
     OnPoint,
     Partition,
-    PlaceSelector,
     PluginRequest,
     SetLoad,
     Several,
     Some,
     Who,
     names_in,
-    with_zones,
 )
 from playground.session.language.wire import is_wire_request
-from playground.session.language.write import write_who
 from playground.session.load import NO_CAPACITY, busy_clients, why_too_heavy
 from playground.session.plugin.registry import system_of
-from playground.session.zones import nodes_in, zone_names
 
 if TYPE_CHECKING:
-    from playground.session.language.names import Saying
-    from playground.session.plugin.system import System
     from playground.session.spec import ServiceSpec, Spec
 
 LISTED = 8
 """The maximum number of in-flight messages, or of names on a disk, that an error message lists as alternatives."""
-
-
-class NoLeader(BadInput):
-    """Raised for a command that names the leader of a service while it has none."""
 
 
 def resolve(command: Command, world: World, spec: Spec, rng: RandomStream) -> Command:
@@ -174,29 +163,25 @@ def affected_nodes(command: Command) -> Group:
             assert_never(command)
 
 
-class Resolution:
-    """The state of resolving one command.
+class Resolution(NodeSelection):
+    """The resolution of one command. Create one per command, and call `command` once.
 
-    It tracks the nodes that the command has already named or selected, so that `kill random random` kills two different
-    servers. A system's request resolvers receive it too. Its methods raise BadInput if the command cannot run now.
+    Its methods raise BadInput if the command cannot run now. A system's own request resolvers receive it too.
+
+    The base class evaluates selectors: `one` and `named` for a single node, and `group` for several. These methods draw
+    random numbers, and record the chosen nodes so that later selectors avoid them. **The order of the calls therefore
+    decides which nodes a seed selects.** This class also uses these inherited attributes:
+
+    - `world`, and `spec`, the configuration of the cluster.
+    - `servers`, the names of all nodes that are not clients.
+    - `eligible`, the servers that `random` may choose. `on_nodes` narrows them.
+    - `_zoned_clients`, the clients that are in a zone. It is empty until the command has selected a zone.
     """
 
     def __init__(self, world: World, spec: Spec, rng: RandomStream) -> None:
-        self.world = world
-        self.spec = spec
-        self.rng = rng
-        self.servers: tuple[str, ...] = tuple(name for name in world.names if name not in spec.clients)
-        """All nodes that are not clients, including those added during the run."""
-        self.eligible: tuple[str, ...] = self.servers
-        """The servers that `random` may choose: those to which the command's fault can apply."""
-        self.taken: list[str] = []
-        """The nodes that the command has named or selected so far."""
-        self._shuffled_servers: tuple[str, ...] = ()
-        """The cached result of `_servers_in_random_order`."""
-        self._zoned_clients: tuple[str, ...] = ()
-        """The clients that are in a zone. Set once the command selects a zone; `rest` then includes them."""
+        super().__init__(world, spec, rng)
         self._program_clients: tuple[str, ...] = ()
-        """The clients that run a program of the service to which the request is addressed."""
+        """The clients that run a program of the service to which the request is addressed. `ask` sets them."""
 
     def command(self, command: Command) -> Command:
         """Return the resolved form of any command."""
@@ -226,6 +211,7 @@ class Resolution:
 
     def on_nodes(self, command: OnNodes) -> Command:
         """Resolve a fault on nodes, and check its preconditions. `isolate` and `heal` become faults on links."""
+        # Narrow the eligible servers first, or `random` could choose one to which the fault does not apply.
         is_eligible = description_of(command).suits
         self.eligible = tuple(name for name in self.servers if is_eligible(self.world.node(name)))
         nodes = self.group(command.nodes)
@@ -255,7 +241,8 @@ class Resolution:
         """Raise BadInput unless each node has a work queue whose capacity can be changed."""
         if not self.spec.load.capacity:
             raise BadInput(NO_CAPACITY)
-        if not all(self.world.node(name).work for name in names_in(nodes)):
+        work_queues = (self.world.node(name).work for name in names_in(nodes))
+        if not all(work_queues):
             raise BadInput('worker capacity is fixed; to slow a worker down, use a setting like slow_workers=["n2"]')
 
     def on_point(self, command: OnPoint) -> OnPoint:
@@ -270,6 +257,7 @@ class Resolution:
 
         node = self.named(command.who)
         bound_fault = bind(command.fault, {IT: (node,)})
+        # A new resolution has taken no nodes, so the fault's selectors can choose the triggering node too.
         resolved_fault = Resolution(self.world, self.spec, self.rng).command(bound_fault)
         return replace(command, who=node, fault=resolved_fault)
 
@@ -283,13 +271,13 @@ class Resolution:
         timer, service, *other_arguments = command.arguments
         node_names = names_in(command.nodes)
 
-        set_timers: list[tuple[str, str]] = []
+        set_timers: list[tuple[str, str]] = []  # The service and the name of each timer.
         for name in node_names:
             set_timers += self.world.node(name).timers
 
         alternatives = []
         for timer_service, timer_name in set_timers:
-            if service not in (None, timer_service):
+            if service not in (None, timer_service):  # None means that the command names no service.
                 continue
             if timer_name == timer:
                 return replace(command, arguments=(timer, timer_service, *other_arguments))
@@ -363,6 +351,7 @@ class Resolution:
         wildcard = (Some(Choice.EVERYONE),)
 
         def resolution_order(index: int) -> tuple[bool, bool]:
+            """Return a group's sort key. False sorts before True."""
             return groups[index] == wildcard, _contains_rest(groups[index])
 
         resolved: dict[int, Group] = {}
@@ -370,7 +359,7 @@ class Resolution:
             if groups[index] == wildcard:
                 assigned = set(chain.from_iterable(resolved.values()))
                 servers_first = sorted(self.world.names, key=lambda name: name in self.spec.clients)
-                resolved[index] = tuple(node for node in _as_group(servers_first) if node not in assigned)
+                resolved[index] = tuple(node for node in as_group(servers_first) if node not in assigned)
             else:
                 resolved[index] = self.group(groups[index])
 
@@ -408,6 +397,7 @@ class Resolution:
             default_gateway = self.spec.gateways[0] if self.spec.gateways else client
             return self._check_wire_request(Ask(command.request, command.client or default_gateway, service.name))
 
+        # Set this before resolving the request, whose resolver may call `servers_only`.
         self._program_clients = _clients_with_programs(service, clients)
         request = self._resolve_request(command.request)
         form = request_of(type(request))
@@ -432,7 +422,7 @@ class Resolution:
         if getattr(request, "weight", 1) != 1:
             raise BadInput("no service in this cluster supports node weights; remove --weight")
         request = self._resolve_request(request)
-        self.servers_only(_as_group(names_in(nodes_of(request))))
+        self.servers_only(as_group(names_in(nodes_of(request))))
         return request
 
     def _check_socket_request(self, command: Ask) -> Ask:
@@ -491,26 +481,15 @@ class Resolution:
 
     # ------------------------------------------------------------ helpers for systems' requests
 
-    def named(self, who: Who) -> Named:
-        """Return the single node that `who` selects, as a `Named` value."""
-        return Named(self.one(who))
-
     def servers_only(self, group: tuple[Named, ...]) -> tuple[Named, ...]:
         """Return the group unchanged, or raise BadInput if it contains a client.
 
-        A client that runs a program of the addressed service is allowed. Rings and brokers check their own members.
+        A client that runs a program of the addressed service is allowed. Membership in a service is not checked here.
         """
         for node in group:
             if node.name in self.spec.clients and node.name not in self._program_clients:
                 raise BadInput(f"{node.name} is a client, not a server; valid servers: {', '.join(self.servers)}")
         return group
-
-    def in_order(self, group: Group) -> tuple[Named, ...]:
-        """Resolve a group in the order given, without duplicates. For replicas, the first is the preferred one."""
-        names: list[str] = []
-        for who in group:
-            names += self.names(who)
-        return _as_group(dict.fromkeys(names))
 
     def new_name(self) -> str:
         """Return the next unused name for a new server."""
@@ -524,228 +503,6 @@ class Resolution:
             raise BadInput(f'invalid node name "{node}"')
         if node not in self.servers and len(self.servers) >= NODES.most:
             raise BadInput(f"the cluster already has {len(self.servers)} nodes; the limit is {NODES.most}")
-
-    def _service_names(self) -> tuple[str, ...]:
-        return tuple(service.name for service in self.spec.services)
-
-    def _system_of_service(self, name: str) -> System:
-        """Return the system, such as Raft, that the service with this name runs."""
-        kind = next(service.kind for service in self.spec.services if service.name == name)
-        return system_of(kind)
-
-    def _require_known(self, noun: str, name: str, valid_names: tuple[str, ...]) -> str:
-        """Return `name` if it is valid, or raise BadInput. `noun` is what the error calls it, such as "service"."""
-        if name not in valid_names:
-            raise BadInput(no_such(noun, name, valid_names, valid_names))
-        return name
-
-    def _must_be_possible(self, request_or_selector: Saying) -> None:
-        """Raise BadInput if no service of the cluster supports the request or selector."""
-        if reason := refusal(self.spec.services, request_or_selector):
-            raise BadInput(reason)
-
-    # ------------------------------------------------------------ selectors
-
-    def one(self, who: Who) -> str:
-        """Return the name of the single node that `who` selects. Raises BadInput if it selects none or several."""
-        names = self.names(who)
-        if len(names) != 1:
-            raise BadInput(f"this command requires exactly one node, not {len(names)}")
-        return names[0]
-
-    def group(self, group: Group) -> tuple[Named, ...]:
-        """Resolve a group, without duplicates. Explicit names come first, so that selectors can avoid those nodes."""
-        if ZONE not in self.world.names:
-            group = with_zones(group)  # No node is called "zone", so `zone a` is a selector and not two names.
-        group = tuple(map(self._expand_bare_selector, group))
-        explicit_names = [who for who in group if isinstance(who, Named)]
-        selectors = [who for who in group if not isinstance(who, Named)]
-        return self.in_order((*explicit_names, *selectors))
-
-    def _expand_bare_selector(self, who: Who) -> Who:
-        """Supply the omitted argument of a selector, as in `kill leader`. Return anything else unchanged.
-
-        The parser reads such a word as a node name, and it stays one if a node has that name. Otherwise the argument is
-        the first service that supports the selector, or the only consumer group.
-        """
-        if not isinstance(who, Named) or who.name in self.world.names:
-            return who
-        word = who.name
-        services = self.spec.services
-
-        # A role that one of this cluster's systems declares takes precedence over a place selector of the same name.
-        is_role = any(word in system_of(service.kind).requests.forms.roles for service in services)
-        if word in language().places_of_services and not is_role:
-            supporting = (service.name for service in services if word in system_of(service.kind).inspection.selectors)
-            return PlaceSelector(word, next(supporting, ""), 1)
-        if word in language().places_of_groups and not is_role:
-            return PlaceSelector(word, self._only_consumer_group(word))
-        if word in language().roles:
-            supporting = (service.name for service in services if word in system_of(service.kind).inspection.roles)
-            return InRole(word, next(supporting, services[0].name))
-        return who
-
-    def _only_consumer_group(self, place: str) -> str:
-        """Return the consumer group for a selector without one, as in `kill coordinator`. Exactly one must exist."""
-        self._must_be_possible(PlaceSelector(place, ""))
-        groups: list[str] = []
-        for service in self.spec.services:
-            groups += system_of(service.kind).inspection.completions(self.world, service.name, "GROUP")
-        if not groups:
-            raise BadInput(f"no consumer group currently exists, so there is no {place}")
-        if len(groups) > 1:
-            example = write_who(PlaceSelector(place, groups[0]))
-            raise BadInput(f"the groups {join_with_and(groups)} each have a {place}; specify one, as in {example}")
-        return groups[0]
-
-    def names(self, who: Who) -> tuple[str, ...]:
-        """Return the names of the nodes that `who` selects, and add them to `taken`."""
-        who = self._expand_bare_selector(who)
-        match who:
-            case Named(name):
-                names: tuple[str, ...] = (self._require_node(name),)
-            case InRole(role, service):
-                names = (self._choose_in_role(role, service),)
-            case PlaceSelector():
-                names = (self._choose_by_place(who),)
-            case InZone(zone):
-                names = self._nodes_in_zone(zone)
-            case Some(choice):
-                names = self._nodes_for_keyword(choice)
-            case But(inner, without):
-                excluded = self.names(without)
-                names = tuple(name for name in self.names(inner) if name not in excluded)
-            case AnyOf(number, inner):
-                names = self._choose_any_of(number, inner)
-            case _:
-                assert_never(who)
-
-        # `all` and `*` take no nodes, or nothing would be left for the other selectors of the command.
-        if who not in (Some(Choice.ALL), Some(Choice.EVERYONE)):
-            self.taken += names
-        return names
-
-    def _require_node(self, name: str) -> str:
-        """Return `name`, or raise BadInput if no node has that name."""
-        if name in self.world.names:
-            return name
-        if name == IT:
-            raise BadInput('"it" needs an earlier command that names nodes')
-        raise BadInput(no_such_node(name, self.world.names, self.world.names))
-
-    def _choose_any_of(self, count: int, who: Who) -> tuple[str, ...]:
-        """Resolve `any COUNT of WHO` by choosing at random among the nodes that `who` could select."""
-        who = self._expand_bare_selector(who)
-        if isinstance(who, InRole):
-            candidates = self._without_taken(self._all_in_role(who.role, who.service))
-        elif isinstance(who, InZone):
-            candidates = tuple(name for name in self.names(who) if name in self.servers)
-        elif who == Some(Choice.RANDOM):
-            candidates = self.eligible
-        else:
-            candidates = self.names(who)
-
-        if len(candidates) < count:
-            raise BadInput(f"cannot select {count} nodes: {write_who(who)} currently matches {len(candidates)}")
-        return self._shuffle(candidates)[:count]
-
-    def _all_in_role(self, role: str, service: str) -> tuple[str, ...]:
-        """Return all nodes that `role(service)` could select. Raises BadInput for an unknown service or role."""
-        self._require_known("service", service, self._service_names())
-        self._must_be_possible(InRole(role, service))
-        return self._system_of_service(service).inspection.meant_by(self.world, service, role)
-
-    def _choose_in_role(self, role: str, service: str) -> str:
-        """Choose a node with this role that is not taken: the newest leader, or a random node for any other role."""
-        in_role = self._all_in_role(role, service)
-        if not in_role:
-            error_type = NoLeader if role == "leader" else BadInput
-            raise error_type(f"{service} currently has no {role}")
-
-        candidates = self._without_taken(in_role)
-        if not candidates:
-            raise BadInput(f"{service} currently has no other {role}")
-        if role == "leader":
-            return candidates[0]
-        return self._choose_one(candidates)
-
-    def _choose_by_place(self, selector: PlaceSelector) -> str:
-        """Resolve a selector such as `owner(x)` by querying a service that supports it."""
-        self._must_be_possible(selector)
-        place = selector.place
-        supporting = [
-            service for service in self.spec.services if place in system_of(service.kind).inspection.selectors
-        ]
-
-        # Prefer a service whose own system declares the selector, so that a plug-in's selector shadows a built-in one.
-        declaring = [service for service in supporting if place in system_of(service.kind).requests.forms.places]
-        candidates = declaring or supporting
-        if declaring and place in language().places_of_services:
-            named_services = [service for service in supporting if service.name == selector.key]
-            candidates = named_services or declaring
-
-        service = candidates[0]
-        return system_of(service.kind).inspection.select(selector, service.name, self.world, self.rng, self.taken)
-
-    def _nodes_in_zone(self, zone: str) -> tuple[str, ...]:
-        """Return the servers and clients in a zone. Raises BadInput if the zone is unknown or empty."""
-        zones = zone_names(self.spec)
-        if zone not in zones:
-            raise BadInput(no_such_zone(zone, zones))
-
-        self._zoned_clients = tuple(placement.partition("=")[0] for placement in self.spec.client_zones)
-        names = nodes_in(self.spec, zone, (*self.servers, *self._zoned_clients))
-        if not names:
-            raise BadInput(f"zone {zone} currently has no nodes")
-        return names
-
-    def _nodes_for_keyword(self, choice: Choice) -> tuple[str, ...]:
-        """Resolve a selector without arguments, such as `majority` or `rest`."""
-        majority_size = len(self.servers) // 2 + 1
-        match choice:
-            case Choice.RANDOM:
-                return (self._choose_eligible(),)
-            case Choice.MAJORITY:
-                return self._servers_in_random_order()[:majority_size]
-            case Choice.MINORITY:
-                return self._servers_in_random_order()[majority_size:]
-            case Choice.REST:
-                return self._without_taken((*self.servers, *self._zoned_clients))
-            case Choice.ALL:
-                return self.servers
-            case Choice.EVERYONE:
-                return self.world.names
-            case _:
-                assert_never(choice)
-
-    def _choose_eligible(self) -> str:
-        """Resolve `random` to an eligible server that is not taken."""
-        candidates = self._without_taken(self.eligible)
-        if not candidates:
-            raise BadInput("no node is currently eligible for this command")
-        return self._choose_one(candidates)
-
-    def _without_taken(self, names: tuple[str, ...]) -> tuple[str, ...]:
-        return tuple(name for name in names if name not in self.taken)
-
-    def _choose_one(self, names: tuple[str, ...]) -> str:
-        """Return one of the names at random."""
-        return names[int(self.rng.random() * len(names))]
-
-    def _shuffle(self, names: tuple[str, ...]) -> tuple[str, ...]:
-        """Return the names in a random order, drawing one number for each."""
-        ranked = sorted((self.rng.random(), name) for name in names)
-        return tuple(name for _, name in ranked)
-
-    def _servers_in_random_order(self) -> tuple[str, ...]:
-        """Return the servers, shuffled once per command so that `majority` and `minority` are complements."""
-        if not self._shuffled_servers:
-            self._shuffled_servers = self._shuffle(self.servers)
-        return self._shuffled_servers
-
-
-def _as_group(names: Iterable[str]) -> tuple[Named, ...]:
-    return tuple(Named(name) for name in names)
 
 
 def _contains_rest(group: Group) -> bool:

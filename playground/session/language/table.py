@@ -5,6 +5,10 @@
 - A *step* is a line of a scenario that schedules commands or checks a condition: `wait 500ms`.
 - A *question* is a function that a condition can call: `term(n1)`.
 
+A `Form` describes one command, selector or step: its verb (the keyword), usage text, help text and example, in that
+order. A *system* is an algorithm such as Raft, a *service* is a named instance of one, and a *plug-in* is a system from
+another package. A plug-in is *in use* once it has been loaded for a cluster; until then it is only installed.
+
 This module declares the constructs that all systems share. Each system declares its own in a `Forms` record, and the
 forms of faults come from the package `faults`. `Language` merges them, and `language()` returns the result for the
 plug-ins in use. Help, the reference and the tests all read this catalogue. Every verb of the grammar has a form here,
@@ -64,160 +68,192 @@ _METRIC_QUESTIONS = (*(metric.question for metric in DECLARED), RECOVERY)
 FIGURES = {question.name: question for question in _METRIC_QUESTIONS if question and question is not LATENCY}
 """The questions about the metrics in a report's table, by name. `LATENCY` is listed separately."""
 
-# The positional fields are: name, minimum and maximum number of arguments, usage, help text and example.
+# `least` and `most` bound the number of arguments, `form` is the usage text, and `gives` is the type of the result.
+# `Builder` also reads the placeholders in `form`, such as NODE, to decide which names each argument accepts.
 _COMMON_QUESTIONS: tuple[Question, ...] = (
     Question(
-        "role", 1, 2, "role(NODE [, SERVICE])", "the role of the node", "role(n3) == follower", gives=Gives("role")
+        "role",
+        least=1,
+        most=2,
+        form="role(NODE [, SERVICE])",
+        help="the role of the node",
+        example="role(n3) == follower",
+        gives=Gives("role"),
     ),
     Question(
         "term",
-        1,
-        2,
-        "term(SERVICE | NODE)",
-        "the current term; for a service, the highest",
-        "term(raft) > 3",
+        least=1,
+        most=2,
+        form="term(SERVICE | NODE)",
+        help="the current term; for a service, the highest",
+        example="term(raft) > 3",
         gives=NUMBER,
     ),
     Question(
         "health",
-        0,
-        1,
-        "health([SERVICE])",
-        "ok; degraded while a server, link or replica is unavailable; or down. Defaults to the least healthy service",
-        "health(raft) == ok",
+        least=0,
+        most=1,
+        form="health([SERVICE])",
+        help=(
+            "ok; degraded while a server, link or replica is unavailable; or down. "
+            "Defaults to the least healthy service"
+        ),
+        example="health(raft) == ok",
         gives=Gives("word", ("ok", "degraded", "down")),
     ),
-    Question("up", 1, 1, "up(NODE)", "whether the node is up", "not up(n3)", gives=TRUTH),
-    Question("paused", 1, 1, "paused(NODE)", "whether the node is paused", "paused(n3)", gives=TRUTH),
+    Question("up", least=1, most=1, form="up(NODE)", help="whether the node is up", example="not up(n3)", gives=TRUTH),
+    Question(
+        "paused",
+        least=1,
+        most=1,
+        form="paused(NODE)",
+        help="whether the node is paused",
+        example="paused(n3)",
+        gives=TRUTH,
+    ),
     Question(
         "linked",
-        2,
-        2,
-        "linked(NODE, NODE)",
-        "whether packets pass from the first node to the second",
-        "linked(n1, n2)",
+        least=2,
+        most=2,
+        form="linked(NODE, NODE)",
+        help="whether packets pass from the first node to the second",
+        example="linked(n1, n2)",
         gives=TRUTH,
     ),
     Question(
         "peers",
-        1,
-        2,
-        "peers(NODE [, SERVICE])",
-        "the number of other servers with which the node can exchange messages; 0 if it is down or paused",
-        "peers(n1) == 0",
+        least=1,
+        most=2,
+        form="peers(NODE [, SERVICE])",
+        help="the number of other servers with which the node can exchange messages; 0 if it is down or paused",
+        example="peers(n1) == 0",
         gives=NUMBER,
     ),
     Question(
         "acknowledged",
-        1,
-        1,
-        "acknowledged(KEY)",
-        "the newest acknowledged value of the key; counts only `put` and `cas` commands, not workload writes",
-        "acknowledged(x) == 1",
+        least=1,
+        most=1,
+        form="acknowledged(KEY)",
+        help="the newest acknowledged value of the key; counts only `put` and `cas` commands, not workload writes",
+        example="acknowledged(x) == 1",
     ),
     Question(
         "count",
-        1,
-        1,
-        "count(ROLE(SERVICE))",
-        "the number of nodes with this role",
-        "count(leader(raft)) == 1",
+        least=1,
+        most=1,
+        form="count(ROLE(SERVICE))",
+        help="the number of nodes with this role",
+        example="count(leader(raft)) == 1",
         gives=NUMBER,
     ),
     Question(
         "max",
-        2,
-        MOST_ARGUMENTS,
-        "max(NUMBER, NUMBER ...)",
-        "the largest of these numbers; nothing if one is missing",
-        "max(commit(n1), commit(n2)) > 3",
+        least=2,
+        most=MOST_ARGUMENTS,
+        form="max(NUMBER, NUMBER ...)",
+        help="the largest of these numbers; nothing if one is missing",
+        example="max(commit(n1), commit(n2)) > 3",
         gives=NUMBER,
     ),
     Question(
         "min",
-        2,
-        MOST_ARGUMENTS,
-        "min(NUMBER, NUMBER ...)",
-        "the smallest of these numbers; nothing if one is missing",
-        "last(n1) - min(commit(n2), commit(n3)) < 10",
+        least=2,
+        most=MOST_ARGUMENTS,
+        form="min(NUMBER, NUMBER ...)",
+        help="the smallest of these numbers; nothing if one is missing",
+        example="last(n1) - min(commit(n2), commit(n3)) < 10",
         gives=NUMBER,
     ),
     Question(
         "answer",
-        0,
-        1,
-        "answer([CLIENT])",
-        "the result of the newest request: a value, done, failed or unknown; nothing while it is in progress",
-        'answer() == "1"',
+        least=0,
+        most=1,
+        form="answer([CLIENT])",
+        help="the result of the newest request: a value, done, failed or unknown; nothing while it is in progress",
+        example='answer() == "1"',
         gives=Gives("anything", ("done", "failed", "unknown")),
     ),
     Question(
         "reason",
-        0,
-        1,
-        "reason([CLIENT])",
-        "why the newest request failed, or why its outcome is unknown",
-        'reason(c1) == "no leader"',
+        least=0,
+        most=1,
+        form="reason([CLIENT])",
+        help="why the newest request failed, or why its outcome is unknown",
+        example='reason(c1) == "no leader"',
     ),
-    Question("refused", 0, 1, "refused([CLIENT])", "whether the newest request has failed", "refused(c1)", gives=TRUTH),
+    Question(
+        "refused",
+        least=0,
+        most=1,
+        form="refused([CLIENT])",
+        help="whether the newest request has failed",
+        example="refused(c1)",
+        gives=TRUTH,
+    ),
     Question(
         "messages",
-        1,
-        2,
-        "messages(SERVICE [, MESSAGE])",
-        "the number of messages sent so far",
-        "messages(raft, AppendEntries) < 500",
+        least=1,
+        most=2,
+        form="messages(SERVICE [, MESSAGE])",
+        help="the number of messages sent so far",
+        example="messages(raft, AppendEntries) < 500",
         gives=NUMBER,
     ),
     Question(
         "bytes",
-        1,
-        2,
-        "bytes(SERVICE [, MESSAGE])",
-        "the size of the messages sent so far",
-        "bytes(raft) < 2MB",
+        least=1,
+        most=2,
+        form="bytes(SERVICE [, MESSAGE])",
+        help="the size of the messages sent so far",
+        example="bytes(raft) < 2MB",
         gives=NUMBER,
     ),
     Question(
         "lost",
-        1,
-        1,
-        "lost(CAUSE)",
-        f"the number of packets lost so far; the causes are {', '.join(CAUSES)}",
-        "lost(full queue) == 0",
-        CAUSES,
+        least=1,
+        most=1,
+        form="lost(CAUSE)",
+        help=f"the number of packets lost so far; the causes are {', '.join(CAUSES)}",
+        example="lost(full queue) == 0",
+        only=CAUSES,
         gives=NUMBER,
     ),
     Question(
         "requests",
-        1,
-        2,
-        "requests(NODE [, SERVICE])",
-        "the number of messages that a server received from clients, or of operations that a client started",
-        "requests(n1) > 10",
+        least=1,
+        most=2,
+        form="requests(NODE [, SERVICE])",
+        help="the number of messages that a server received from clients, or of operations that a client started",
+        example="requests(n1) > 10",
         gives=NUMBER,
     ),
     Question(
         "rate",
-        1,
-        1,
-        "rate(SERVICE)",
-        "the number of requests that were served in the last second",
-        "rate(raft) >= 15",
+        least=1,
+        most=1,
+        form="rate(SERVICE)",
+        help="the number of requests that were served in the last second",
+        example="rate(raft) >= 15",
         gives=NUMBER,
     ),
     LATENCY,
     *FIGURES.values(),
     Question(
-        "faults", 0, 0, "faults()", "the number of commands so far that injected a fault", "faults() <= 3", gives=NUMBER
+        "faults",
+        least=0,
+        most=0,
+        form="faults()",
+        help="the number of commands so far that injected a fault",
+        example="faults() <= 3",
+        gives=NUMBER,
     ),
     Question(
         "broken",
-        1,
-        1,
-        "broken(CHECK)",
-        "whether the check would fail if the run ended now",
-        "broken(linearizable)",
+        least=1,
+        most=1,
+        form="broken(CHECK)",
+        help="whether the check would fail if the run ended now",
+        example="broken(linearizable)",
         gives=TRUTH,
     ),
 )
@@ -316,7 +352,10 @@ STEPS: tuple[Form, ...] = (
 
 
 class Language:
-    """The constructs of the command language: the common ones, plus those that the given systems add."""
+    """The constructs of the command language: the common ones, plus those that the given systems add.
+
+    Use `language()` for the current language, or `BUILT_IN` for the one without plug-ins.
+    """
 
     def __init__(self, systems: Sequence[Forms]) -> None:
         system_commands: list[Form] = []
@@ -331,6 +370,7 @@ class Language:
             system_roles += system.roles
             system_questions += system.questions
 
+        # The forms of `wire` are the faults on the connections of real client programs.
         self.commands = (*_COMMON_COMMANDS, *system_commands, *wire.FORMS)
         """All commands, in the order in which help lists them.
 
@@ -408,13 +448,14 @@ def question_for(name: str, words: Sequence[str]) -> Question | None:
 
     defining_language = BUILT_IN if BUILT_IN.has_function(name) else language()
     for question in defining_language.questions_by_name.get(name, ()):
+        # A question with `only` accepts just those arguments, and leaves all others to a later one of the same name.
         if not question.only or ", ".join(words) in question.only:
             return question
     return None
 
 
 def roles() -> tuple[str, ...]:
-    """Return the roles of the current language and of all installed plug-ins. This loads the plug-ins."""
+    """Load all installed plug-ins, and return their roles after those of the current language."""
     all_roles = list(language().roles)
     for system in plugins():
         all_roles += system.inspection.roles
@@ -424,7 +465,8 @@ def roles() -> tuple[str, ...]:
 def service_function_names() -> tuple[str, ...]:
     """Return the names, beyond `QUESTIONS`, that a condition can call as `NAME(SERVICE)`.
 
-    These are the roles, and the questions that installed plug-ins declare in their `Inspection`.
+    These are the roles, and the questions that installed plug-ins declare in their `Inspection`. Like `roles`, this
+    loads the plug-ins.
     """
     names = list(roles())
     for system in plugins():

@@ -1,9 +1,14 @@
 """Formats commands, conditions and scenario steps as text: the inverse of `grammar`.
 
-Each value has one canonical form, and parsing that text gives the same value again. A session relies on this to store
-commands as text in its recording. The entry points are `write` for a command, `write_condition` and `write_step`.
+The entry points are `write` for a command, `write_condition` and `write_step`. Each value has one canonical text, which
+parses to a value with the same meaning. A session relies on this to store commands as text in its recording. It also
+seeds a command's random choices from that text, so changing a command's text here changes what a seed selects.
 
-A *selector*, such as `leader(raft)` or `majority`, stands for nodes that are chosen when the command runs.
+A *selector*, such as `leader(raft)` or `majority`, stands for nodes that are chosen when the command runs. A `Who` is
+one selector or node name, and a `Group` is a tuple of them. An `Ask` is a client's request to a service.
+
+The syntax of most commands is declared elsewhere: that of a fault in its *description* (see the package `faults`), and
+that of a request in its *form* (see `requests`). This module adds the parts that they share.
 """
 
 from __future__ import annotations
@@ -63,10 +68,15 @@ def _write_fault(command: values.OnNodes | values.OnLinks, subject: str) -> str:
     arguments = command.arguments
 
     # A description cannot quote a key itself: quoting needs the parser, which is built from the descriptions.
-    if arguments and "key" in description.grammar.replace("[key]", "key").split():
+    if arguments and _takes_key(description.grammar):
         key, *other_arguments = arguments
         arguments = (write_key(str(key)), *other_arguments)
     return description.written(subject, *arguments)
+
+
+def _takes_key(grammar: str) -> bool:
+    """Return whether a fault's grammar has a required `key` or an optional `[key]`, which is its first argument."""
+    return "key" in grammar.replace("[key]", "key").split()
 
 
 def _write_request(ask: values.Ask) -> str:
@@ -81,8 +91,9 @@ def _write_request(ask: values.Ask) -> str:
             return text_with_client
 
     text = form.write(ask.request)
-    for flag, count in (("n", ask.reach.n), ("r", ask.reach.r), ("w", ask.reach.w)):
-        if count:
+    quorum_sizes = ask.reach  # `n` replicas are contacted, of which `r` must respond to a read and `w` to a write.
+    for flag, count in (("n", quorum_sizes.n), ("r", quorum_sizes.r), ("w", quorum_sizes.w)):
+        if count:  # 0 means the default.
             text += f" --{flag} {count}"
     if ask.client:
         text += f" on {ask.client}"
@@ -102,7 +113,7 @@ def write_who(who: values.Who) -> str:
         case values.InRole(role, service):
             return f"{role}({service})"
         case values.PlaceSelector(place, key, number):
-            if place in language().numbered:
+            if place in language().numbered:  # As in `replica(x, 2)`, rather than `owner(x)`.
                 return f"{place}({write_place(key)}, {number})"
             return f"{place}({write_place(key)})"
         case values.InZone(zone):
@@ -122,7 +133,10 @@ def write_who(who: values.Who) -> str:
 
 
 def write_condition(condition: conditions.Condition) -> str:
-    """Format a condition, with parentheses only where they are needed."""
+    """Format a condition, with parentheses only where the parser needs them to rebuild the same tree.
+
+    `not` binds more tightly than `and` (`Both`), and `and` more tightly than `or` (`Either`).
+    """
     match condition:
         case conditions.Either(parts):
             return " or ".join(_write_operand(part, conditions.Either) for part in parts)

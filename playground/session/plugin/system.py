@@ -7,6 +7,13 @@ A system consists of a few *parts*, such as `machines` and `checking`. Each part
 so a system overrides only what it supports. Parts are stateless, because a cluster may run several services of one
 system; their methods receive the world (the simulator) and the service instead. This module re-exports the classes of
 the parts for the authors of plug-ins.
+
+A request (`Ask`) is parsed either by a rule of the grammar, or generically as a `PluginRequest`: a verb and its
+arguments, as in `token: pass n2 5`. `System.refuses` validates a request, and `System.command_of` later converts it to
+the record that the client's state machine receives.
+
+An *adapter* serves a real wire protocol, such as Kafka's, to real client programs. A system with one also accepts
+*socket commands*, which record what those clients did, and *wire commands*, which inject faults into their connections.
 """
 
 from __future__ import annotations
@@ -66,15 +73,15 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     """The version of the plug-in interface that the system was written for."""
 
     # The parts. Each is documented in its own class.
-    machines: Machines = Machines()
-    requests: Requests = Requests()
-    workloads: Workloads = NoWorkloads()
-    messaging: Messaging = Messaging()
-    inspection: Inspection = Inspection()
-    checking: Checking = Checking()
-    fault_model: FaultModel = FaultModel()
-    user_code: UserCode = UserCode()
-    demo: Demo = Demo()
+    machines: Machines = Machines()  # Creates the state machines of servers and clients.
+    requests: Requests = Requests()  # Validates commands, and converts them to client requests.
+    workloads: Workloads = NoWorkloads()  # The requests that clients generate on their own.
+    messaging: Messaging = Messaging()  # Describes messages, for logs, statistics and faults.
+    inspection: Inspection = Inspection()  # Reads the state of a service.
+    checking: Checking = Checking()  # Creates the correctness checks.
+    fault_model: FaultModel = FaultModel()  # The faults that the system is built to survive.
+    user_code: UserCode = UserCode()  # For a system that runs its users' programs.
+    demo: Demo = Demo()  # Whether and how the system appears in the demo clusters.
 
     # Optional features. A field that names a module holds its import path, or is empty if the feature is missing.
     following: str = ""
@@ -163,9 +170,10 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
 
         refusal = self.requests.refusal(ask, service)
         if not refusal and is_namesake_for(self.name, request):
-            # The verb exists here too, but the arguments were parsed as another system's command.
+            # A plug-in and a built-in system share this verb, and the line was parsed as the other one's command.
             return f'invalid arguments for "{verb_of(request)}" on {service}; see "help" for usage'
 
+        # A request for a path has a verb such as "get PATH". This system may have the same verb for keys.
         verb, _, argument_kind = verb_of(request).partition(" ")
         if refusal and argument_kind == "PATH" and verb in self.requests.verbs:
             return f'{service} has keys, not paths; quote a key that starts with a slash, as in {verb} "/a"'
@@ -184,12 +192,15 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
             return f'invalid arguments for "{verb}"; usage: {syntax} ({error})'
 
         if isinstance(command, Unanswered) and verb in WIRE_COMMANDS:
+            # Only the adapter can tell whether the fault exists in its protocol.
             return self.load_adapter().vocabulary.why_not(command.message)
         return ""
 
     def _build_command(self, request: PluginRequest) -> Record:
         """Convert a verb and its arguments to the verb's record. Raises ValueError or msgspec.ValidationError."""
         command_type = self._commands_by_verb[request.verb]
+
+        # Arguments fill the record's fields in order. A wire command has its own syntax, as in `client NAME`.
         fields: Mapping[str, object] = dict(zip(command_type.__struct_fields__, request.arguments, strict=False))
         if command_type is WIRE_COMMANDS.get(request.verb):
             fields = wire_arguments(command_type, request.arguments)
@@ -202,7 +213,10 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
         return Unanswered(command)  # Socket events and wire faults get no response.
 
     def command_of(self, ask: Ask, session: Running) -> Record:
-        """Return the command that the client's state machine receives for a resolved request."""
+        """Return the command that the client's state machine receives for a resolved request.
+
+        The request must have passed `refuses`, or a `PluginRequest` can raise KeyError or a validation error here.
+        """
         if isinstance(ask.request, PluginRequest):
             return self._build_command(ask.request)
         return self.requests.request(ask, session)
