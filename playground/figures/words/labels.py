@@ -8,7 +8,6 @@ from typing import Any, NamedTuple
 from playground.figures.measure.history import Quality
 from playground.figures.record import ServiceFigures
 from playground.session.language.figures import DECLARED, OF_LOAD, Figure, Unit
-from playground.status.backlog import NEVER_READ, READ_TWICE
 from playground.status.phases import SHORTEST
 from playground.status.words import at_least, lasting
 
@@ -17,6 +16,7 @@ FURTHER = 1.5
 """The outages are worth counting if together they last so many times as long as the longest."""
 TIMES = tuple(figure.field for figure in DECLARED if figure.unit.is_time)
 """The fields of `ServiceFigures` that are figures in microseconds."""
+_HIDDEN_AT_ZERO = frozenset(figure.field for figure in DECLARED if figure.hides_zero)
 SIGNS = {
     Quality.SERVED: ("▇", "served"),
     Quality.TROUBLED: ("▄", "slow or failed"),
@@ -91,7 +91,7 @@ def adds_nothing(numbers: Mapping[str, float], name: str) -> bool:
         return name not in numbers or int(numbers[name]) >= int(numbers.get("availability", 0))
     if name == "stayed_down_for":
         return numbers.get(name, 0) < max(SHORTEST, FURTHER * numbers.get("longest_outage", 0))
-    return name in (NEVER_READ, READ_TWICE, "held_back_for") and not numbers.get(name)
+    return name in _HIDDEN_AT_ZERO and not numbers.get(name)
 
 
 def written(name: str, value: float | None, is_lower_bound: bool = False) -> str:

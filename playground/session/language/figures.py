@@ -18,12 +18,12 @@ class Unit(Enum):
 
     COUNT = auto()
     PERCENT = auto()
-    """A share of the requests that went well, from 0 to 100."""
+    """A percentage of which more is better, such as that of successful requests."""
     DURATION = auto()
     """How long some harm has lasted, so 0 is written as "none"."""
     LATENCY = auto()
     SHARE = auto()
-    """A part of the data or of the work, in percent. Less is better."""
+    """A percentage of which less is better, such as that of moved data or of failed requests."""
     OF_MEAN = auto()
     """A maximum in percent of the mean, so 100 is even."""
     RATE = auto()
@@ -59,9 +59,11 @@ class Figure(NamedTuple):
     question: Question | None
     """How a condition asks for it. Only a detail may have none."""
     can_fall: bool = False
-    """Whether it can become smaller as the run goes on."""
+    """Whether it can decrease during a run, as a ratio can and a count cannot."""
     is_detail: bool = False
     """Whether tables leave it out by default."""
+    hides_zero: bool = False
+    """Whether tables omit its row while it is 0 or not measured. Otherwise every report has the row."""
     synonyms: tuple[str, ...] = ()
     """What else a user may call it in a condition, besides its label, its field and its question."""
 
@@ -75,12 +77,12 @@ class Figure(NamedTuple):
         return self.question is not None and self.question.least == 0
 
     @property
-    def spellings(self) -> set[str]:
+    def spellings(self) -> list[str]:
         """The names by which a user may know the metric, each with spaces between its words."""
         names = {self.field, self.label, *self.synonyms}
         if self.question:
             names.add(self.question.name)
-        return {name.replace("_", " ").replace("-", " ") for name in names}
+        return sorted({name.replace("_", " ").replace("-", " ") for name in names})
 
 
 def _question(form: str, meaning: str, example: str) -> Question:
@@ -218,6 +220,7 @@ DECLARED = (
             "the longest time so far that an acknowledged record was unreadable; 0 if less than a second",
             "held-back-for() < 5s",
         ),
+        hides_zero=True,
         synonyms=("held back",),
     ),
     Figure(
@@ -246,6 +249,7 @@ DECLARED = (
             "the number of acknowledged records that a consumer group will never receive",
             "never-read() == 0",
         ),
+        hides_zero=True,
     ),
     Figure(
         "read_twice",
@@ -257,6 +261,7 @@ DECLARED = (
             "the number of records that a consumer group has received more than once",
             "read-twice() == 0",
         ),
+        hides_zero=True,
     ),
     Figure(
         "moved_share",

@@ -68,7 +68,9 @@ def test_only_a_lower_bound_has_its_sign():
 def test_a_metric_has_its_declared_label_which_no_other_metric_has(figure):
     assert measure_of(figure.field).label == figure.label
     assert [
-        other for other in DECLARED if other.spellings & figure.spellings and other.question != figure.question
+        other
+        for other in DECLARED
+        if set(other.spellings) & set(figure.spellings) and other.question != figure.question
     ] == []
 
 

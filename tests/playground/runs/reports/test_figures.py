@@ -207,4 +207,5 @@ def test_a_sweep_gives_the_median_and_the_worst_with_its_seed():
     spread = Spread()
     for seed, served, outage in ((4, 90, 3), (1, 50, 1), (2, 70, 3), (3, 100, 2), (5, 95, 0)):
         spread.add({"raft": ServiceFigures(100, served, served, outage * SECOND, None, None)}, seed, "")
-    assert sweep_rows(spread.facts())[1:3] == [("availability", "90%/50% #1"), ("longest outage", "2 s/3 s #2")]
+    rows = dict(sweep_rows(spread.facts()))
+    assert (rows["availability"], rows["longest outage"]) == ("90%/50% #1", "2 s/3 s #2")
