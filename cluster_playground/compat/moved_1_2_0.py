@@ -34,6 +34,7 @@ OF_1_2_0 = {
     "playground.cli.guessed_arguments:Meaning": ":ArgumentGuess",
     "playground.cli.handlers.docs.tables:served": ":table_from_module",
     "playground.cli.handlers.run:BY_GRAVITY": ":EXIT_CODES_BY_SEVERITY",
+    "playground.cli.handlers.run:Options": "playground.cli.handlers.run_options",
     "playground.cli.handlers.test:retried": ":retest_saved_failure",
     "playground.cli.main:OF_A_STREAM": ":STREAM_ERRNOS",
     "playground.debug.causes.absence:Absence": ":MissingMessages",

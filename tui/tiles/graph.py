@@ -3,26 +3,23 @@
 A system's tile describes its machines in a `Graph`, and calls `draw_graph` if the graph `fits`, or else `draw_strip`.
 Each machine is drawn as a *card*: its *chip* (the coloured name) above a few rows of status.
 
-The second half of the module computes the positions (`Places`). `arrange` puts the servers on an ellipse below the
-clients. A network partition is drawn as a *wall*: `arrange_partitioned` moves as few machines as possible behind it,
-and if that leaves no room, `arrange` gives each side its own ellipse.
+A `Member` describes a card's content, including its *badge*, a label such as `term 2` beside the chip.
+`tui.tiles.arrangement` computes the positions (`Places`). A network partition is drawn as a vertical *wall*.
 
+The `Scene` holds the service's state in this frame, and `scene.moment.aim` what the user or a lesson has chosen to see.
 A *calm* scene omits details, and a *staged* one belongs to a lesson. The user may *follow* a request step by step, or
 follow the service's reaction to a fault, which is called a *walk*.
 """
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import lru_cache
-from itertools import combinations, pairwise, product
+from itertools import combinations, product
 from typing import NamedTuple
 
 from rich.cells import cell_len
 
 from algorithms.machine import Record, counted
-from playground.runs.commands.topology import Side, Topology
 from playground.session.plugin.followed import Followed
 from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas, Machine
@@ -30,6 +27,7 @@ from tui.drawing.dots import Dots, Point, dotted
 from tui.drawing.theme import mix
 from tui.frame.moment import Moment
 from tui.frame.scene import Scene
+from tui.tiles.arrangement import CALM_WITH_CLIENTS, Places, arrange, arrange_partitioned, slot_middle
 from tui.tiles.broken_links import BrokenLinks
 from tui.tiles.holdings import Written, with_answer
 from tui.tiles.member import (
@@ -43,7 +41,6 @@ from tui.tiles.member import (
     draw_timer,
     wall_column,
 )
-from tui.tiles.parting import CLIENT_ROWS, Floor
 from tui.tiles.remarks import REMARK_ROWS, draw_remarks
 from tui.tiles.traffic import Cell, Traffic, Wording, carried, draw_lane, usual_words
 
@@ -53,24 +50,21 @@ _MIN_HEIGHT = 7
 
 MESH = 7
 """The most servers that are all connected by lines. With more, the lines would fill the graph."""
-MAX_SERVERS = 13
-"""The most servers for which a graph is readable."""
 FEW_CLIENTS = 4
 """The most clients that a lesson shows even while they are idle."""
 
 WITH_CLIENTS = (40, 11)
 """The minimum size, in columns and rows, at which a graph shows the clients and labels the messages."""
-CALM_WITH_CLIENTS = (32, 12)
-"""The minimum size at which a calm graph shows the clients. They take the corners, which have no legend there."""
 
-CARD = 11
-"""The minimum width of a card of two rows."""
-ROOMY_CARD = 15
-"""The minimum width of a card of three rows."""
-CLIENT = 9
-"""The minimum width of a client."""
+_MESH_DOT_SPACING = 1.6
+_SPOKE_DOT_SPACING = 1.4
+_VOTE_DOT_SPACING = 0.6
+_SPOKE_INTENSITY = 0.4
+"""The fraction of the target machine's colour that a spoke has, mixed with the background."""
+_VOTE_INTENSITY = 0.95
 
-Names = tuple[str, ...]
+_TALL_TIMER_WIDTH = 10
+_SHORT_TIMER_WIDTH = 8
 
 
 class Spoke(NamedTuple):
@@ -113,7 +107,10 @@ def fits(scene: Scene, width: int, height: int) -> bool:
 
 
 def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
-    """Draw the graph, vertically centred in the canvas. The caller must have checked that it `fits`."""
+    """Draw the graph, vertically centred in the canvas. The caller must have checked that it `fits`.
+
+    Later layers overwrite earlier ones. This also advances the animation of machines that are moving.
+    """
     canvas = canvas.part(0, (canvas.height - TALLEST) // 2, canvas.width, TALLEST)
     is_roomy = _is_at_least(canvas, WITH_CLIENTS)
     has_free_corners = scene.is_calm and _is_at_least(canvas, CALM_WITH_CLIENTS)
@@ -126,16 +123,12 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     members = _expand_badges(members, places)
 
     # The background: lines and walls.
-    occupied: set[Cell] = set()
+    occupied: set[Cell] = set()  # Shared with `traffic`. The cards add their cells, which labels then avoid.
     traffic = Traffic(scene, points, places.walls, occupied)
     dots = spokes_of(canvas, scene, graph, points)
     traffic.add_trails(canvas, dots)
     dots.draw(canvas)
-    for x in places.walls:
-        # The wall starts below the clients if one of them reaches both sides.
-        has_shared_client = any(name in points for name in scene.topology.shared)
-        top = 2 if has_shared_client else 0
-        wall_column(canvas, x, top, canvas.height - top)
+    _draw_walls(canvas, scene, places.walls, points)
     links = BrokenLinks(scene, points)
     links.draw_lines(canvas)
 
@@ -167,6 +160,14 @@ GRAPH = Painter(fits, draw_graph)
 def _is_at_least(canvas: Canvas, size: tuple[int, int]) -> bool:
     min_width, min_height = size
     return canvas.width >= min_width and canvas.height >= min_height
+
+
+def _draw_walls(canvas: Canvas, scene: Scene, columns: Sequence[int], points: Mapping[str, Point]) -> None:
+    """Draw a wall in each of `columns`. It starts below the clients if one of them reaches both sides."""
+    for x in columns:
+        has_shared_client = any(name in points for name in scene.topology.shared)
+        top = 2 if has_shared_client else 0
+        wall_column(canvas, x, top, canvas.height - top)
 
 
 def _place_machines(scene: Scene, width: int, height: int, clients: Sequence[Member]) -> Places:
@@ -223,7 +224,7 @@ def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     has_chips = _width_of_chips(members) <= canvas.width
     longest_name = max(len(member.name) for member in members)
     members = members[: canvas.width // (longest_name + 1)]
-    columns = {member.name: _slot_middle(index, len(members), canvas.width) for index, member in enumerate(members)}
+    columns = {member.name: slot_middle(index, len(members), canvas.width) for index, member in enumerate(members)}
 
     lane = canvas.part(0, 1, canvas.width, canvas.height - 1)
     lane_start = min(columns.values())
@@ -240,7 +241,7 @@ def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
         if not has_chips:
             canvas.name(canvas.start_of(middle, len(member.name)), 0, member.name)
             continue
-        draw_chip(canvas, middle, 0, member, "")
+        draw_chip(canvas, middle, 0, member, badge="")
         if member.loud and scene.followed is None and len(member.caption) < caption_width:
             lane.centred(middle, 0, member.caption, member.color(canvas))
 
@@ -248,11 +249,6 @@ def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
 def _width_of_chips(members: Sequence[Member]) -> int:
     """Return the columns that the members' chips need side by side, with their padding and gaps."""
     return sum(len(member.name) + 3 for member in members)
-
-
-def _slot_middle(index: int, count: int, width: int) -> int:
-    """Return the middle column of the slot `index`, when `width` is divided into `count` equal slots."""
-    return (2 * index + 1) * width // (2 * count)
 
 
 def clients_shown(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
@@ -311,7 +307,7 @@ def spokes_of(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, P
         live_servers = [member.name for member in graph.members if canvas.is_up(member.name)]
         for source, target in combinations(live_servers, 2):
             if not is_blocked(source, target):
-                lines.append((points[source], points[target], canvas.colors.line, 1.6))
+                lines.append((points[source], points[target], canvas.colors.line, _MESH_DOT_SPACING))
 
     for source, target, is_strong in graph.spokes:
         if is_strong and not scene.shows("votes"):
@@ -319,10 +315,10 @@ def spokes_of(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, P
         if source not in points or target not in points or source == target or is_blocked(source, target):
             continue
         if scene.followed is None:
-            color = mix(canvas.ground, canvas.color_of(target), 0.95 if is_strong else 0.4)
+            color = mix(canvas.ground, canvas.color_of(target), _VOTE_INTENSITY if is_strong else _SPOKE_INTENSITY)
         else:
             color = canvas.colors.line
-        dot_spacing = 0.6 if is_strong else 1.4
+        dot_spacing = _VOTE_DOT_SPACING if is_strong else _SPOKE_DOT_SPACING
         lines.append((points[source], points[target], color, dot_spacing))
     return dotted(tuple(lines)).copy()  # `dotted` caches its result, and callers add to the dots.
 
@@ -336,8 +332,8 @@ def _draw_card(canvas: Canvas, member: Member, point: Point, places: Places, occ
     middle = int(point[0])
     y = int(point[1])
     width = places.widths[member.name]
-    machine = canvas.machines.get(member.name, Machine(member.name, None))  # A spare client is not listed.
-    is_server = machine.hue is not None
+    machine = canvas.machines.get(member.name, Machine(member.name, hue=None))  # A spare client is not listed.
+    is_server = machine.hue is not None  # Only servers have a colour of their own.
     is_tall = places.rows > 2 and is_server
     if machine.paused and not is_server:
         member = Member(member.name, "paused", ill=True)  # A client's usual caption would claim that it is working.
@@ -355,17 +351,18 @@ def _draw_card(canvas: Canvas, member: Member, point: Point, places: Places, occ
         canvas.text(x - 1, row, f" {text} " if has_margins else "")  # Clears the lines on both sides of the text.
         spans.append((x, canvas.text(x, row, text, color, is_bold)))
 
-    if is_tall or not member.remark or (member.tally and member.caption):
+    has_status_row = is_tall or not member.remark or (member.tally and member.caption)
+    if has_status_row:
         if member.countdown is not None:
             countdown = countdown_words(member.countdown, width)
             x = canvas.start_of(middle, len(countdown))
             spans.append((x, draw_countdown(canvas, x, y + 1, countdown, member)))
         elif member.timer is not None:
-            bar_width = 10 if is_tall else 8
+            bar_width = _TALL_TIMER_WIDTH if is_tall else _SHORT_TIMER_WIDTH
             x = canvas.start_of(middle, bar_width)
             spans.append((x, draw_timer(canvas, x, y + 1, bar_width, member)))
         elif member.caption:
-            add_row(member.caption, member.color(canvas), member.loud)
+            add_row(member.caption, member.color(canvas), is_bold=member.loud)
 
     for note in member.notes if is_tall else ():
         add_row(note, canvas.colors.text, is_bold=False)
@@ -417,231 +414,3 @@ def _client_member(name: str, view: Record | None) -> Member | None:
     if any(getattr(view, outcome, 0) for outcome in ("done", "failed", "unknown")):
         return Member(name, "client")
     return Member(name, "waiting") if pending else None
-
-
-# ---------------------------------------------------------------- positions
-
-
-class Places(NamedTuple):
-    """The positions of a graph's machines and walls, and the space that each machine has."""
-
-    points: Mapping[str, Point]
-    """The middle of each machine's chip, by name."""
-    walls: tuple[int, ...]
-    """The column of each wall."""
-    rows: int
-    """The height of a server's card."""
-    widths: Mapping[str, int]
-    """The maximum width of each machine's caption, by name."""
-
-
-@lru_cache(maxsize=64)
-def arrange(width: int, height: int, topology: Topology, clients: Names = ()) -> Places | None:
-    """Return the roomiest arrangement with one ellipse for each side; None if the servers do not fit.
-
-    Cards shrink from three rows to two before the clients are omitted.
-    """
-    server_count = sum(len(side.servers) for side in topology.sides)
-    min_width = (CARD + 1) * max(2, len(topology.sides))
-    if server_count > MAX_SERVERS or width < min_width:
-        return None
-
-    for shown_clients, card_rows in ((clients, 3), (clients, 2), ((), 3), ((), 2)):
-        places = _try_arrangement(width, height, topology, shown_clients, card_rows)
-        if places is not None:
-            return places
-    return None
-
-
-@lru_cache(maxsize=64)
-def arrange_partitioned(width: int, height: int, topology: Topology, clients: Names, may_swap: bool) -> Places | None:
-    """Return the arrangement of a two-sided partition that is closest to the arrangement without a partition.
-
-    Return None if there are not exactly two sides, or if they do not fit. The first side is on the left, as in the
-    dashboard's strip of machines. A picture without that strip can set `may_swap` to allow either order.
-    """
-    sides = topology.sides
-    if len(sides) != 2:
-        return None
-    unpartitioned = arrange(width, height, Topology((Side(topology.servers),)), clients)
-    if unpartitioned is None:
-        return None
-
-    card_rows = unpartitioned.rows
-    floor = Floor(unpartitioned.points, clients, width, _card_width(card_rows), card_rows)
-    side_orders = [sides, sides[::-1]] if may_swap else [sides]
-    split = floor.parted(side_orders)
-    if split is None:
-        return None
-    points, wall = split
-    return Places(points, (wall,), card_rows, _caption_widths(points, clients, [wall], card_rows, width))
-
-
-def _card_width(card_rows: int) -> int:
-    return ROOMY_CARD if card_rows > 2 else CARD
-
-
-def _try_arrangement(width: int, height: int, topology: Topology, clients: Names, card_rows: int) -> Places | None:
-    """Place the sides from left to right, with cards of the given height. Return None if they do not fit."""
-    card_width = _card_width(card_rows)
-    side_widths = _side_widths(width, topology.sides, card_width)
-    if min(side_widths) < card_width or (card_rows > 2 and width < 40):
-        return None
-
-    top = _rows_for_clients(width, height, topology, clients)
-    points: dict[str, Point] = {}
-    right_edges = []
-    left = 0
-    for side, side_width in zip(topology.sides, side_widths, strict=True):
-        server_cells = _place_on_ellipse(side.servers, side_width, height - top, card_width, card_rows)
-        if server_cells is None:
-            return None
-        for name, (x, y) in server_cells.items():
-            points[name] = (left + x + 0.5, top + y + 0.5)  # The middle of the cell.
-
-        side_clients = [name for name in clients if _side_of(name, topology) is side]
-        side_clients = side_clients[: side_width // CLIENT]
-        for name, x in zip(side_clients, _client_columns(len(side_clients), side_width), strict=True):
-            points[name] = (left + x + 0.5, 0.5)
-
-        right_edges.append(left + side_width)
-        left += side_width + 1
-
-    walls = right_edges[:-1]
-    return Places(points, tuple(walls), card_rows, _caption_widths(points, clients, walls, card_rows, width))
-
-
-def _rows_for_clients(width: int, height: int, topology: Topology, clients: Names) -> int:
-    """Return the number of rows to keep free for the clients above the servers."""
-    if not clients:
-        return 0
-    # The top of a single ellipse leaves its corners free for two clients.
-    is_one_ellipse = len(topology.sides) == 1 and len(topology.sides[0].servers) > 2
-    if is_one_ellipse and len(clients) <= 2 and width >= CALM_WITH_CLIENTS[0]:
-        return 1
-    return 3 if height > 15 else 2
-
-
-def _side_widths(width: int, sides: tuple[Side, ...], card_width: int) -> list[int]:
-    """Divide `width` among the sides of a partition. Each gets one card's width, plus a share of the rest."""
-    spare_columns = width - (card_width + 1) * len(sides) + 1
-    weights: list[float]
-    if spare_columns > 2 * card_width:
-        weights = [len(side.servers) for side in sides]
-    else:
-        # Columns are scarce, so favour the largest side, which needs them for its ellipse. No weight may be zero.
-        weights = [(len(side.servers) - 1) ** 2 + 0.1 for side in sides]
-
-    # The epsilon keeps a rounding error from costing a whole column.
-    return [card_width + math.floor(spare_columns * weight / sum(weights) + 1e-9) for weight in weights]
-
-
-def _side_of(client: str, topology: Topology) -> Side:
-    """Return the side of a partition that contains `client`, or the first side if none does."""
-    return next((side for side in topology.sides if client in side.clients), topology.sides[0])
-
-
-def _client_columns(count: int, width: int) -> list[int]:
-    """Return the middle column of each of `count` clients. Up to two take the corners; more are spread evenly."""
-    if count <= 2:
-        inset = min(CLIENT - 2, width // (2 * max(1, count)))
-        return [inset, width - 1 - inset][:count]
-    return [_slot_middle(index, count, width) for index in range(count)]
-
-
-def _place_on_ellipse(
-    names: Names, width: int, height: int, card_width: int, card_rows: int
-) -> dict[str, tuple[int, int]] | None:
-    """Return the column and row of each server, clockwise from the top of an ellipse that fills the rectangle.
-
-    In a rectangle that is too narrow for an ellipse, the servers are stacked instead. Return None if they do not fit.
-    """
-    count = len(names)
-    is_ellipse = width > 2 * card_width
-    raw_xs, raw_ys = _circle_coordinates(count) if is_ellipse else _stack_coordinates(count)
-
-    levels = sorted(set(raw_ys))
-    if len(levels) * card_rows > height:
-        return None
-    top = (height - 2 * card_rows) // 4 if count == 2 else 0
-    bottom = height - card_rows - top
-    level_rows = _scale_to_range(levels, top, bottom)
-    if any(lower - upper <= card_rows for upper, lower in pairwise(level_rows)):
-        # Some cards would touch, so space the levels evenly.
-        level_rows = _scale_to_range(range(len(levels)), top, bottom)
-
-    margin = max(card_width // 2, (width - 4 * height) // 2)  # A flat ellipse would hide its lines behind the captions.
-    columns = _scale_to_range(raw_xs, margin, width - 1 - margin)
-    if is_ellipse:
-        middle = (width - 1) // 2
-        min_offset = (card_width + 2) // 2
-        columns = [_push_from_middle(x, raw_x, middle, min_offset) for x, raw_x in zip(columns, raw_xs, strict=True)]
-
-    rows = [level_rows[levels.index(raw_y)] for raw_y in raw_ys]
-    return {name: (x, y) for name, x, y in zip(names, columns, rows, strict=True)}
-
-
-def _circle_coordinates(count: int) -> tuple[list[float], list[float]]:
-    """Return the x and y values of `count` points on the unit circle, clockwise from the top."""
-    angles = [2 * math.pi * index / count for index in range(count)]
-    # Round, so that points that mirror each other get exactly the same y.
-    xs = [round(math.sin(angle), 6) for angle in angles]
-    ys = [round(-math.cos(angle), 6) for angle in angles]
-    return xs, ys
-
-
-def _stack_coordinates(count: int) -> tuple[list[float], list[float]]:
-    """Return the x and y values of `count` points below each other. More than two form a zigzag."""
-    ys = [float(index) for index in range(count)]
-    if count <= 2:
-        return [0.0] * count, ys
-    return [y % 2 for y in ys], ys
-
-
-def _push_from_middle(x: int, direction: float, middle: int, min_offset: int) -> int:
-    """Move `x` at least `min_offset` columns from `middle`, so that two servers in one row do not overlap.
-
-    A positive `direction` moves it to the right, a negative one to the left, and zero not at all.
-    """
-    if direction > 0:
-        return max(x, middle + min_offset)
-    if direction < 0:
-        return min(x, middle - min_offset)
-    return x
-
-
-def _scale_to_range(values: Sequence[float], low: int, high: int) -> list[int]:
-    """Map `values` linearly onto the integers from `low` to `high`. If all are equal, they map to the middle."""
-    smallest = min(values)
-    span = max(values) - smallest
-    if not span:
-        return [round(low + (high - low) * 0.5)] * len(values)
-    fractions = [(value - smallest) / span for value in values]
-    return [round(low + (high - low) * fraction) for fraction in fractions]
-
-
-def _width_beside_wall(x: int, wall: int, width: int) -> int:
-    """Return the width of the widest caption around the column `x` that does not cover the wall."""
-    centred_width = 2 * abs(x - wall) - 1
-    # The graph's edge pushes a caption towards the wall, so it must also fit between the two.
-    side_width = wall if x < wall else width - wall - 1
-    return min(centred_width, side_width)
-
-
-def _caption_widths(
-    points: Mapping[str, Point], clients: Names, walls: list[int], card_rows: int, width: int
-) -> dict[str, int]:
-    """Return the maximum width of each machine's caption: halfway to a neighbour, and never over a wall."""
-    widths = {}
-    for name, (x, y) in points.items():
-        is_client = name in clients
-        height = min(card_rows, CLIENT_ROWS) if is_client else card_rows
-        limits: list[float] = [width]
-        limits += [_width_beside_wall(int(x), wall, width) for wall in walls]
-        for other, (other_x, other_y) in points.items():
-            # The clients are above all servers' captions, so they do not limit those.
-            is_obstacle = other != name and (is_client or other not in clients)
-            if is_obstacle and abs(y - other_y) < height:
-                limits.append(abs(x - other_x) - 1)
-        widths[name] = int(min(limits))
-    return widths

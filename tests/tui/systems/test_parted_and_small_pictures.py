@@ -12,7 +12,7 @@ from helpers.screen.pictures import SMALL_TILE, drawn
 from playground.runs.commands.topology import arrange as topology
 from playground.session.variation import varied
 from tui.drawing.style import Look
-from tui.tiles.graph import CARD, arrange, arrange_partitioned
+from tui.tiles.arrangement import CARD, arrange, arrange_partitioned
 
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 CLIENTS = ("c1", "c2")

@@ -27,8 +27,8 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look
 from tui.drawing.theme import OWN
 from tui.systems.raft.tile import REASONS
+from tui.tiles.arrangement import arrange
 from tui.tiles.election import _refusal
-from tui.tiles.graph import arrange
 
 MS = 1_000
 SERVICES = ("ring", "raft", "broker", "paxos", "keeper")
