@@ -5,7 +5,11 @@ saved state of the session) before the target, and repeats the *interventions* (
 command given in the past starts a new *branch*, an alternative history of the same cluster.
 
 A run's *host* advances the world in short slices, so that the screen can handle keys in between. Running the world
-directly is faster, and is used here for stretches that are never displayed. Times are virtual microseconds.
+directly is faster, and is used here for stretches that are never displayed. A thread can have only one host, so a
+run must be closed before its successor starts.
+
+A run's *story* issues the commands that the user does not type: it is `Scripted` for a scenario, and `Remembered` for a
+replay. Its *finale* shows the description at the start and the result at the end. Times are virtual microseconds.
 """
 
 from __future__ import annotations
@@ -59,7 +63,7 @@ def fresh(spec: Spec, seed: int | str, pace: Pace, paused: bool = False, defers_
     With `defers_host`, the caller must run the world directly until `LiveRun.catch_up`, as `run_until_ready` does.
     """
     log = ScreenLog.of(spec)
-    return LiveRun(Session(spec, seed, (log,)), log, pace, paused, defers_host=defers_host)
+    return LiveRun(Session(spec, seed, (log,)), log, pace, paused=paused, defers_host=defers_host)
 
 
 def run_until_ready(run: LiveRun) -> None:
@@ -71,10 +75,9 @@ def run_until_ready(run: LiveRun) -> None:
     run.put_off_keyframes(_STARTUP_KEYFRAME_DELAY)
 
     services = deque(service.name for service in run.session.spec.services)
-    while run.now < LONGEST_START and not _are_ready(run, services):
-        run.session.world.run_until(
-            run.now + READINESS_POLL_INTERVAL
-        )  # Going through the host would take a third longer.
+    while run.now < LONGEST_START and not _poll_readiness(run, services):
+        # Run the world directly, since going through the host would take a third longer.
+        run.session.world.run_until(run.now + READINESS_POLL_INTERVAL)
         checkpoint(run.now)
     run.catch_up()
 
@@ -89,8 +92,8 @@ def started(spec: Spec, seed: int | str, pace: Pace) -> LiveRun:
     return run
 
 
-def _are_ready(run: LiveRun, services: deque[str]) -> bool:
-    """Return whether all `services` are ready.
+def _poll_readiness(run: LiveRun, services: deque[str]) -> bool:
+    """Return whether all `services` are ready, and rotate the deque past those that are.
 
     The first service that is not ready is left at the front of the deque, so the next call usually checks only that.
     """
@@ -106,7 +109,7 @@ def _are_ready(run: LiveRun, services: deque[str]) -> bool:
 def staged(scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
     """Create a cluster at time 0 that is driven by the scenario's script."""
     scenario = scenario.drawn_for_seed(seed)
-    run = fresh(scenario.spec, seed, pace, paused, defers_host)
+    run = fresh(scenario.spec, seed, pace, paused=paused, defers_host=defers_host)
     script = Script(run.session, scenario.lines, scenario.where, scenario.fault_schedule(seed))
     run.branches.current.script = script
     run.branches.scenario = scenario
@@ -149,7 +152,8 @@ def go_to_result(run: LiveRun, recording: Recording, origin: Origin | None) -> N
 
     ending = Ending.of_recording(recording, origin)
     stop_at = ending.recording.until
-    if ending.recording is not recording:
+    has_recovery_phase = ending.recording is not recording  # `Ending` has cut that phase off.
+    if has_recovery_phase:
         stop_at = max(0, stop_at - 1)  # The faults are healed at exactly `until`.
 
     _queue_interventions(run, recording)
@@ -223,7 +227,7 @@ def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRu
     The new run is paused at `at`, or is still on its way there if the replay is long. Interventions after `at` are
     repeated when time continues.
     """
-    run.note_branch()
+    run.note_branch()  # Copies the latest commands into the branch, from which the new run replays them.
     if at > run.now:
         _keep_keyframe_for_jump(run, at)
     run.close()
@@ -242,32 +246,48 @@ def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRu
         latest_start = min(at, branch.end)
 
     keyframe = run.branches.keyframes.before(latest_start, branch.interventions)
-    if keyframe is None:
-        new_run = fresh(branch.spec, run.session.seed, run.pace, paused=True)
-        new_run.session.kept = run.session.kept
-    else:
-        near_target = latest_start - NEAR
-        resume_at = near_target if NEAR < near_target - keyframe.at < DIRECT else keyframe.at
-        new_run = _restore_run(keyframe, branch, resume_at, run.pace)
-
-    new_run.branches = run.branches
-    new_run.story = Remembered(new_run.session, branch)
-    new_run.max_blocking_time = run.max_blocking_time
-    new_run.watched = run.watched
-    new_run.actor = run.actor
+    new_run = _start_replay(run, branch, keyframe, latest_start)
+    _carry_over(run, new_run, branch)
+    # Responses that are still to be shown stay relevant only if the same history continues.
     new_run.awaited = run.awaited if is_same_branch and at >= run.now else {}
-    new_run.finale = run.finale
     new_run.following = None if following is None else following.again(new_run.session, new_run.monitor)
 
+    # After a small step, more are likely to follow; see `NEAR`. `QUICK_REPLAY` (real seconds of work) and
+    # `FEWEST_TURNS` (events handled) are the usual distances between two keyframes.
     is_small_step = abs(run.now - at) < NEAR
     if keyframe is not None and new_run.now > keyframe.at and is_small_step:
         new_run.put_off_keyframes(QUICK_REPLAY)
         was_in_past = run.now < old_branch.end
         if was_in_past and new_run.session.world.turns >= keyframe.turns + FEWEST_TURNS:
-            new_run.save_keyframe()  # See `NEAR`.
+            new_run.save_keyframe()
 
     new_run.rush_to(at)
     return new_run
+
+
+def _start_replay(old_run: LiveRun, branch: Branch, keyframe: Keyframe | None, latest_start: int) -> LiveRun:
+    """Return a paused run of `branch` that starts from `keyframe`, or from time 0 if that is None.
+
+    If the stretch is neither tiny nor longer than `DIRECT`, the run is advanced to `NEAR` before `latest_start`.
+    """
+    if keyframe is None:
+        new_run = fresh(branch.spec, old_run.session.seed, old_run.pace, paused=True)
+        new_run.session.kept = old_run.session.kept  # The data that systems keep outside the world.
+        return new_run
+
+    near_target = latest_start - NEAR
+    resume_at = near_target if NEAR < near_target - keyframe.at < DIRECT else keyframe.at
+    return _restore_run(keyframe, branch, resume_at, old_run.pace)
+
+
+def _carry_over(old_run: LiveRun, new_run: LiveRun, branch: Branch) -> None:
+    """Give `new_run` the state that does not depend on the moment shown, and a story that replays `branch`."""
+    new_run.branches = old_run.branches
+    new_run.story = Remembered(new_run.session, branch)
+    new_run.max_blocking_time = old_run.max_blocking_time
+    new_run.watched = old_run.watched
+    new_run.actor = old_run.actor
+    new_run.finale = old_run.finale
 
 
 def _keep_keyframe_for_jump(run: LiveRun, target: int) -> None:
@@ -282,6 +302,7 @@ def _keep_keyframe_for_jump(run: LiveRun, target: int) -> None:
 
 def _restore_run(keyframe: Keyframe, branch: Branch, at: int, pace: Pace) -> LiveRun:
     """Restore a keyframe, replay `branch` up to `at` without the host, and return the result as a paused run."""
+    # The screen's observers were saved with the session, and must be attached again to see the replay.
     session, (log, watchers, monitor) = keyframe.restore()
     session.world.add_observer(log)
     for service, watcher in zip(session.spec.services, watchers, strict=True):
@@ -290,6 +311,6 @@ def _restore_run(keyframe: Keyframe, branch: Branch, at: int, pace: Pace) -> Liv
     monitor.attach()
 
     play_again(session, branch.recording(session.seed), at)
-    for watcher in watchers:
+    for watcher in watchers:  # From here on, the `LiveRun` is in charge of the watchers.
         session.world.remove_observer(watcher.observe)
     return LiveRun(session, log, pace, paused=True, watchers=watchers, monitor=monitor)

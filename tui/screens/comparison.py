@@ -3,7 +3,10 @@
 A `Side` is one of the runs: a branch (an alternative history of the cluster) or a saved recording. It is replayed from
 a keyframe (a saved state) to produce a `HistoryFrame`, also called a *glimpse*. `Pair` does the slow work of comparing
 two sides. `BothRuns` is the base screen, whose keys move both runs through time, and `Comparison` adds the table of
-metrics (*figures*). Times are virtual microseconds.
+metrics (*figures*).
+
+*Live* checks and metrics are those that the dashboard updates as a run proceeds, so a keyframe includes them. The full
+checks of a report need a replay from time 0. Times are virtual microseconds.
 """
 
 from __future__ import annotations
@@ -46,6 +49,12 @@ STRIDE = 50_000
 """The initial time by which an arrow key moves both runs. The keys `+` and `-` change it by a factor of ten."""
 _MIN_STRIDE = 50
 _MAX_STRIDE = 50_000_000
+_STRIDE_FACTOR = 10
+_MICROSECOND_DECIMALS = 6
+_MIN_DECIMALS = 2
+_BOX_INSET = 2
+"""Columns for the border and the padding on each side of the summary."""
+_BOX_BORDER_ROWS = 2
 
 
 class HistoryFrame(NamedTuple):
@@ -75,7 +84,7 @@ class Side(NamedTuple):
     def title(self) -> str:
         """The run's name, with the settings in which it differs from its parent branch."""
         first_change = self.branch.first if self.branch else None
-        if first_change and first_change.at == 0:
+        if first_change and first_change.at == 0:  # A branch that starts at time 0 is taken to change settings.
             return f"{self.name}, with {format_for_title([first_change.text])}"
         return self.name
 
@@ -92,7 +101,7 @@ class Side(NamedTuple):
         return run
 
     def before(self, at: int) -> Replay:
-        """Return a replay positioned at the last keyframe before the instant `at`.
+        """Return a replay positioned at the last keyframe up to the instant `at`, or at time 0 if there is none.
 
         The replay is always a new one, so advancing it does not affect frames that were taken earlier.
         """
@@ -103,7 +112,7 @@ class Side(NamedTuple):
     def frame_at(self, at: int, service: str, run: Replay | None = None) -> HistoryFrame:
         """Replay to the instant `at`, and return a frame of `service`, or of the first service if this run lacks it.
 
-        `run` is a replay to continue, if the caller already has one from `before`.
+        `run` is a replay from `before` or `at_end`, if the caller already has one. It is advanced in place.
         """
         recording = self.recording
         run = run or self.before(at)
@@ -112,9 +121,10 @@ class Side(NamedTuple):
         run.stop_checking(but=service)
         play_again(run.session, recording, max(0, at + self.delay))
 
+        # A line without a service, such as a fault, concerns all services.
         last_line = next((line for line in reversed(run.log.lines) if line.service in ("", service)), None)
         # The viewpoint lists two tiles, so that a small screen omits the same details as it does on the dashboard.
-        picture = Board().take(run, Viewpoint((service, service), service=service))
+        picture = Board().take(run, Viewpoint(tiles=(service, service), service=service))
         event = f"{last_line.at / 1e6:.3f} {sentence(last_line)}" if last_line else ""
         return HistoryFrame(picture, event)
 
@@ -147,6 +157,7 @@ class Pair:
         self.shown = shown
         self.parting = _find_divergence(self.sides)
         """Where the runs diverge; None if they are identical."""
+        # The services whose settings differ, or else all that are shown. The others differ only by chance.
         services = concerned(one.recording.spec, other.recording.spec, shown)
         service = services[0]
 
@@ -165,9 +176,11 @@ class Pair:
         columns = [Column(letter, [run_figures]) for letter, run_figures in zip(LETTERS, figures, strict=True)]
         table = ComparisonTable(columns)
         self.same = table.same_in_all()
+        """A sentence on the metrics that are equal in both runs, as a list that is empty if there are none."""
         self.rows = _rank_rows(table, service)
+        """The metrics as text: a label, and the values in the runs A and B."""
 
-        if finished_runs and at == one.recording.until:
+        if finished_runs and at == one.recording.until:  # Reuse the replays, which are already there.
             sides_and_runs = zip(self.sides, finished_runs, strict=True)
             self.glimpses = [side.frame_at(at, service, run) for side, run in sides_and_runs]
         else:
@@ -180,6 +193,7 @@ def _rank_rows(table: ComparisonTable, shown_service: str) -> list[tuple[str, ..
     Space is short, so rows that show harm come first, then the main metrics, and among equals those of `shown_service`.
     """
     rows = [row for row in table.rows if row.figure not in OBJECTIVES]  # Objectives would crowd out the tiles.
+    # False sorts before True, so each condition is negated.
     rows.sort(key=lambda row: (not row.shows_harm, not row.figure.startswith(MAIN), row.service != shown_service))
 
     text_rows: list[tuple[str, ...]] = []
@@ -236,6 +250,10 @@ class BothRuns(Sheet):
     """A base screen whose keys move two runs through time together.
 
     Subclasses draw `glimpses`, the current frame of each run. `first` holds the frames to start with.
+
+    The base class `Sheet` provides `controls`, and calls `draw`, `press` and `keys` (for the footer). Its method
+    `work_out(progress_text, work, then)` runs `work` as a job that the user can cancel, passes the result to `then`,
+    and repaints. The frames, `at` and `service` change together, and only when such a job has finished.
     """
 
     def __init__(self, controls: Controls, sides: Sequence[Side], first: list[HistoryFrame]) -> None:
@@ -245,6 +263,7 @@ class BothRuns(Sheet):
         self._set_frames(first)
 
     def _set_frames(self, glimpses: list[HistoryFrame]) -> None:
+        """Show these frames, and take the current instant and service from the first run's."""
         self.glimpses = glimpses
         self.at = glimpses[0].picture.run.now
         self.service = glimpses[0].picture.view.service
@@ -266,7 +285,8 @@ class BothRuns(Sheet):
     @property
     def instant(self) -> str:
         """The time that is shown, in seconds, with enough decimals for one stride to change it."""
-        decimals = max(2, 7 - len(str(self.stride)))
+        stride_magnitude = len(str(self.stride)) - 1  # The exponent of the stride's leading digit.
+        decimals = max(_MIN_DECIMALS, _MICROSECOND_DECIMALS - stride_magnitude)
         return f"{self.at / 1e6:.{decimals}f} s"
 
     def services(self) -> tuple[str, ...]:
@@ -296,9 +316,9 @@ class BothRuns(Sheet):
         elif key == "enter" and (branch := self.other_branch):
             self.go_on_in(branch)
         elif key in ("+", "="):
-            self.stride = min(self.stride * 10, _MAX_STRIDE)
+            self.stride = min(self.stride * _STRIDE_FACTOR, _MAX_STRIDE)
         elif key == "-":
-            self.stride = max(self.stride // 10, _MIN_STRIDE)
+            self.stride = max(self.stride // _STRIDE_FACTOR, _MIN_STRIDE)
         elif key == "v":
             self._seek(self.at, self._next_service())
         elif key == "d":
@@ -319,7 +339,10 @@ class BothRuns(Sheet):
         self.controls.voice.attempt(lambda: self.controls.travel.go_to_moment(branch.end, branch))
 
     def parting(self) -> Divergence | None:
-        """Replay the runs to the point where they diverge, and return it; None if they are identical."""
+        """Replay the runs to the point where they diverge, and return it; None if they are identical.
+
+        This is slow, so `Comparison`, which needs it for drawing, overrides it with a stored result.
+        """
         return _find_divergence(self.sides)
 
     def _frames_at_divergence(self) -> list[HistoryFrame]:
@@ -352,11 +375,12 @@ class Comparison(BothRuns):
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the two tiles side by side, and below them a box with the summary, at most half of the canvas high."""
-        lines = self._summary_lines(canvas.width - 4)
+        lines = self._summary_lines(canvas.width - 2 * _BOX_INSET)
         pane_width = canvas.width // 2
-        pane_height = max(canvas.height // 2, canvas.height - len(lines) - 2)
+        pane_height = max(canvas.height // 2, canvas.height - len(lines) - _BOX_BORDER_ROWS)
 
         for index, (letter, side, frame) in enumerate(zip(LETTERS, self.sides, self.glimpses, strict=True)):
+            # A pane has a title in its first row, the latest event in its last, and the tile in between.
             pane = canvas.part(index * pane_width, 0, pane_width, pane_height)
             pane.fitted(1, 0, f"{letter}: {side.title}", canvas.colors.gold, bold=True)
             frame.draw(pane.part(0, 1, pane_width, pane_height - 2))
@@ -366,8 +390,8 @@ class Comparison(BothRuns):
         box = canvas.part(0, pane_height, canvas.width, canvas.height - pane_height)
         draw_box(box, f"both at {self.instant}")
         draw_hint(box, 0, "One seed only; the differences may be chance.")
-        for y, line in enumerate(lines[: box.height - 2], 1):
-            box.part(2, y, box.width - 4, 1).fitted(0, 0, line, canvas.colors.text)
+        for y, line in enumerate(lines[: box.height - _BOX_BORDER_ROWS], start=1):
+            box.part(_BOX_INSET, y, box.width - 2 * _BOX_INSET, 1).fitted(0, 0, line, canvas.colors.text)
 
     def _summary_lines(self, width: int) -> list[str]:
         """Return the text below the tiles: remarks, the results of checks, the metrics, and the divergence."""
@@ -392,7 +416,7 @@ class Comparison(BothRuns):
         per_line = max(1, min(len(metrics), (width + GAP) // (metric_width + GAP)))
 
         heading = (f"up to {lasting(self.sides[0].recording.until)}", *LETTERS)
-        rows = [heading] * per_line + metrics
+        rows = [heading] * per_line + metrics  # The first line repeats the heading above each column of metrics.
         cells = [f"{clip(label, LABEL):<{LABEL}}{a:>{value_width}}{b:>{value_width}}" for label, a, b in rows]
         gap = " " * GAP
         return [gap.join(cells[start : start + per_line]) for start in range(0, len(cells), per_line)]

@@ -5,6 +5,8 @@ the run so far) and returns an `Answer`: a window to open and a line for the sta
 so it happens in a background thread.
 
 The *table of costs* is the dashboard's table of the impact of each action (a row) on each service (a column).
+A *branch* is one alternative history of the cluster. `Controls` gives access to the screen's other controllers, among
+them the *voice*, which writes to the status line. Times are virtual microseconds.
 """
 
 from __future__ import annotations
@@ -16,7 +18,7 @@ from typing import TYPE_CHECKING
 from textual.screen import Screen
 
 from playground.checks.verdict import CheckResult
-from playground.debug.causes.latest_change import latest_change
+from playground.debug.causes.latest_change import Change, latest_change
 from playground.debug.travel.journal import past_of
 from playground.io.errors import BadInput, NothingFails
 from playground.session.events.sentences import in_all
@@ -37,9 +39,19 @@ CHECKING = "checking the run"
 
 def _with_heading(heading: str, answer: Answer) -> Answer:
     """Add a heading to an answer whose subject the user did not pick, to explain why that subject was chosen."""
-    window: Callable[..., Screen[None]] = answer[0]
+    window: Callable[..., Screen[None]]
+    window, _summary = answer
     heading = heading.strip()
     return partial(window, heading=heading), heading
+
+
+def _heading_for_change(change: Change, status: str, title: str, last_action: str) -> str:
+    """Introduce the latest major change of the service called `title`, after a sentence on the server's `status`."""
+    sentences = [status]
+    if not change.follows_last_fault:
+        sentences.append(f"Nothing major has changed in {title} since {last_action}.")
+    sentences.append(change.words(title))
+    return " ".join(filter(None, sentences))
 
 
 def _has_later_request(run: LiveRun, cell: Cell) -> bool:
@@ -69,7 +81,9 @@ class Inquiry:
         """Whether the first violation of a branch opens its explanation automatically."""
         self.fatal: CheckResult | None = None
         """A violation to explain as soon as the screen is shown."""
-        controls.parts.insert(0, self.background)
+
+        controls.parts.insert(0, self.background)  # First in line for keys, so that Escape can cancel a question.
+        # Register the console commands.
         controls.travel.verbs |= {"why": self.explain, "compare": self.compare}
 
     def _ask(self, activity: str, question: Callable[[Answers], Answer]) -> str:
@@ -127,10 +141,12 @@ class Inquiry:
             self._try_ask(TRACING, self._question_about_server(node, service))
 
     def _question_about_server(self, node: str, service: str) -> Callable[[Answers], Answer]:
-        """Choose what "why?" means for a server.
+        """Pause the run, and choose what "why?" means for a server.
 
-        The question is about the server's role if it is the leader or its role is new, and otherwise about the
-        service's latest major change. If the answer predates the user's last action, its heading points that out.
+        The default is the service's latest major change. A running server with a role is asked about that role instead
+        if it is the leader, if the role is new, or if the change predates the user's last action. Without any change,
+        the question is about the server's role or its latest event. A heading points out an answer that predates the
+        last action.
         """
         self._controls.playback.stand_still()
         session = self._controls.run.session
@@ -139,7 +155,7 @@ class Inquiry:
         has_roles = inspection.roles and any(
             inspection.current_role(world, service, server) for server in session.spec.nodes
         )
-        tenure = past_of(session).roles.get((node, service))
+        tenure = past_of(session).roles.get((node, service))  # The server's role, and since when it has had it.
         change = latest_change(self._controls.run.log.lines, service, node)
         acted_at, last_action = self._last_action()
         title = title_of(session.spec, service)
@@ -147,6 +163,7 @@ class Inquiry:
         status = self._describe_outage(node, service)
         if not status and change is not None and has_roles:
             is_change_old = change.line.at < acted_at
+            # `change.after` is the time of the fault or repair that the change followed.
             is_role_new = tenure is None or tenure.since > change.after
             if is_role_new or is_change_old or session.timelines[service].leader == node:
                 change = None  # Explain the role instead.
@@ -156,11 +173,7 @@ class Inquiry:
 
         if change is not None:
             change = change._replace(follows_last_fault=change.line.at >= acted_at)
-            sentences = [status]
-            if not change.follows_last_fault:
-                sentences.append(f"Nothing major has changed in {title} since {last_action}.")
-            sentences.append(change.words(title))
-            heading = " ".join(filter(None, sentences))
+            heading = _heading_for_change(change, status, title, last_action)
             return lambda answers: _with_heading(heading, answers.event(change.line))
 
         if not has_roles:
@@ -196,11 +209,12 @@ class Inquiry:
         self._controls.playback.stand_still()
         picture = self._controls.view.still()
         cell = picture.selected_cell()
+        # A cell that was selected automatically gives way to a more recent request.
         if cell is None or (picture.view.clicked_cell is None and _has_later_request(picture.run, cell)):
             self._try_ask(TRACING, lambda answers: answers.diagram())
             return
 
-        is_latest = picture.run.now in cell.time
+        is_latest = picture.run.now in cell.time  # `cell.time` is the range of instants that the cell covers.
         until = None if is_latest else cell.time.stop - 1
         self._try_ask(TRACING, lambda answers: answers.diagram(cell.service, until))
 
@@ -211,7 +225,8 @@ class Inquiry:
     def report_violation(self) -> None:
         """Open the explanation of a branch's first violation, if that has just occurred. Called after every frame.
 
-        Nothing opens while a lesson or real clients set the pace, since such a run cannot go back in time.
+        A violation in `fatal` always opens. Any other opens only if the run can go back in time, which rules out a
+        lesson, and not if the scenario expects it while nothing is enlarged. Each branch is reported only once.
         """
         run = self._controls.run
         branch = run.branches.current
@@ -221,7 +236,8 @@ class Inquiry:
             branch.is_reported = True
 
         has_new_violation = run.violation_count and not branch.is_reported
-        if has_new_violation and self._screen.is_active and run.rushing_to is None:
+        is_fast_forwarding = run.rushing_to is not None
+        if has_new_violation and self._screen.is_active and not is_fast_forwarding:
             branch.is_reported = True
             is_expected = run.expects_failure and not self._controls.view.viewpoint.zoom
             if self.opens_violations and not is_expected and run.can_go_back:
@@ -240,7 +256,7 @@ class Inquiry:
         """
         self._controls.playback.stand_still()
         run = self._controls.run
-        run.note_branch()
+        run.note_branch()  # The comparison reads the branch, which may lack the latest commands.
         if name == run.branches.current.name:
             if run.can_go_back:
                 advice = ': rewind and run a command, or change a setting in "What if"'

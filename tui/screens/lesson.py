@@ -3,6 +3,11 @@
 `LessonScreen` only connects the parts. `LessonControl` (in `tui.screens.lesson_keys`) handles the lesson's keys, and
 `LessonView` (in `tui.views.lesson`) lays out its text below the cluster. A lesson reuses the dashboard's keys, and
 gives a few of them another meaning. A *goal* is a task that the reader solves by changing the cluster.
+A *walk* shows a page's run step by step. The *player* tracks the reader's position in the lesson, and the *sitting* (a
+`LessonSession`) connects it with its course and the saved progress.
+
+Actions keep their dashboard names even where their meaning changes: "grow" continues the lesson, "branches" goes back
+one slide, and "forth" selects the next node.
 """
 
 from __future__ import annotations
@@ -50,7 +55,7 @@ WATCH = 0.5
 
 
 def _binding_for(key: Key) -> BindingType:
-    """Return the Textual binding for one of the lesson's keys."""
+    """Return the Textual binding for a key. One that opens an input gets priority, so that later keys reach it."""
     return key.first_binding() if key.opens else key.binding()
 
 
@@ -58,6 +63,9 @@ class LessonScreen(MainScreen):
     """The main screen during a lesson. `greeting` is shown in the status line when the screen opens.
 
     A screen shows clusters of only one spec, so a new screen replaces it when the spec or the lesson changes.
+
+    From `MainScreen` it inherits `controls` (all controllers), `view` (the dashboard), `tools` (the help and other
+    windows), `status` (the status line) and `_footer`. Most methods here override its hooks, and delegate to `lesson`.
     """
 
     CSS_PATH: ClassVar = ["main.tcss", "lesson.tcss"]  # type: ignore[assignment]
@@ -66,10 +74,11 @@ class LessonScreen(MainScreen):
     reads_keys = True
 
     def __init__(self, run: LessonRun, config: Config, greeting: str = "") -> None:
-        super().__init__(run, config, run.taught.player.lesson.name)
+        super().__init__(run, config, heading=run.taught.player.lesson.name)
         self._greeting = greeting
 
         self.lesson = lesson = LessonControl(self.controls, self.view, run.taught, self._replace_with_lesson)
+        # Actions are offered to these in order, and only then to the dashboard.
         self.controls.parts = [WalkControl(self.controls), *self.controls.parts, lesson, lesson.view]
         self.controls.keys = (*map(_adapt_key, self.controls.keys), *ONLY_HERE)
         self._typing = CommandTyping(self, lesson)
@@ -117,7 +126,8 @@ class LessonScreen(MainScreen):
 
         A crowded footer first drops the lesson's least important buttons, and then those for the goal.
         """
-        drop_order = {action: rank for rank, action in enumerate(FOR_A_GOAL, len(GIVE_WAY) + 1)}
+        # `gives_way` is the round in which a button is dropped. The first rounds belong to the lesson's `GIVE_WAY`.
+        drop_order = {action: rank for rank, action in enumerate(FOR_A_GOAL, start=len(GIVE_WAY) + 1)}
         goal_buttons = [button._replace(gives_way=drop_order[button.action]) for button in super()._buttons()]
         return *goal_buttons, *self.lesson.buttons()
 
@@ -130,17 +140,18 @@ class LessonScreen(MainScreen):
 
         The key that a slide waits for starts the page's scripted run, whichever node is selected.
         """
-        if not self.lesson.takes(action):
+        was_consumed = self.lesson.takes(action)  # May start the run.
+        if not was_consumed:
             await super().action_perform(action)
 
-    action_at_once = action_perform
+    action_at_once = action_perform  # Repeated, or priority bindings would still call the base class's method.
 
     def farewell(self) -> str:
         """Save the reader's progress, and return a message about what was saved."""
         return self.lesson.sitting.farewell(self.lesson.player)
 
     async def intercepts(self, event: events.Key) -> bool:
-        """Return whether the key was consumed as part of a command typed outside the console."""
+        """Consume the key if it is part of a command typed outside the console, and return whether it was."""
         return await self._typing.takes(event)
 
     def on_key(self, event: events.Key) -> None:
@@ -162,6 +173,7 @@ class LessonScreen(MainScreen):
         screen = LessonScreen(run, self.config, greeting)
         while self.app.screen is not self:
             self.app.pop_screen()
+        # A continue key that was meant for the old screen's run must not skip a slide on the new one.
         screen.lesson.was_running = self.lesson.was_running
         self.app.main = screen  # type: ignore[attr-defined]
         self.app.switch_screen(screen)
@@ -172,13 +184,17 @@ def _adapt_key(key: Key) -> Key:
     label, help_text = OTHER_MEANINGS.get(key.action, (key.label, key.help))
     shown = key.shown
     if shown == "enter":  # Enter continues the lesson, so name the action's other key.
-        shown = key.keys.partition(",")[0]
+        shown = key.keys.partition(",")[0]  # `keys` is a comma-separated list, such as "F,enter".
     is_listed = key.is_listed and key.action not in REFUSED
     return replace(key, label=label, help=help_text, shown=shown, is_listed=is_listed)
 
 
 class LessonHelp(Help):
-    """The help window of a lesson, which lists the current page's glossary terms before the usual entries."""
+    """The help window of a lesson, which lists the current page's glossary terms before the usual entries.
+
+    It replaces three attributes of `Help`: `_title` and `_about`, the heading and the introduction, and `_first`, the
+    keys that are listed first. `player.say` looks up a phrase in the lesson's language.
+    """
 
     def __init__(self, controls: Controls, player: LessonPlayer, prerequisites: str = "") -> None:
         super().__init__(controls)

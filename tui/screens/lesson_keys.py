@@ -9,6 +9,13 @@ One key, the *continue key*, leads through the whole lesson. It shows every slid
 skips a question or reveals a solution. Keys change the `LessonPlayer` through `LessonControl._move`. Several actions
 have the name of the dashboard action whose key they borrow, and raise `SkipAction` to leave the key to the dashboard.
 
+These actions have names that do not reveal their meaning in a lesson:
+
+    action_grow      The continue key (`n`). On the dashboard it adds a node.
+    action_onward    Enter, which also continues.
+    action_branches  Go back one slide.
+    action_shrink    At the end, open the lesson with the next number.
+
 `lesson_footer` chooses the footer's buttons, `lesson_yes_no` handles `y` and `n`, and `lesson_ending` offers further
 lessons after the last slide.
 """
@@ -56,6 +63,19 @@ class LessonControl:
     """The controller for a lesson's actions, which it receives before the dashboard's controllers do.
 
     `replace_screen` is called with the next run and a greeting if that run has another spec or another lesson.
+
+    The lesson's state is in its collaborators:
+
+    - `player` has the page, the bets and the `Stage`. A page waits in READING, ASKING (a question), CODING (the
+      reader's program) or TRYING (a goal), and its script runs in RUNNING. After the last page, the stage is OVER.
+    - `view` has the current slide, and `run` simulates the player's scene.
+    - `taught` lets the player drive that run, and `sitting` loads the course and saves the reader's progress.
+
+    A key calls `_move`, which changes the player and replaces the run if the scene has changed. The next frame calls
+    `around_frame`, in which the view notices a new page or stage and calls `_on_page_changed`.
+
+    When a run ends, the continue key changes its meaning from "fast-forward" to "next slide". So that a late press
+    skips nothing, `was_running` blocks the key until the next frame, and `_deaf_until` for `reaction_time` after that.
     """
 
     reaction_time = 0.8
@@ -92,13 +112,20 @@ class LessonControl:
 
         self._saved_move_count = len(self.player.attempt.moves)
         self._was_reacting = False
+        """Whether the cluster was still reacting to the reader's last command in the previous frame."""
         self._last_key = ""
+        """The previous key that `read_key` saw, since `n` has another meaning directly after `y`."""
         self._file_mtime = self._read_file_mtime()
         self.was_running = False
         """Whether a run or a walk was in progress in the previous frame."""
         self._deaf_until = 0.0
         """The `monotonic` time until which the continue key is ignored; see `reaction_time`."""
 
+        self._adapt_controls()
+
+    def _adapt_controls(self) -> None:
+        """Give the dashboard's console, faults and playback their behaviour for a lesson."""
+        controls = self._controls
         controls.console.readers.insert(0, self._read_console_command)
         controls.console.afterword = self._manual_time_hint
         controls.console.forms += [form for form in STEPS if is_step(form.example)]
@@ -118,7 +145,7 @@ class LessonControl:
 
         Every move of the player is followed by a frame, so this is also where the reader's progress is saved.
         """
-        self.run.look_at_walk()
+        self.run.look_at_walk()  # Discards a finished walk, so it must precede the test of `walk` below.
         if self.player.scene is not self.run.scene and self.run.walk is None:
             # A run has ended, and the next page needs a new cluster. An empty move switches to it.
             self._screen.call_later(self._move, lambda: None)
@@ -147,8 +174,9 @@ class LessonControl:
         self._ending.offers = []
         if self.player.stage is not Stage.RUNNING:
             self.run.stop_following()
-        self.run.relax()
+        self.run.relax()  # Ends any fast-forwarding, unless the script is still running.
         self.sitting.save()
+        # Show any error from saving, or else clear the status line.
         self._voice.say(self.sitting.trouble, "$text-error")
 
         if self.player.stage is Stage.OVER:
@@ -211,7 +239,7 @@ class LessonControl:
 
         has_bet = player.stage is Stage.ASKING and player.number in player.bets
         is_ready = player.stage is Stage.READING or has_bet
-        key = player.page.focus.press
+        key = player.page.focus.press  # Empty if the page asks for no key.
         if key and is_ready and not self.view.slides_left and self.run.walk is None:
             return PRESSABLE[key].action
         return ""
@@ -334,7 +362,10 @@ class LessonControl:
             self._leave_page(action)
 
     def _leave_page(self, action: str) -> None:
-        """Continue from a page's last slide. Skipping a goal, a key press or a question requires confirmation."""
+        """Continue from a page's last slide. Skipping a goal, a key press or a question requires confirmation.
+
+        `Confirmation.ask` shows a question, and returns True only if that was already shown: on the second key press.
+        """
         player = self.player
         if player.stage is Stage.OVER:
             if next_lesson := self.sitting.following():
@@ -407,7 +438,8 @@ class LessonControl:
 
         is_at_task = not self.view.slides_left and (self.player.goal or self.player.asked) is not None
         self.player.repeat()
-        self.taught.first_slide = _LAST_SLIDE if is_at_task else len(self.player.decided)
+        slide_after_results = len(self.player.decided)  # A page starts with the results of the bets just decided.
+        self.taught.first_slide = _LAST_SLIDE if is_at_task else slide_after_results
 
     def _move(self, move: Callable[[], None]) -> None:
         """Call `move`, which may change the player, and switch to a new run if the player's scene has changed.
@@ -416,7 +448,7 @@ class LessonControl:
         """
         if self.run.closed:
             return
-        self.run.settle()
+        self.run.settle()  # Finish the simulation of the current frame before the player changes.
         self._voice.paint()  # Show a page that has just started, so that a key cannot skip it unseen.
         self._voice.say("")
 
@@ -481,8 +513,12 @@ class LessonControl:
         self.view.turn(pages)
 
     def action_pause(self) -> None:
-        """Start or stop time where the reader controls it. If the page has more to read, show that first."""
-        if not self.taught.holds():
+        """Pause or resume, unless the lesson holds time.
+
+        In that case, advance free play by a second, or else show more of the page, or else let time run for a goal.
+        """
+        is_time_held = self.taught.holds()  # The lesson keeps time stopped while it waits for the reader.
+        if not is_time_held:
             self._playback.action_pause()
         elif self.player.is_in_free_play:
             self._move(lambda: self.run.take_step("wait 1s"))
@@ -496,7 +532,7 @@ class LessonControl:
 
     def action_step(self) -> None:
         """Advance by one event, so that the reader can approach a goal event by event."""
-        self.taught.release()
+        self.taught.release()  # Lets time pass at an open goal.
         self._playback.action_step()
 
     def _read_console_command(self, text: str) -> str | None:
@@ -529,13 +565,13 @@ class LessonControl:
     def read_key(self, event: events.Key) -> None:
         """Handle a key that answers a question, and stop the event if the key was used.
 
-        A digit selects an option or starts a typed answer, but first brings the question into view. `y` and `n` answer
-        a yes-or-no question, and Escape closes the answer field.
+        On the question's slide, a digit selects an option or starts a typed answer. On an earlier slide, it only moves
+        on. `y` answers a yes-or-no question, `n` may mark the answer No, and Escape closes the answer field.
         """
         question = self.player.asked
         character = event.character or ""
         if character == "y":
-            character = self._yes_no.option_for("y")
+            character = self._yes_no.option_for("y")  # From here on, it counts as the digit of the option Yes.
         follows_yes = self._last_key == "y"
         self._last_key = event.key
 

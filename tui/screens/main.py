@@ -4,6 +4,11 @@ The screen keeps no cluster state and implements no actions. Every key of `tui.i
 `action_perform`, which passes the action to the view or to the controller (in `tui.control`) that implements it.
 The screen itself drives the painting of each frame, and decides which buttons the footer shows.
 
+A *tile* is the picture of one service. `Controls` holds the controllers, among them `playback` (the passing of time),
+`selection` (the selected service and node), `voice` (the status line) and `touring` (the guided tour). Actions are
+identified by name. The less obvious names are "forth" (select the next node), "grow" (add a node), "heal" (repair the
+links) and "calm" (end all faults).
+
 The screens for lessons and for serving real clients are subclasses. They override hooks such as `banners`, `labels`
 and `intercepts`.
 """
@@ -69,7 +74,8 @@ def _share_with_diagram(buttons: dict[str, Button], key: str, columns: int, is_o
     The diagram's label is longer, so the heal button normally reserves room for it. A full row has no columns to
     spare, so there the diagram also takes the place of the links button. `buttons` is changed in place.
     """
-    diagram = Button(key, BY_ACTION["diagram"].label, "diagram")
+    diagram = Button(shown=key, label=BY_ACTION["diagram"].label, action="diagram")
+    # From `ONE_ROW` columns on, the footer is squeezed into one row. From `AIRY` columns on, it has wider gaps.
     is_row_full = ONE_ROW <= columns < AIRY and "links" in buttons
     if not is_row_full:
         buttons["heal"] = diagram if is_offered else buttons["heal"]._replace(room=len(diagram.label))
@@ -80,7 +86,12 @@ def _share_with_diagram(buttons: dict[str, Button], key: str, columns: int, is_o
 
 
 class MainScreen(SteadyScreen[None]):
-    """The screen that shows one live run as a dashboard. `heading` is the title of what is shown."""
+    """The screen that shows one live run as a dashboard. `heading` is the title of what is shown.
+
+    Time stands still until `on_mount` starts the playback, which then calls `paint` for every frame. `paint` lets the
+    controllers react to the run, and then calls `show`, the hook for updating widgets. While a window covers the
+    screen, the playback normally stops time.
+    """
 
     CSS_PATH = "main.tcss"
     BLANK = True
@@ -104,6 +115,7 @@ class MainScreen(SteadyScreen[None]):
         self.restarting = Restarting(controls, self.tools, self.inquiry)
         controls.shared += [self.inquiry, self.tools, self.restarting]
 
+        # The view is built from the controllers, so `controls.view` does not exist before this line.
         self.view = controls.view = DashboardView(controls)
         self._footer = KeyBar(id="keys")
 
@@ -118,7 +130,8 @@ class MainScreen(SteadyScreen[None]):
         With `coached`, a new user also gets the guided tour.
         """
         run_until_ready(self.run)
-        self.selection.look_at(self.selection.able("elect") or self.selection.service)
+        service_with_elections = self.selection.able("elect")  # Empty if there is none.
+        self.selection.look_at(service_with_elections or self.selection.service)
         self.selection.select_leader()
         if coached and is_newcomer():
             self.controls.touring.begin()
@@ -196,10 +209,13 @@ class MainScreen(SteadyScreen[None]):
         """
         if everything:
             self.playback.painted_whole_at = self.playback.frames
-        self.playback.report()
-        self.controls.concluding.look()
-        self.controls.following.look()
-        self.controls.presenting.look()
+
+        # These may change the selection and the status line, so they must run before the frame is drawn.
+        self.playback.report()  # Reports completed requests and breakpoints.
+        self.controls.concluding.look()  # Starts computing the result of a scenario that has ended.
+        self.controls.following.look()  # Selects the server that a followed request has reached.
+        self.controls.presenting.look()  # In presenter mode, explains why time has stopped.
+
         self.show(everything)
         self.inquiry.report_violation()
 
@@ -216,7 +232,8 @@ class MainScreen(SteadyScreen[None]):
         labels = self.labels()
         key_names = self.footer_names()
         idle_actions = self._idle_actions()
-        drop_order = {action: rank for rank, action in enumerate(OPTIONAL, 1)}
+        # A crowded footer drops buttons in this order. The rank 0 means never.
+        drop_order = {action: rank for rank, action in enumerate(OPTIONAL, start=1)}
         drop_order["slower"] = drop_order["faster"]  # Neither is shown without the other.
 
         buttons: dict[str, Button] = {}
@@ -264,7 +281,7 @@ class MainScreen(SteadyScreen[None]):
             labels["add_consumer"] = ""
 
         labels["zoom"] = self._zoom_label()
-        if run.standing:
+        if run.standing:  # Time is stopped.
             labels["pause"] = "Resume" if run.following is None or run.following.is_over else "Next"
         if waits_to_start(run):
             labels["pause"] = "Start"
@@ -288,14 +305,15 @@ class MainScreen(SteadyScreen[None]):
     def _zoom_label(self) -> str:
         """Return the label of the zoom key, whose effect depends on what is selected."""
         view = self.view.viewpoint
-        if view.line:
+        if view.line:  # A sentence of the story is selected, and the key goes to its moment.
             return "Go"
-        if view.focus == NODE:
+        if view.focus == NODE:  # The inspector has the focus.
             return "Open"
         return "Out" if view.is_full else "Zoom"
 
     def flush(self) -> None:
         """Send the painted panes to the terminal now, since Textual's timer for that may be delayed by a frame."""
+        # This uses Textual's internals. A nonzero `_batch_count` means that updates are suspended.
         if self.is_active and not self.app._batch_count:
             panes = self._compositor.visible_widgets
             self._compositor.update_widgets({pane for pane in panes if isinstance(pane, Part)})
@@ -341,7 +359,7 @@ class MainScreen(SteadyScreen[None]):
         if not await self.controls.perform(action):
             raise SkipAction
 
-    action_at_once = action_perform
+    action_at_once = action_perform  # The priority bindings use this name, so that `check_action` can tell them apart.
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Disable the priority bindings (`Key.first_binding`) while a text field has the focus and needs the keys."""

@@ -84,12 +84,16 @@ class Logs(NamedTuple):
     words: Callable[[object, int], str]
     """Formats a payload in at most the given number of columns."""
     leader: str
+    """The name of the server whose log is the reference for `conflicts`."""
     compares_values: bool = False
     """Whether entries of different terms agree if their payloads do, as in Paxos."""
     label: Callable[[int], str] = str
     """Formats an index as a column heading."""
     index_of: Callable[[int], int] = int
-    """Converts the `Followed.index` of a request that the user is following into an index of the log."""
+    """Converts the `Followed.index` of a request that the user is following into an index of the log.
+
+    This default and that of `label` leave the number unchanged.
+    """
 
     @property
     def last(self) -> int:
@@ -108,27 +112,22 @@ class Logs(NamedTuple):
     def conflicts(self, index: int) -> list[str]:
         """Return the servers whose entry at `index` differs from the leader's.
 
-        If the leader has no entry there, the most common entry is the reference. In a tie, all servers conflict.
+        If the leader has no entry there, the most common entry is the reference. In a tie, all servers with an entry
+        conflict. If any entry is an orphan (see `Entry.is_orphan`), only the servers with orphans are returned.
         """
         entries = self.entries(index)
         orphans = [name for name, entry in entries.items() if entry.is_orphan]
         if orphans:
             return orphans
 
-        # Two entries agree if they have the same identity.
+        # Two entries agree if they have the same identity: the term where that is comparable, or else the payload.
         identities: dict[str, object] = {}
         for name, entry in entries.items():
             has_comparable_term = entry.term is not None and not self.compares_values
             identities[name] = entry.term if has_comparable_term else entry.payload
         if self.leader in identities:
             return [name for name, identity in identities.items() if identity != identities[self.leader]]
-
-        all_identities = list(identities.values())
-        group_sizes = {name: all_identities.count(identity) for name, identity in identities.items()}
-        largest_size = max(group_sizes.values(), default=0)
-        outnumbered = [name for name, size in group_sizes.items() if size < largest_size]
-        is_tie = len(identities) - len(outnumbered) != largest_size
-        return list(identities) if is_tie else outnumbered
+        return _outnumbered_servers(identities)
 
     def lag(self, name: str) -> int:
         """Return the number of entries by which a server's log is behind the most up-to-date log.
@@ -139,8 +138,23 @@ class Logs(NamedTuple):
         return max(0, newest.last - self.copies[name].last)
 
 
+def _outnumbered_servers(identities: Mapping[str, object]) -> list[str]:
+    """Return the servers outside the largest group of equal identities, or all servers if no group is the largest."""
+    all_identities = list(identities.values())
+    group_sizes = {name: all_identities.count(identity) for name, identity in identities.items()}
+    largest_size = max(group_sizes.values(), default=0)
+    outnumbered = [name for name, size in group_sizes.items() if size < largest_size]
+
+    servers_in_largest_groups = len(identities) - len(outnumbered)
+    is_tie = servers_in_largest_groups != largest_size
+    return list(identities) if is_tie else outnumbered
+
+
 def has_unsaved_entries(logs: Logs) -> bool:
-    """Return whether some server has a final entry that is not yet on its disk."""
+    """Return whether some server has a final entry that is not yet on its disk.
+
+    Only the last entry before each log's `open_tail` is examined. It counts even if its finality is unknown.
+    """
     for log in logs.copies.values():
         last_final = log.last - log.open_tail
         if log.entry(last_final) and not log.is_on_disk(last_final):

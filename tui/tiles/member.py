@@ -6,7 +6,10 @@ its votes. `draw_rows` and `draw_state` list the servers one to a row, with a *w
 partitioned.
 
 To *follow* a request, or a service's reaction to a fault, is to watch it step by step. A *calm* picture omits details
-that its outcome does not need.
+that its outcome does not need, and a *staged* one belongs to a lesson.
+
+`Canvas.explain` adds a symbol to the legend in the help, and `Canvas.sign` both draws and explains one. In the palette,
+`vermilion` marks a problem, `gold` waiting and `mint` success.
 """
 
 from __future__ import annotations
@@ -32,9 +35,14 @@ NEARLY_OUT = 0.2
 """The remaining fraction below which a timer is drawn in the warning colour."""
 
 SHORTER = (
-    ("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"), ("not on disk", "unsaved"),
-    (" partitions", ""), (" partition", ""), ("wants to lead", "wants votes"),
-)  # fmt: skip
+    ("votes for", "for"),
+    ("promised", "for"),
+    ("writing to disk", "writing"),
+    ("not on disk", "unsaved"),
+    (" partitions", ""),
+    (" partition", ""),
+    ("wants to lead", "wants votes"),
+)
 """The abbreviations that `abbreviate` tries, as pairs of a phrase and its replacement."""
 
 _MAX_SPACED_TALLY = 7
@@ -42,6 +50,21 @@ _MAX_SPACED_TALLY = 7
 
 _ROW_TIMER_WIDTH = 8
 """The maximum width of a timer's bar in a list of servers."""
+
+_MIN_LABELLED_WALL = 15
+"""The width from which a horizontal wall has a label."""
+
+_COUNTDOWN_IN_SECONDS = 999_000
+"""The microseconds from which a countdown is written in seconds, so that it never rounds up to `1000 ms`."""
+
+_WALL_ROW = ""
+"""Stands for a wall among the names that `rows_of` returns."""
+
+# The fraction of a colour that is mixed into the canvas's background.
+_DIM_CHIP_TINT = 0.14
+_FILLED_TINT = 0.4
+_DRAINED_TINT = 0.1
+_WALL_TINT = 0.8
 
 
 class Tally(NamedTuple):
@@ -83,7 +106,9 @@ class Member(NamedTuple):
     ill: bool = False
     """Whether the caption reports a problem, and is drawn in the warning colour."""
     badge: str = ""
+    """A label beside the name, such as `term 2`."""
     remark: str = ""
+    """What the machine is doing or has just done, such as `votes for n2`."""
     tone: Tone = "plain"
     """Determines the colour of the remark."""
     tally: Tally | None = None
@@ -97,6 +122,7 @@ class Member(NamedTuple):
     countdown: int | None = None
     """The microseconds left on the `timer`, if they are to be written on its bar."""
     is_dim: bool = False
+    """Whether the chip is muted, so that a client does not outshine the servers."""
     notes: tuple[str, ...] = ()
     """Further rows below the caption, for a graph that has `note_rows`."""
     role: str = ""
@@ -126,8 +152,8 @@ class Member(NamedTuple):
 def leaders(canvas: Canvas, state: ServiceState, word: str = "leader", quorum: str = "quorum") -> dict[str, Member]:
     """Return a member for each server that considers itself the leader, by name.
 
-    A leader is marked as old if another was elected in a later term. `word` and `quorum` are the system's own terms
-    for a leader and a quorum.
+    A leader is marked as old if another server leads in a later term, or if it cannot lead (`works` is false) and a
+    later term has had a leader. `word` and `quorum` are the system's own terms for a leader and a quorum.
     """
     crown = canvas.look.glyphs.roles[Role.LEADER]
     elections = state.timeline.elected
@@ -135,7 +161,7 @@ def leaders(canvas: Canvas, state: ServiceState, word: str = "leader", quorum: s
 
     members = {}
     for leader in state.leaders:
-        member = Member(leader.node, word, crown, f"a {word}", loud=True)
+        member = Member(leader.node, caption=word, sign=crown, meaning=f"a {word}", loud=True)
         has_newer_rival = leader.term < state.leaders[0].term
         was_replaced = not leader.works and last_elected is not None and last_elected.term > leader.term
         if has_newer_rival or was_replaced:
@@ -153,7 +179,8 @@ def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = Non
     meaning = "a candidate in an election"
     if tally is not None and tally.is_pre_vote:
         meaning = "a pre-candidate, which starts an election only if enough other nodes have also lost the leader"
-    return Member(name, caption, canvas.look.glyphs.roles[Role.CANDIDATE], meaning, loud=True, tally=tally)
+    sign = canvas.look.glyphs.roles[Role.CANDIDATE]
+    return Member(name, caption, sign=sign, meaning=meaning, loud=True, tally=tally)
 
 
 def as_shown(scene: Scene, member: Member) -> Member:
@@ -183,7 +210,11 @@ def _without_hidden_details(scene: Scene, member: Member) -> Member:
 
 
 def abbreviate(text: str, width: int) -> str:
-    """Abbreviate a caption or a remark to at most `width` columns. It is truncated only if no abbreviation fits."""
+    """Abbreviate a caption or a remark to at most `width` columns. It is truncated only if no abbreviation fits.
+
+    The candidates are tried in the order in which they are listed. They depend on the exact wording of the systems'
+    captions, so rewording a caption may silently disable its abbreviation.
+    """
     first_clause = text.partition(", ")[0]
     compact = first_clause.replace(" of ", "/")
     wordings = [text, first_clause, compact]
@@ -223,7 +254,7 @@ def draw_chip(canvas: Canvas, middle: int, y: int, member: Member, badge: str) -
     if sign:
         canvas.explain(sign, canvas.colors.text, member.meaning)
     if member.acts and start > 0:
-        start = mark_acting(canvas, start - 1, y) - 1
+        start = mark_acting(canvas, start - 1, y) - 1  # The marker extends the chip by one column to the left.
     if badge_text:
         end = canvas.text(end, y, badge_text)
     return start, end
@@ -239,7 +270,7 @@ def draw_dim_chip(canvas: Canvas, x: int, y: int, name: str) -> int:
         return canvas.chip(x, y, name)
 
     canvas.target(x, y, len(name) + 2, "node", name)
-    background = mix(canvas.ground, canvas.colors.text, 0.14)
+    background = mix(canvas.ground, canvas.colors.text, _DIM_CHIP_TINT)
     return canvas.put(x, y, f" {name} ", ink(canvas.colors.text, background))
 
 
@@ -260,7 +291,7 @@ def draw_timer(canvas: Canvas, x: int, y: int, width: int, member: Member) -> in
 
 def countdown_words(left: int, width: int) -> str:
     """Format the microseconds `left` until a server starts an election, in the longest wording that fits `width`."""
-    time = f"{ceil(left / 1_000)} ms" if left < 999_000 else f"{left / 1e6:.1f} s"
+    time = f"{ceil(left / 1_000)} ms" if left < _COUNTDOWN_IN_SECONDS else f"{left / 1e6:.1f} s"
     compact_time = time.replace(" ", "")
     wordings = (f"vote in {time}", f"vote: {time}", f"vote: {compact_time}")
     return next((wording for wording in wordings if len(wording) <= width), time)
@@ -269,8 +300,8 @@ def countdown_words(left: int, width: int) -> str:
 def draw_countdown(canvas: Canvas, x: int, y: int, words: str, member: Member) -> int:
     """Write `words` on a bar that drains with the member's election timer, and return the column after the text."""
     member_color = canvas.color_of(member.name)
-    filled_style = ink(canvas.colors.bright, mix(canvas.ground, member_color, 0.4))
-    drained_style = ink(canvas.colors.text, mix(canvas.ground, member_color, 0.1))
+    filled_style = ink(canvas.colors.bright, mix(canvas.ground, member_color, _FILLED_TINT))
+    drained_style = ink(canvas.colors.text, mix(canvas.ground, member_color, _DRAINED_TINT))
     filled_length = ceil((member.timer or 0.0) * len(words))
     x = canvas.put(x, y, words[:filled_length], filled_style)
     return canvas.put(x, y, words[filled_length:], drained_style)
@@ -310,7 +341,7 @@ def draw_voters(row: Canvas, member: Member) -> None:
     x = row.name(x, 0, member.name)
     x = row.text(x, 0, ": ")
     for name in granted:
-        x = row.chip(x, 0, name, "", "") + 1
+        x = row.chip(x, 0, name, sign="", end="") + 1
     for _ in range(member.tally.needed - len(granted)):
         x = row.sign(x, 0, box, row.colors.text, "a vote that a candidate still needs") + 1
 
@@ -324,8 +355,8 @@ def wall_column(canvas: Canvas, x: int, top: int, height: int) -> None:
 def wall_row(canvas: Canvas, y: int) -> None:
     """Draw a network partition as a horizontal wall across the row `y`, with a label if there is room."""
     canvas.explain("╳", canvas.colors.vermilion, WALL)
-    canvas.text(0, y, "╳" * canvas.width, mix(canvas.ground, canvas.colors.vermilion, 0.8))
-    if canvas.width > 14:
+    canvas.text(0, y, "╳" * canvas.width, mix(canvas.ground, canvas.colors.vermilion, _WALL_TINT))
+    if canvas.width >= _MIN_LABELLED_WALL:
         canvas.centred(canvas.width // 2, y, " partition ", canvas.colors.vermilion, bold=True)
 
 
@@ -333,22 +364,27 @@ def rows_of(scene: Scene, height: int) -> list[str]:
     """Return the servers to list in `height` rows, grouped by side of a partition. An empty name stands for a wall.
 
     If rows are short, the walls are omitted first. If the servers still do not fit, the leader, the selected server
-    and those with a fault have priority, and one row is left free to count the others.
+    and those that are not running or not on the first side have priority. One row is then left free to count the rest.
     """
     rows: list[str] = []
     for side in scene.topology.sides:
         if rows:
-            rows.append("")
+            rows.append(_WALL_ROW)
         rows += side.servers
     if len(rows) <= height:
         return rows
 
-    servers = [name for name in rows if name]
+    servers = [name for name in rows if name != _WALL_ROW]
     if len(servers) <= height:
         return servers
 
     healthy = [name for name in scene.topology.sides[0].servers if scene.timeline.servers.runs(name)]
-    ranked = sorted(servers, key=lambda name: (name != scene.timeline.leader, name != scene.selected, name in healthy))
+
+    def priority(name: str) -> tuple[bool, bool, bool]:
+        # False sorts before True.
+        return name != scene.timeline.leader, name != scene.selected, name in healthy
+
+    ranked = sorted(servers, key=priority)
     listed = ranked[: max(0, height - 1)]
     return [name for name in servers if name in listed]
 
@@ -359,7 +395,7 @@ def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None])
     rows = rows_of(scene, canvas.height)
     name_width = max(map(len, servers), default=0) + 1
     for y, name in enumerate(rows):
-        if name:
+        if name != _WALL_ROW:
             canvas.name(0, y, name)
             draw(canvas.part(name_width, y, canvas.width, 1), name)
         else:
@@ -374,7 +410,7 @@ def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None])
 def draw_state(row: Canvas, member: Member) -> None:
     """Fill a short row with the member's remark, timer or caption, followed by its short badge if there is room."""
     if row.machines[member.name].paused:
-        member = Member(member.name, "paused", member.sign, member.meaning, ill=True)
+        member = Member(member.name, "paused", sign=member.sign, meaning=member.meaning, ill=True)
     width = row.width - 1
     badge_x = width - len(member.short_badge)
 
@@ -387,7 +423,7 @@ def draw_state(row: Canvas, member: Member) -> None:
         x = draw_timer(row, 0, 0, min(_ROW_TIMER_WIDTH, badge_x - badge_gap), member)
     else:
         x = row.sign(0, 0, member.sign, row.color_of(member.name), member.meaning) if member.sign else 0
-        x = row.text(x, 0, abbreviate(member.caption, width - x), member.color(row), member.loud)
+        x = row.text(x, 0, abbreviate(member.caption, width - x), member.color(row), bold=member.loud)
 
     if x < badge_x:
         row.text(badge_x, 0, member.short_badge)

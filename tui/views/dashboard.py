@@ -5,7 +5,12 @@ list of sentences on what has happened), the charts, the event log, and the *ins
 
 `MainScreen` calls `DashboardView.show` for each frame. The view copies the user's selection into its `Viewpoint`,
 takes a `Picture` of the run from that viewpoint, and repaints the parts, which `tui.dashboard` draws from the picture.
-Keys and clicks change the viewpoint or the selection, and then request a new frame.
+Keys and clicks change the viewpoint or the selection, and then request a new frame with `Voice.paint`.
+
+Parts are identified by strings. `Viewpoint.zoom` names the enlarged part: `TILE` for the selected service's tile,
+`CHARTS`, `EVENTS`, or empty while all tiles are shown. `Viewpoint.focus` names the part that gets the arrow keys:
+`TILES`, `STORY`, `TIME` (the timeline), `NODE` (the inspector), `CHARTS` or `EVENTS`. It is independent of Textual's
+focus, which `take_focus` puts on the header.
 """
 
 from __future__ import annotations
@@ -53,6 +58,15 @@ MESSAGE_SECONDS = 8.0
 FAR = 1_000
 """A number of rows that scrolls any part to its start or its end."""
 
+_ALL_TILES = ""
+"""The value of `Viewpoint.zoom` while nothing is enlarged."""
+
+_PAGE_OVERLAP = 3
+"""The rows by which a paging key scrolls less than the part's height."""
+
+_MENU_DIGITS = 9
+"""The number of services that the menu of tiles can offer, with one digit each."""
+
 
 class _MessageStamp(NamedTuple):
     """Identifies a status message, and records when it appeared."""
@@ -66,8 +80,14 @@ class _MessageStamp(NamedTuple):
 class DashboardView:
     """The view of a run as a dashboard. It owns the viewpoint and repaints the parts.
 
-    Its `action_` and `on_` methods receive keys and messages before those of the controllers do. A lesson adds its text
-    to `widgets`, and replaces `place` to make room for it.
+    Its `action_` and `on_` methods receive keys and messages after the controllers in `Controls.parts`, and before all
+    others. An action that raises `SkipAction` passes the key on.
+
+    Each frame runs `_update_viewpoint`, which also lays out the parts and records them in `_placed`. It then stores a
+    new `_picture`, from which `_paint` draws each part. Keys and clicks thus refer to the layout of the last frame.
+
+    A lesson adds its text to `widgets`, and replaces `place` to make room for it. It must add the widget before the
+    first use of `widget`, which creates the container.
     """
 
     def __init__(self, controls: Controls) -> None:
@@ -83,26 +103,27 @@ class DashboardView:
         scenario = run.branches.scenario
         description = description_of(scenario) if scenario is not None else ""
         self.viewpoint = Viewpoint(
-            (), focus=TILES, title=controls.heading, description=description, keys=controls.key_names
+            tiles=(), focus=TILES, title=controls.heading, description=description, keys=controls.key_names
         )
         self.past: LiveRun | None = None
         """A run at an earlier moment, which is drawn instead of the current run if it is set."""
         self.place: Callable[[int, int, Viewpoint], dict[str, Region]] = regions
         """Returns the region of each visible widget, given the width, the height and the viewpoint."""
 
-        self._previous_zoom = ""
+        self._previous_zoom = _ALL_TILES
         """The zoom to restore when the charts or the event log are closed."""
         self._last_tiled_service = self._selection.service
         """The last selected service that did not have to displace another service's tile."""
         self._following: Following | None = None
-        self._zoom_before_following = ""
+        """The request or reaction, followed step by step, to which the zoom was last adapted."""
+        self._zoom_before_following = _ALL_TILES
         """The zoom to restore when the user stops following a request."""
 
         self._board = Board()
         self._picture: Picture | None = None
         self._placed: dict[str, Region] = {}
         """The regions of the widgets that are currently visible."""
-        self._last_message = _MessageStamp(0, 0.0, (0, 0))
+        self._last_message = _MessageStamp(number=0, real_time=0.0, run_position=(0, 0))
 
         names = (*PAINTERS, *map(layout.tile_id, range(len(self._services))))
         self.parts = {name: Part(name, self._paint, glyphs) for name in names}
@@ -159,7 +180,7 @@ class DashboardView:
         now = perf_counter()
         animated = [service for service in view.tiles if view.zoom or run.needs_every_frame(service)]
         if not everything:
-            are_tiles_visible = view.zoom in ("", TILE)
+            are_tiles_visible = view.zoom in (_ALL_TILES, TILE)
             if not (animated and are_tiles_visible and self._controls.screen.is_active):
                 return
 
@@ -177,7 +198,7 @@ class DashboardView:
         self.parts[STORY].repaint()
 
     def still(self) -> Picture:
-        """Return a still picture of the present moment."""
+        """Update the viewpoint and the layout, and return a picture of the present with all animations finished."""
         self._update_viewpoint(perf_counter())
         return Board().take(self._controls.run, self.viewpoint)
 
@@ -188,13 +209,15 @@ class DashboardView:
         run = self._controls.run
         old_regions = self._placed
 
+        # Wait with the zoom until the first step of what the user follows has been shown.
         if run.following is not self._following and (run.following is None or run.following.shown):
             self._zoom_for(run.following)
-        self._controls.touring.aim(view)
+        self._controls.touring.aim(view)  # The tour may select another service, so this precedes the layout.
         self._update_message(now)
-        if self._arrange_parts(self.widget.size) != old_regions:
+        new_regions = self._arrange_parts(self.widget.size)
+        if new_regions != old_regions:
             self.widget.rearrange()
-        run.watched = view.watched
+        run.watched = view.watched  # The automatic pace slows down only for the services on the screen.
 
         shown_run = self.past or run
         session = shown_run.session
@@ -247,7 +270,10 @@ class DashboardView:
         self.viewpoint.is_refusal = status.is_warning
 
     def _choose_tiles(self, size: Size) -> tuple[str, ...]:
-        """Return the services that get a tile. The selected service always gets one, if necessary the last."""
+        """Return the services that get a tile, and update `_last_tiled_service`.
+
+        The selected service always gets a tile, if necessary by displacing the last one.
+        """
         max_tiles = layout.most_tiles(*size) if self.wanted else self._default_tile_count(size)
         tiles = (self.wanted or self._default_tiles())[:max_tiles]
         selected = self._selection.service
@@ -270,7 +296,7 @@ class DashboardView:
         return tuple(dict.fromkeys((*used_services, *self._services)))
 
     def _arrange_parts(self, size: Size) -> dict[str, Region]:
-        """Choose the parts that fit into `size`, and return their regions."""
+        """Choose the parts that fit into `size`, record them in the viewpoint and `_placed`, and return the regions."""
         view = self.viewpoint
         if not size.area:  # The container has not been laid out yet.
             size = self._controls.screen.app.size
@@ -278,6 +304,7 @@ class DashboardView:
         view.service = self._selection.service
         view.is_upright = size.width < layout.UPRIGHT
 
+        # `telling` names a text that replaces the story, such as a scenario's `OPENING` or its `RESULT`.
         previous_telling = view.telling
         choose_telling(view, self.past or self._controls.run, size.width, size.height)
         if view.telling != previous_telling:
@@ -357,8 +384,8 @@ class DashboardView:
         elif view.focus != self._focus_order()[0]:
             self._focus(self._focus_order()[0])
         elif view.zoom:
-            self.zoom("" if view.zoom == TILE else self._previous_zoom)
-        elif selection.chosen.pop(selection.service, "") or selection.link:
+            self.zoom(_ALL_TILES if view.zoom == TILE else self._previous_zoom)
+        elif self._deselect_item() or selection.link:
             selection.link = None
         elif selection.service != self._last_tiled_service:
             selection.look_at(self._last_tiled_service)
@@ -367,6 +394,11 @@ class DashboardView:
         else:
             self._controls.touring.leave()
         self._voice.paint()
+
+    def _deselect_item(self) -> bool:
+        """Clear the selected item of the selected service, and return whether there was one."""
+        selection = self._selection
+        return bool(selection.chosen.pop(selection.service, ""))
 
     def action_overview(self) -> None:
         """Toggle the charts of all services."""
@@ -392,8 +424,9 @@ class DashboardView:
     def on_filter_line_narrowed(self, event: FilterLine.Narrowed) -> None:
         """Apply the event log's filter after every keystroke. An empty filter shows all events."""
         self._selection.filter = event.text
-        self._controls.screen.set_class(not event.left, "filtering")
-        if event.left:
+        has_left_filter = event.left
+        self._controls.screen.set_class(not has_left_filter, "filtering")
+        if has_left_filter:
             self.take_focus()
         self._voice.paint()
 
@@ -466,16 +499,16 @@ class DashboardView:
 
     def _rows_moved(self, part: str, key: str) -> int:
         """Return the number of rows by which a paging key scrolls `part`; negative for upwards."""
-        page = max(1, self.parts[part].size.height - 3)
+        page = max(1, self.parts[part].size.height - _PAGE_OVERLAP)
         return {"pageup": -page, "pagedown": page, "home": -FAR, "end": FAR}[key]
 
     def action_select_next(self) -> None:
         """Select the next sentence of the story, if the story has the focus."""
-        self._move_story_selection(-1)
+        self._move_story_selection(steps_back=-1)
 
     def action_select_previous(self) -> None:
         """Select the previous sentence of the story, if the story has the focus."""
-        self._move_story_selection(1)
+        self._move_story_selection(steps_back=1)
 
     def _move_story_selection(self, steps_back: int) -> None:
         """Select the sentence that is `steps_back` places older than the selected one, or newer if that is negative."""
@@ -514,6 +547,7 @@ class DashboardView:
         tile = layout.tile_id(self.viewpoint.tiles.index(service))
         marks = self.parts[tile].marks if tile in self._placed else Marks()
         clickable_items = {target.value for target in marks.targets if target.kind == "item"}
+        # Without a list from the tile, use what it has drawn. Sorting by length first puts `k2` before `k10`.
         items = marks.items or sorted(clickable_items, key=lambda item: (len(item), item))
         if not items:
             return False
@@ -537,7 +571,7 @@ class DashboardView:
     def action_choose_tiles(self) -> None:
         """Open a menu in which a digit shows or hides the tile of each of the first nine services."""
         choices = []
-        for digit, service in enumerate(self._services[:9], 1):
+        for digit, service in enumerate(self._services[:_MENU_DIGITS], start=1):
             verb = "Hide" if service in self.viewpoint.tiles else "Show"
             choices.append(Choice(str(digit), f"{verb} {service}", service))
         choices.append(Choice("u", "Restore the default tiles", ""))
@@ -561,7 +595,7 @@ class DashboardView:
         new_tiles = self.wanted or self._default_tiles()[: self._default_tile_count(size)]
         if self._selection.service not in new_tiles:
             self._selection.look_at((self.wanted or self._default_tiles())[0])
-        self.zoom("")
+        self.zoom(_ALL_TILES)
 
     # ------------------------------------------------------------ the mouse
 
@@ -594,7 +628,11 @@ class DashboardView:
         self._voice.paint()
 
     def _click_target(self, target: Target, service: str, x: int) -> None:
-        """Act on a click on `target`, in the column `x`. `service` is the service of the clicked tile, if any."""
+        """Act on a click on `target`, in the column `x`. `service` is the service of the clicked tile, if any.
+
+        A target is a clickable area that a part has registered while drawing. Its `value` is a string whose meaning
+        depends on its `kind`: a name, a number, a link's two ends, or a sentence preceded by its time.
+        """
         controls = self._controls
         view = self.viewpoint
         value = target.value
@@ -623,7 +661,7 @@ class DashboardView:
                 lines = lines_of(controls.run, view.watched)
                 view.focus = STORY
                 view.line = next((line for line in lines if f"{line.at} {line.text}" == value), None)
-            case "instant":
+            case "instant":  # The timeline, whose value is the time that its full width represents.
                 time_span = int(value)
                 at = min(controls.run.end, time_span * (x - target.x) // target.width)
                 self._voice.attempt(lambda: controls.travel.go_to_moment(at))

@@ -47,6 +47,16 @@ class LessonView:
 
     `turned` is called when the page or its stage has changed. `closing_words` returns the passages to append to the
     page's last slide.
+
+    The `player` owns the position in the lesson, and this view owns only the slide within the page (`index`). Nothing
+    notifies the view of a move. Instead, each `show` compares the player with the state of the previous frame:
+
+    1. `_sync_with_player` notices a new page or stage, resets `index`, and points the dashboard at the page's focus.
+    2. `_prepare_slide`, or `_prepare_step` during a walk, sets `_shown_slide` and `_staging`.
+    3. The dashboard is painted. It calls `_place`, whose layout depends on both.
+    4. `_show_caption` passes `_shown_slide` to the tutor.
+
+    Properties such as `slides_left` therefore describe the last frame, and may lag behind the player until the next.
     """
 
     def __init__(
@@ -73,7 +83,7 @@ class LessonView:
         self._command_keys = {form: controls.key_names[action] for form, action in ACTION_OF_FORM.items()}
 
         # The player's state at the last synchronization, for detecting changes.
-        self._last_visit = 0
+        self._last_visit = 0  # `LessonPlayer.visits` increases on each arrival at a page, even the same one.
         self._last_stage = Stage.READING
         self._scene = player.scene
         self._seen_command_count = 0
@@ -86,7 +96,9 @@ class LessonView:
         self._caption_key: tuple[int, ...] = ()
         """Identifies the caption on the screen, to distinguish a new caption from an update of the same one."""
         self._staging: Staging | None = None
+        """What the lesson adds to a staged picture, such as its title and the names to highlight."""
         self._band_rows = cache(partial(lesson_layout.band_rows, player.lesson))
+        """Returns the usual height of the caption for this lesson, given the width and the height."""
         self._earlier_step = 0
         """The step of a walk that the reader has gone back to; 0 if none."""
 
@@ -156,11 +168,13 @@ class LessonView:
         if run.closed:
             return
 
-        walk = run.walk if run.walk is not None and run.walk.step else None
+        walk = run.walk if run.walk is not None and run.walk.step else None  # Step 0 has nothing to show yet.
         self._show_earlier_step(walk)
+        # The player turns the page when the script ends, but the screen keeps it until the reader leaves the walk.
         keeps_page = walk is not None and (run.is_page_held or self._last_stage is Stage.RUNNING)
         if not keeps_page:
-            if self._sync_with_player():
+            has_turned = self._sync_with_player()
+            if has_turned:
                 everything = True
             if everything:
                 self._prepare_slide()
@@ -212,6 +226,7 @@ class LessonView:
         view = self._board.viewpoint
         self._slides = slides_of(player, self._narrates_run, self._command_keys)
         slide = self._slides[self.index]
+        # The player knows nothing of slides, so tell it whether the reader has yet to see the goal's.
         player.is_before_goal = bool(self.slides_left)
 
         if player.is_in_free_play:
@@ -239,12 +254,12 @@ class LessonView:
     def _prepare_step(self, walk: PageWalk) -> None:
         """Make the walk's current step the caption. The rest of the view stays as it was when the run started."""
         view = self._board.viewpoint
-        view.modulo = ()
+        view.modulo = ()  # Removes any sketch of hash mod n that has replaced the tile.
         view.hidden = view.hidden | {"captions"}  # The tile's own sentence would repeat the step.
 
         passage = _step_passage(walk.following.steps[walk.step - 1], walk.step, self.player.say)
         self._shown_slide = Slide("step", (passage,), question=_format_bets(self._slides[-1].passages))
-        if self._staging is not None:
+        if self._staging is not None:  # Drop the slide's highlights, table and event log.
             self._staging = self._staging._replace(names=(), messages=(), case=(), has_events=False)
 
     def _show_caption(self, walk: PageWalk | None) -> None:
@@ -280,7 +295,8 @@ class LessonView:
 
         earlier_slides = self._slides[: self.index]
         if is_tall:
-            for page in player.lesson.pages[player.lesson.opening(player.number) : player.number]:
+            first_page = player.lesson.opening(player.number)
+            for page in player.lesson.pages[first_page : player.number]:
                 captions += [paragraph.text for paragraph in paragraphs_of(page.text)]
             captions += [earlier_slide.text for earlier_slide in earlier_slides]
         elif earlier_slides and lesson_layout.depends_on(slide, self._slides[self.index - 1], self._board.viewpoint):
@@ -293,17 +309,18 @@ class LessonView:
         highlighted_names = self._staging.names if self._staging is not None else ()
         colors = dict.fromkeys(highlighted_names, look.palette.gold)
         for name, machine in machines_of(self.run.session).items():
-            if machine.hue is not None:
+            if machine.hue is not None:  # Only servers have a colour of their own.
                 colors[name] = look.node_hue(machine.hue)
 
         # A one-letter name could also be an ordinary word.
         colors = {name: color for name, color in colors.items() if len(name) > 1}
-        colors[self.player.page.focus.press] = look.palette.gold
+        key_to_press = self.player.page.focus.press
+        colors[key_to_press] = look.palette.gold
         return colors
 
     def _show_earlier_step(self, walk: PageWalk | None) -> None:
         """Show the cluster as it was at the step that the reader has gone back to, or else as it is now."""
-        step = walk.step if walk is not None and walk.back else 0
+        step = walk.step if walk is not None and walk.back else 0  # `back` counts the steps gone back.
         if step != self._earlier_step:
             self._earlier_step = step
             self._board.past = self.run.as_of_step(walk) if walk is not None and step else None
@@ -322,7 +339,7 @@ class LessonView:
         is_service_fixed = self.player.page.focus.service and self.player.is_running
         for intervention in reversed(new_commands):
             command = parse(intervention.text)
-            if isinstance(command, Ask):
+            if isinstance(command, Ask):  # A client's request, as opposed to a fault.
                 if command.service and not is_service_fixed:
                     self._selection.look_at(command.service)
                 return
@@ -364,6 +381,7 @@ class LessonView:
 
     @property
     def _is_small(self) -> bool:
+        """Whether the terminal is small. `MainScreen` keeps that in a CSS class."""
         return self._screen.has_class("narrow")
 
     @property
@@ -379,6 +397,7 @@ class LessonView:
         view = self._board.viewpoint
         if view.is_full:
             return view.focus == TUTOR
+        # On a small screen, the caption makes room for an open console.
         return self.is_reading and not (self._is_small and self._screen.has_class("typing"))
 
     def open(self) -> None:

@@ -5,6 +5,8 @@
 
 A `Reader` is a consumer. Under the consumer group protocol it has a *plan*, the coordinator's record of its epoch and
 its *target* assignment. A *calm* scene omits details, and shows only the consumers that are missing from the table.
+
+Text is written through a `Flow`, a cursor on the canvas: `line` moves it to a new row, and `say` writes at it.
 """
 
 from __future__ import annotations
@@ -37,11 +39,16 @@ _MOST_NAMED_WITH_TOPIC = 2
 _MOST_TRANSACTIONS = 2
 """The most open transactions that are listed."""
 _COLUMN_GAP = 2
+_NARROW_GROUP_ROW = 34
+"""The width up to which a group's row omits the word "group"."""
+_NARROW_STARVED_GROUP_ROW = 37
+"""Like `_NARROW_GROUP_ROW`, for a row that may have to report "no input"."""
 
 
 def unassigned_consumers(group: Group, lists_members: bool) -> list[tuple[Sequence[str], str]]:
     """Return the consumers that appear in no partition's row, as pairs of their names and the reason.
 
+    Each pair takes one row. In a reason, the part from the colon on may be dropped for lack of space.
     With `lists_members`, consumers that have a plan are omitted, because the list of members covers them.
     """
     unassigned = [consumer for consumer in group.readers if not consumer.partitions]
@@ -67,7 +74,7 @@ def draw_notes(
         return f"{consumer} (down)" if is_down else consumer
 
     flow = Flow(canvas)
-    group = groups[0] if groups else NOBODY
+    group = groups[0] if groups else NOBODY  # `NOBODY` is an empty group.
     lists_members = rows_of_members(scene, group, canvas.width) > 0
     for consumers, reason in unassigned_consumers(group, lists_members):
         names = " ".join(map(label, consumers))
@@ -107,14 +114,14 @@ def _draw_details(
     if shows_statistics:
         for group in named_groups[1:]:
             unassigned = [partition for partition in group.positions if group.reader_of(partition) is None]
-            _draw_group(flow.line(), group, len(unassigned))
+            _draw_group(flow.line(), group, unassigned_count=len(unassigned))
 
 
 def _draw_record_counts(flow: Flow, scene: Scene, state: BrokerState, partitions: Sequence[Partition]) -> None:
     """Draw a row that compares the records produced with those in the logs, provided that both counts are reliable."""
     produced = sum(client.produced_records for client in clients_of(scene).values())
     client_nodes = (node for name, node in state.world.nodes.items() if name in state.servers.clients)
-    # A client's count is lost when the client crashes.
+    # A client's count is lost when the client crashes, so each must be in its first incarnation (`life`).
     is_count_complete = all(node.up and node.life == 1 for node in client_nodes)
     if not (produced and is_count_complete and all(partition.is_led for partition in partitions)):
         return
@@ -135,12 +142,12 @@ def _draw_group(
     """Draw one row with a group's name, its size according to the coordinator, and as many further facts as fit.
 
     `unassigned_count` is the number of partitions without a consumer, for a group that the table does not show.
-    `is_starved` means that no partition accepts writes, and `has_gaps` that some do not.
+    `is_starved` means that no new record becomes readable, and `has_gaps` that some partitions cannot take writes.
     """
     row = flow.canvas.part(0, flow.y, flow.canvas.width, 1)
     colors = flow.canvas.colors
 
-    narrow_width = 37 if is_starved else 34
+    narrow_width = _NARROW_STARVED_GROUP_ROW if is_starved else _NARROW_GROUP_ROW
     x = row.fitted(0, 0, f"group {group.name}: " if row.width > narrow_width else f"{group.name}: ")
     if group.state is None:
         x = row.fitted(x, 0, "no coordinator", colors.gold)
@@ -156,7 +163,7 @@ def _draw_group(
         if x + len(text) > row.width:
             break
         x = row.text(x, 0, text)
-    flow.x = x
+    flow.x = x  # The row was drawn past the flow, whose next `line` must know that it is not empty.
 
 
 def _group_facts(group: Group, is_starved: bool, has_gaps: bool) -> list[str]:
@@ -175,6 +182,7 @@ def _group_facts(group: Group, is_starved: bool, has_gaps: bool) -> list[str]:
     else:
         lag = f"lag {state.lag:,}"
 
+    # The classic protocol counts generations, and the consumer group protocol counts epochs.
     counter_name = "generation" if state.group.consumer is None else "epoch"
     facts = [f"{counter_name} {state.group.generation}", f"coordinator {state.coordinator}"]
     is_lag_misleading = has_gaps and not is_starved and not state.lag
@@ -221,7 +229,12 @@ def draw_members(flow: Flow, group: Group, rows: int) -> None:
     has_one_topic = len(topics) <= 1
 
     if len(members) > rows:
-        members.sort(key=lambda member: member[1].has_reached(group_epoch))
+
+        def has_reached_target(member: tuple[Reader, ConsumerMember]) -> bool:
+            _, plan = member
+            return plan.has_reached(group_epoch)
+
+        members.sort(key=has_reached_target)
         members = members[: max(0, rows)]
     _draw_member_table(flow, [_member_cells(reader, plan, group_epoch, has_one_topic) for reader, plan in members])
 
@@ -230,9 +243,10 @@ def _draw_member_table(flow: Flow, table: list[tuple[str, ...]]) -> None:
     """Draw rows of `_member_cells` in aligned columns, and highlight the members that have a pending step."""
     canvas = flow.canvas
     widths = [max(map(len, column)) + _COLUMN_GAP for column in zip(*table, strict=True)]
-    if sum(widths[:-1]) - _COLUMN_GAP > canvas.width:  # Drop the epoch, which matters least.
+    width_without_pending_step = sum(widths[:-1]) - _COLUMN_GAP
+    if width_without_pending_step > canvas.width:  # Drop the epoch, which matters least.
         table = [(name, *other_cells) for name, _epoch, *other_cells in table]
-        del widths[1]
+        del widths[1]  # The epoch's column.
 
     for cells in table:
         flow.line()
@@ -247,7 +261,10 @@ def _draw_member_table(flow: Flow, table: list[tuple[str, ...]]) -> None:
 
 
 def _member_cells(reader: Reader, plan: ConsumerMember, group_epoch: int, has_one_topic: bool) -> tuple[str, ...]:
-    """Return a member's name, epoch, current partitions, target partitions and pending step (empty if none)."""
+    """Return a member's name, epoch, current partitions, target partitions and pending step (empty if none).
+
+    The special epoch `AWAY` marks a static member that has left, and whose partitions are kept for its return.
+    """
     target = partitions_of(plan.target)
     missing = [partition for partition in target if partition not in reader.partitions]
     surplus = [partition for partition in reader.partitions if partition not in target]
@@ -263,7 +280,7 @@ def _member_cells(reader: Reader, plan: ConsumerMember, group_epoch: int, has_on
 
     if plan.epoch == AWAY:
         epoch = "away"
-    elif plan.protocols:
+    elif plan.protocols:  # The member speaks the classic protocol.
         epoch = f"epoch {plan.epoch}, classic"
     else:
         epoch = f"epoch {plan.epoch}"

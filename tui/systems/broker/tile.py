@@ -1,11 +1,15 @@
 """Lays out the dashboard's picture (*tile*) of a broker cluster, which is modelled on Kafka.
 
-`draw_tile` is the entry point. Every tile has a *panel* with the table of partitions. As far as space allows, the
+`draw_tile` is the entry point. The usual tile has a *panel* with the table of partitions. As far as space allows, the
 panel adds notes on consumers, the replicas' logs of one *featured* partition, and a legend. A large tile also shows the
 brokers as a graph beside or above the panel, or else as a *strip* of one row. Sibling modules draw these elements.
 
 The layout also depends on the `Scene`. A *calm* scene omits details, and a *staged* one belongs to a lesson. The user
 may *follow* a request step by step, or follow the cluster's reaction to a fault, which is called a *walk*.
+`scene.chosen` is the selected partition, if any, and `scene.shows` is false for the details that a lesson hides.
+
+Tables change too fast to be read in every frame. `scene.lately` therefore caches a value for a few frames, and
+`scene.steady` does the same for a painted area. `Canvas.part` clips to its parent, so an oversized part gets the rest.
 """
 
 from __future__ import annotations
@@ -56,6 +60,13 @@ _GRAPH_GAP = 3
 _MIN_SPLIT_WIDTH = 72
 """The tile width from which a lesson or a followed request gets a graph beside the panel, despite `PANEL`."""
 _MIN_HEIGHT_FOR_STRIP = 12
+_MIN_LESSON_GRAPH_WIDTH = 40
+_MAX_FOLLOWED_GRAPH_HEIGHT = 13
+"""The maximum height of a graph above the panel while a request is followed."""
+_MIN_HEIGHT_FOR_GRAPH_MARGIN = 12
+"""The rows above the panel from which one is left blank below the graph."""
+_MIN_TABLE_ROWS = 3
+"""The height that the table keeps even at the expense of the notes."""
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
@@ -89,7 +100,7 @@ def _draw_brokers(canvas: Canvas, scene: Scene, graph: Graph, partition_count: i
         return canvas.part(columns_beside + _GRAPH_GAP, 0, width, height)
 
     if rows_above >= _MIN_GRAPH_HEIGHT and fits(scene, width, rows_above):
-        blank_rows = 1 if rows_above > 11 else 0
+        blank_rows = 1 if rows_above >= _MIN_HEIGHT_FOR_GRAPH_MARGIN else 0
         draw_graph(canvas.part(0, 0, width, rows_above - blank_rows), scene, graph)
         return canvas.part(0, rows_above, width, height)
 
@@ -105,21 +116,26 @@ def _room_for_graph(canvas: Canvas, scene: Scene, partition_count: int) -> tuple
     """Return the columns that the graph could have beside the panel, and the rows that it could have above it."""
     width = canvas.width
     height = canvas.height
-    columns = min(_MAX_GRAPH_WIDTH, width - PANEL - _GRAPH_GAP, width * 2 // 5 - _GRAPH_GAP)
-    rows = min(height - partition_count - LOGS - 2, height * 2 // 5 + 2)
+    # The graph usually gets about two fifths of the tile, provided that the panel keeps the room it needs.
+    usual_columns = width * 2 // 5
+    usual_rows = height * 2 // 5 + 2
+    panel_rows = partition_count + LOGS + 2
+    columns = min(_MAX_GRAPH_WIDTH, width - PANEL - _GRAPH_GAP, usual_columns - _GRAPH_GAP)
+    rows = min(height - panel_rows, usual_rows)
     if columns >= _MIN_GRAPH_WIDTH:
         return columns, rows
 
     can_split = width >= _MIN_SPLIT_WIDTH
     if scene.moment.aim.is_staged and can_split:
         # A lesson's picture must keep its shape when a walk starts or ends.
-        columns = max(40, width * 2 // 5)
+        columns = max(_MIN_LESSON_GRAPH_WIDTH, usual_columns)
     elif scene.followed is not None:
         # The path of the followed request matters more than the table.
         columns = width // 2 + 2 if can_split else 0
-        rows = min(height - LOGS, 13)
+        rows = min(height - LOGS, _MAX_FOLLOWED_GRAPH_HEIGHT)
         if not scene.followed.topic:  # The table shows which consumer reads which partition, so it must be complete.
-            rows = min(rows, height - min(partition_count, LOGS) - 5)
+            table_and_note_rows = min(partition_count, LOGS) + 5
+            rows = min(rows, height - table_and_note_rows)
     return columns, rows
 
 
@@ -159,20 +175,20 @@ def _draw_panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
     state = _broker_state(scene)
     width = canvas.width
     height = canvas.height
-    partitions = partitions_of(state, scene.everything, scene.down)
+    partitions = partitions_of(state, with_internal=scene.everything, down=scene.down)
     if not partitions:
         Flow(canvas.part(0, height // 2, width, height)).say("No topic is known.")
         return
 
     canvas.marks.items += [partition.name for partition in partitions]  # Makes them selectable by key.
     groups = groups_of(scene, state)
-    featured = _featured_partition(scene, partitions, needs_one=is_detailed or len(partitions) <= FEW)
+    featured = _pick_featured_partition(scene, partitions, needs_one=is_detailed or len(partitions) <= FEW)
     budget = _allocate_rows(canvas, scene, len(partitions), groups, featured, is_detailed)
 
     y = 0
     if budget.table:
         listed = partitions
-        if not scene.shows("status"):
+        if not scene.shows("status"):  # Draw the partitions as if they were healthy.
             listed = [partition._replace(trouble=(), is_down=False, away=()) for partition in partitions]
         highlighted = featured.name if featured and budget.logs else scene.chosen
         table = Table(scene, state, listed, groups[0] if groups else NOBODY)
@@ -229,6 +245,17 @@ def _allocate_rows(
     if table_rows + note_rows + log_rows > height:
         log_rows = 0
 
+    table_limit = _most_table_rows(scene, height, partition_count, table_rows, note_rows, log_rows)
+    return _RowBudget(table=table_limit, logs=log_rows)
+
+
+def _most_table_rows(
+    scene: Scene, height: int, partition_count: int, table_rows: int, note_rows: int, log_rows: int
+) -> int:
+    """Return the most rows that the table may use, given the rows that each element of the panel has claimed.
+
+    That is the largest of three heights: all rows but a reserve, enough for every partition, and a minimum.
+    """
     # Reserve more rows than the notes and logs usually need, so that their changes do not alter the table's spacing.
     usual_reserve = BELOW_TABLE + LOGS + 1 if log_rows else BELOW_TABLE
     spacious_table = height - max(note_rows + log_rows + 1, usual_reserve)
@@ -237,8 +264,8 @@ def _allocate_rows(
     min_note_rows = 0 if scene.is_calm else 1
     complete_table = min(partition_count + 1, rows_above_logs - max(note_rows, min_note_rows))
     table_above_notes = min(table_rows, rows_above_logs - note_rows)
-    minimal_table = min(rows_above_logs, max(3, table_above_notes))
-    return _RowBudget(table=max(spacious_table, complete_table, minimal_table), logs=log_rows)
+    minimal_table = min(rows_above_logs, max(_MIN_TABLE_ROWS, table_above_notes))
+    return max(spacious_table, complete_table, minimal_table)
 
 
 def _draw_logs(
@@ -259,8 +286,9 @@ def _draw_logs(
     has_room_for_heading = canvas.width >= DETAILED and spare_rows > 1
     if has_room_for_heading and scene.shows("commit") and scene.shows("notes"):
         _draw_topic_heading(canvas, featured, siblings)
-        y = 2 if spare_rows > 4 else 1
+        y = 2 if spare_rows > 4 else 1  # With enough room, a blank row follows the heading.
 
+    # The siblings are divided into pages that fit the canvas, and the page with the featured partition is drawn.
     rows_each = min_rows + 1 if spare_rows > y else min_rows
     page_size = max(1, (canvas.height - y) // (rows_each + 1)) if scene.followed is None else 1
     page_start = siblings.index(featured) // page_size * page_size
@@ -271,10 +299,11 @@ def _draw_logs(
     return y
 
 
-def _featured_partition(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> Partition | None:
+def _pick_featured_partition(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> Partition | None:
     """Return the partition whose logs are drawn: the followed one, or else the selected one; None for no logs.
 
-    If there is no such partition, but `needs_one` is set or a request is followed, one is picked automatically.
+    If there is no such partition, but `needs_one` is set or the followed request names a topic, the least healthy one
+    is picked, and is remembered in `scene.memory` for later frames.
     """
     if not scene.shows("logs"):
         return None

@@ -4,12 +4,13 @@
 of a `Member` for each server's appearance, a `Campaign` for each candidate, and the `Logs` from `logs_of`.
 
 Throughout, `states` holds the state of each server whose Raft process exists, by name. The log of any other server is
-read from its disk. `scene.shows` is false for the details that a lesson hides.
+read from its disk. `scene.shows` is false for the details that a lesson hides. `scene.timeline` is the
+observer's record of the cluster's leaders and commits, which includes facts that no running server knows.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cache, partial
 from itertools import takewhile
 from typing import NamedTuple
@@ -55,9 +56,9 @@ REASONS: Reasons = {
     rules.LEASE_MAY_RUN: ("", "a leader may still hold a lease"),
     rules.WIPED: ("", "the candidate's log is missing the latest membership change"),
 }
-"""A short and a long explanation for each rule by which a server rejects a vote request."""
+"""A short and a long explanation for each rule by which a server rejects a vote request. The short one may be empty."""
 
-TERMS = Terms("index", "term", "committed", "uncommitted")
+TERMS = Terms(place="index", term="term", final="committed", open="uncommitted")
 
 _MESSAGE_LABEL_WIDTH = 8
 """Columns for an entry's payload in the label of a message."""
@@ -101,6 +102,7 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
     stored = _read_logs(scene, states)
     leader = scene.timeline.leader
     cluster_commit = scene.timeline.committed
+    # Among equally up-to-date logs, the leader's wins.
     most_up_to_date = max(stored, key=lambda name: (stored[name].rank(), name == leader), default="")
     live_servers = [name for name in states if name in stored]
     most_committed = max(live_servers, key=lambda name: states[name].commit_index, default="")
@@ -111,36 +113,57 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
             return stored[most_committed]
         return stored[most_up_to_date]
 
-    def build_log(name: str, log: Stored) -> Log:
-        commit_index = states[name].commit_index if name in states else 0
-        lost_leader, lost_leader_commit = scene.timeline.lost_leader
-        is_lost_leader = name == lost_leader and name not in states
-        certain_until = lost_leader_commit if is_lost_leader else commit_index
-        pending_writes = unsynced(scene.world.node(name), scene.spec.name)
-        first_unsynced = min((write.index for write in pending_writes), default=log.last + 1)
-
-        def is_committed(index: int, term: int) -> bool | None:
-            """Return whether this server's entry is committed; None if a snapshot has replaced the reference entry."""
-            if index <= certain_until:
-                return True
-            reference = reference_log(index)
-            if index <= reference.base:
-                # The leader that wrote the snapshot's last entry had all earlier entries of its term.
-                is_in_snapshot = term == reference.base_term
-                return True if is_in_snapshot and not scene.shows("table") else None
-            reference_entry = reference.at(index)
-            return index <= cluster_commit and (reference_entry is None or reference_entry.term == term)
-
-        def entry_at(index: int) -> Entry | None:
-            entry = log.at(index)
-            if entry is None:
-                return None
-            return Entry(entry.term, is_committed(index, entry.term), entry.payload)
-
-        return Log(cache(entry_at), log.last, log.base, commit_index, is_on_disk=lambda index: index < first_unsynced)
-
     format_payload = payload_words if scene.shows("table") else _format_payload_for_lesson
-    return Logs({name: build_log(name, log) for name, log in stored.items()}, TERMS, format_payload, leader)
+    logs = {name: _build_log(scene, states, name, log, cluster_commit, reference_log) for name, log in stored.items()}
+    return Logs(copies=logs, terms=TERMS, words=format_payload, leader=leader)
+
+
+def _build_log(
+    scene: Scene,
+    states: Mapping[str, State],
+    name: str,
+    log: Stored,
+    cluster_commit: int,
+    reference_log: Callable[[int], Stored],
+) -> Log:
+    """Convert the `log` of the server `name` for drawing. Its entries are classified lazily, as `logs_of` describes.
+
+    `cluster_commit` is the highest commit index that any server has had.
+    """
+    commit_index = states[name].commit_index if name in states else 0
+    # The timeline remembers the crashed leader that had committed the most, and its commit index at that time.
+    lost_leader, lost_leader_commit = scene.timeline.lost_leader
+    is_lost_leader = name == lost_leader and name not in states
+    certain_until = lost_leader_commit if is_lost_leader else commit_index
+    pending_writes = unsynced(scene.world.node(name), scene.spec.name)
+    first_unsynced = min((write.index for write in pending_writes), default=log.last + 1)
+
+    def is_committed(index: int, term: int) -> bool | None:
+        """Return whether this server's entry is committed; None if a snapshot has replaced the reference entry."""
+        if index <= certain_until:
+            return True
+        reference = reference_log(index)
+        if index <= reference.base:
+            # The leader that wrote the snapshot's last entry had all earlier entries of its term.
+            is_in_snapshot = term == reference.base_term
+            # Only a lesson's simplified picture, which hides the table, draws that conclusion.
+            return True if is_in_snapshot and not scene.shows("table") else None
+        reference_entry = reference.at(index)
+        return index <= cluster_commit and (reference_entry is None or reference_entry.term == term)
+
+    def entry_at(index: int) -> Entry | None:
+        entry = log.at(index)
+        if entry is None:
+            return None
+        return Entry(entry.term, is_committed(index, entry.term), entry.payload)
+
+    return Log(
+        entry=cache(entry_at),
+        last=log.last,
+        compacted=log.base,
+        known=commit_index,
+        is_on_disk=lambda index: index < first_unsynced,
+    )
 
 
 def _read_logs(scene: Scene, states: Mapping[str, State]) -> dict[str, Stored]:
@@ -159,7 +182,7 @@ def _format_payload_for_lesson(payload: object, room: int) -> str:
     """Format a payload in at most `room` columns, distinguishing the steps of a membership change."""
     if not isinstance(payload, messages.Configuration):
         return payload_words(payload, room)
-    if payload.old_voters:
+    if payload.old_voters:  # Joint consensus: both the old and the new voters count.
         return clip("both lists", room)
     if payload.joining:
         return clip(f"learners: {len(payload.joining)}", room)
@@ -176,12 +199,12 @@ def _log_on_disk(node: Node, service: str) -> Stored:
     for journal in saved.journals:
         if journal.name == "log" and journal.records:
             intact_records = takewhile(lambda record: type(record) is not Torn, journal.records)
-            return Stored(journal.first - 1, 0, tuple(intact_records))
+            return Stored(base=journal.first - 1, base_term=0, entries=tuple(intact_records))
 
     snapshot = next((cell.value for cell in saved.cells if isinstance(cell.value, messages.Snapshot)), None)
     if snapshot:
-        return Stored(snapshot.last_included_index, snapshot.last_included_term, ())
-    return Stored(0, 0, ())
+        return Stored(base=snapshot.last_included_index, base_term=snapshot.last_included_term, entries=())
+    return Stored(base=0, base_term=0, entries=())
 
 
 def columns_of(scene: Scene, states: Mapping[str, State]) -> list[Column]:
@@ -201,6 +224,7 @@ def columns_of(scene: Scene, states: Mapping[str, State]) -> list[Column]:
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one Raft cluster."""
+    # `lately` caches the description for a few frames.
     consensus = scene.lately(canvas, lambda: _build_consensus(canvas, scene))
     draw_consensus(canvas, scene, consensus)
 
@@ -214,6 +238,7 @@ def _build_consensus(canvas: Canvas, scene: Scene) -> Consensus:
 
     campaigns = [_campaign(scene, state) for state in _candidates(scene, states)]
     refusals = refusals_of(scene, campaigns, REASONS)
+    # `refusing` adds a remark to a server that has rejected a candidate.
     all_members = [refusing(_server_member(canvas, scene, states, leader_members, name), refusals) for name in servers]
     return Consensus(
         states=states,
@@ -251,7 +276,14 @@ def _count_votes(state: State) -> Tally:
 
     needed = max(votes_needed_for(group) for group in voter_groups if group)
     is_pre_vote = state.role == "pre_candidate"
-    return Tally(granted, refused, len(voters), needed, is_joint=all(voter_groups), is_pre_vote=is_pre_vote)
+    return Tally(
+        granted=granted,
+        refused=refused,
+        voters=len(voters),
+        needed=needed,
+        is_joint=all(voter_groups),
+        is_pre_vote=is_pre_vote,
+    )
 
 
 def _campaign(scene: Scene, state: State) -> Campaign:
@@ -265,7 +297,7 @@ def _campaign(scene: Scene, state: State) -> Campaign:
 
     timer = scene.world.node(state.name).timers.get((scene.spec.name, "election"))
     started_at = scene.world.now if timer is None else timer.set_at
-    return Campaign(state.name, goal, _count_votes(state), started_at, term)
+    return Campaign(name=state.name, goal=goal, tally=_count_votes(state), since=started_at, term=term)
 
 
 def _server_member(
@@ -303,6 +335,7 @@ def _leader_member(scene: Scene, member: Member, state: State) -> Member:
     """Add the winning tally to a leader's `member` for a short time after its election."""
     leaderships = reversed(scene.timeline.leaderships)
     won_at = next((leadership.since for leadership in leaderships if leadership.node == state.name), 0)
+    # The caption of an `ill` member reports a problem, which matters more. `LINGERS` is in seconds on the screen.
     if member.ill or not (scene.is_news(won_at, LINGERS) or won_at == scene.world.now):
         return member
 
@@ -322,6 +355,7 @@ def _follower_member(scene: Scene, states: Mapping[str, State], state: State) ->
         return Member(name, "follower")
 
     member = Member(name, timer=timer.fraction)
+    # Without a vote for a live server, fall back on the follower itself, which `_is_vote_current` rejects.
     voted_for = states.get(state.voted_for or name, state)
     if _is_vote_current(scene, state, voted_for):
         return voting(member, f"votes for {voted_for.name}", _count_votes(voted_for))

@@ -8,7 +8,11 @@
 - the chunks of a *file*, if the store holds one.
 
 All of them read a `Spread`, a snapshot of how the keys are distributed. A *calm* scene omits details. In a *walk*, the
-user follows the store's reaction to an action step by step.
+user follows the store's reaction to an action step by step. `scene.followed` is that walk or a followed request, and
+`scene.shows` is false for the details that a lesson hides.
+
+Sizes are in terminal cells, which are about twice as tall as wide, so a ring needs two columns for each row.
+`Canvas.part(x, y, width, height)` clips to its parent, so an oversized width or height means "all that remains".
 """
 
 from __future__ import annotations
@@ -62,6 +66,33 @@ _STRIP_ROWS = 2
 _MIN_STRIP_WIDTH = 16
 _WIDE_TILE = 70
 """The width from which a file's chunks fit beside the ring."""
+_MIN_HEIGHT_FOR_SMALL_WALK = 12
+"""The height from which a tile without details uses the layout of a walk for a followed request."""
+_TALL_TILE = 14
+"""The height from which a tile needs `DETAILED` columns to show details. A lower one needs `_MIN_LOW_DETAILED`."""
+_MIN_LOW_DETAILED = (46, 9)
+"""The minimum size, in columns and rows, at which a low tile shows details."""
+_MIN_RING_BESIDE_PANEL = 24
+"""The least width that is assumed for a ring beside the bars, when choosing between the wide and upright layouts."""
+_MIN_ROWS_ABOVE_FILE = 10
+"""The rows above a file's chunks from which even a wide tile puts the ring there."""
+
+# The wide layout, in which the *panel* is everything to the right of the ring.
+_MAX_GRAPH_WIDTH = 60
+_MIN_PANEL_WIDTH = 20
+_MIN_RING_FOR_GRAPH = 34
+"""The width to which the ring may shrink to make room for the graph."""
+_MIN_PANEL_FOR_STRIP = 30
+_MIN_HEIGHT_FOR_STRIP = 13
+_MIN_HEIGHT_FOR_KEY_PANEL = 16
+"""The height below which the key panel under the graph shrinks to one row."""
+_MIN_HEIGHT_FOR_BLANK_ROW = 19
+"""The height from which a blank row precedes the strip."""
+
+_SENTENCE_LENGTH = 60
+"""The approximate number of characters in a sentence about the store."""
+_MAX_DISAGREEING_GROUPS = 2
+"""The most groups of nodes that are reported for having a different membership list."""
 _DEFAULT_NODE_COUNT = 5
 """The number of nodes on the first screen that a user sees."""
 _HOT_KEY_LENGTH = 12
@@ -70,12 +101,9 @@ _HOT_KEY_LENGTH = 12
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one ring store, in the layout that suits the canvas and the scene."""
-    # Refresh the spread whenever the tile's sentence changes, or their numbers would disagree for a moment.
-    # `lately` returns a new object each time that its cache expires.
-    cache_key = scene.lately(canvas, object), scene.sentence
-    spread = scene.cached("spread", cache_key, lambda: take_spread(scene.moment, scene.spec))
+    spread = _cached_spread(canvas, scene)
     file = scene.cached("file", spread, lambda: file_of(scene))
-    canvas.marks.items += spread.keys
+    canvas.marks.items += spread.keys  # Lets the user select these keys.
 
     followed = scene.followed
     is_detailed = _is_detailed(canvas) and not scene.is_calm
@@ -83,7 +111,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     is_simplified = not scene.shows("table") and followed is None
     follows_command = followed is not None and not followed.key and file is None  # Such as `add node`.
     is_walk = scene.is_walk or follows_command
-    follows_in_small_tile = followed is not None and not is_detailed and canvas.height >= 12
+    follows_in_small_tile = followed is not None and not is_detailed and canvas.height >= _MIN_HEIGHT_FOR_SMALL_WALK
 
     has_room_for_key = not spread.is_moving or (is_detailed and not is_upright)
     omits_example_key = file is not None or is_walk or is_simplified or scene.is_calm
@@ -105,30 +133,46 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         layout.draw_compact(canvas)
 
 
+def _cached_spread(canvas: Canvas, scene: Scene) -> Spread:
+    """Return the spread, which is taken again every few frames and whenever the tile's sentence changes.
+
+    Without the second rule, the numbers in the sentence and in the picture would disagree for a moment.
+    """
+    # `lately` caches a value for a few frames. A bare `object` thus serves as a token that changes at that rate.
+    refresh_token = scene.lately(canvas, object)
+    cache_key = refresh_token, scene.sentence
+    return scene.cached("spread", cache_key, lambda: take_spread(scene.moment, scene.spec))
+
+
 def _is_detailed(canvas: Canvas) -> bool:
     """Return whether the canvas has room for more than the ring and its bars."""
-    if canvas.height >= 14:
+    if canvas.height >= _TALL_TILE:
         return canvas.width >= DETAILED
-    return canvas.height >= 9 and canvas.width >= 46
+    min_width, min_height = _MIN_LOW_DETAILED
+    return canvas.height >= min_height and canvas.width >= min_width
 
 
 def _is_upright(canvas: Canvas, spread: Spread) -> bool:
     """Return whether the ring would be larger above the other elements than beside them."""
     rows_above = canvas.height - _rows_below(spread) - len(spread.stored) - 2
-    width_if_above = 2 * rows_above  # A cell is about twice as tall as it is wide.
-    width_if_beside = max(24, canvas.width - PANEL)
+    width_if_above = 2 * rows_above
+    width_if_beside = max(_MIN_RING_BESIDE_PANEL, canvas.width - PANEL)
     return width_if_above > width_if_beside
 
 
 def _rows_below(spread: Spread) -> int:
     """Return the rows that the upright layout reserves below the bars."""
-    return LEAST_BELOW if spread.is_named else BELOW
+    has_few_keys = spread.is_named
+    return LEAST_BELOW if has_few_keys else BELOW
 
 
 class _TileLayout:
     """The possible layouts of the tile for one frame. Each public method draws one of them.
 
     With `needs_key`, the key panel shows an example key if the user has neither selected nor followed one.
+
+    Of the `Spread`, the layouts read `stored` (each node's keys), `moves` (the keys that the latest membership change
+    moves), `is_moving` (that change is in progress) and `is_named` (the keys are few enough to be shown one by one).
     """
 
     def __init__(self, scene: Scene, spread: Spread, needs_key: bool) -> None:
@@ -180,8 +224,8 @@ class _TileLayout:
         ring_height = height
         gap = 2 if canvas.width > _WIDE_TILE else 1
         panel = canvas.part(ring_width + gap, 0, canvas.width, height)
-        graph_width = min(60, panel.width - PANEL - 2, max(GRAPH, panel.width // 2))
-        key_rows = rows_of_key(self._key) if height >= 16 else 1
+        graph_width = min(_MAX_GRAPH_WIDTH, panel.width - PANEL - 2, max(GRAPH, panel.width // 2))
+        key_rows = rows_of_key(self._key) if height >= _MIN_HEIGHT_FOR_KEY_PANEL else 1
 
         if graph_width >= GRAPH and fits(scene, graph_width, height):
             graph_x = panel.width - graph_width
@@ -191,11 +235,11 @@ class _TileLayout:
             self._draw_machines(panel.part(0, 0, panel.width, height - key_rows))
             self._draw_key(panel.part(0, height - key_rows, panel.width, key_rows))
         else:
-            strip_rows = _STRIP_ROWS if height >= 13 or scene.followed is not None else 0
-            blank_rows = 1 if height >= 19 else 0
+            strip_rows = _STRIP_ROWS if height >= _MIN_HEIGHT_FOR_STRIP or scene.followed is not None else 0
+            blank_rows = 1 if height >= _MIN_HEIGHT_FOR_BLANK_ROW else 0
             strip_y = height - strip_rows
             self._draw_bars_and_text(panel.part(0, 0, panel.width, strip_y - blank_rows))
-            if panel.width >= 30:
+            if panel.width >= _MIN_PANEL_FOR_STRIP:
                 self._draw_machines(panel.part(0, strip_y, panel.width, strip_rows))
             else:  # The panel is too narrow for the strip, which therefore also runs below the ring.
                 ring_height = strip_y
@@ -209,12 +253,12 @@ class _TileLayout:
         preferred_width = shape_of(self._scene, self._spread, width, canvas.height).columns
         if self._spread.settings.placement == "modulo":
             preferred_width = max(preferred_width, LEAST_RING)
-        panel_width = min(PANEL, max(20, width * 3 // 7))
+        panel_width = min(PANEL, max(_MIN_PANEL_WIDTH, width * 3 // 7))
         ring_width = min(preferred_width, width - panel_width - 1)
 
         # Accept a somewhat smaller ring if that leaves room for the graph.
         width_with_graph = width - GRAPH - PANEL - 4
-        if width_with_graph >= min(ring_width, 34):
+        if width_with_graph >= min(ring_width, _MIN_RING_FOR_GRAPH):
             return min(ring_width, width_with_graph)
         return ring_width
 
@@ -272,7 +316,7 @@ class _TileLayout:
         file_rows = rows_of_file(self._scene)
         rows_above = height - file_rows
 
-        if rows_above >= 10 or (width < _WIDE_TILE and rows_above >= LOWEST_RING):
+        if rows_above >= _MIN_ROWS_ABOVE_FILE or (width < _WIDE_TILE and rows_above >= LOWEST_RING):
             file_area = canvas.part(0, rows_above, width, file_rows)
             ring_width = width
             if width >= DETAILED:
@@ -370,10 +414,11 @@ class _TileLayout:
         top = change_rows + 1 if change_rows else 0
         flow = Flow(canvas.part(0, top, canvas.width, canvas.height))
         if not spread.is_moving:
-            # The first group has the membership list that is drawn. Name up to two groups that have another.
-            for names in spread.believers[1:3]:
+            # `believers` groups the nodes by membership list. The first group has the list that is drawn.
+            disagreeing_groups = spread.believers[1:]
+            for names in disagreeing_groups[:_MAX_DISAGREEING_GROUPS]:
                 subject = they(names, "has", "have")
-                flow.line(2).say(f"{subject} a different membership list.", canvas.colors.gold)
+                flow.line(indent=2).say(f"{subject} a different membership list.", canvas.colors.gold)
         if not change_rows:
             self._draw_store_facts(flow, canvas.width)
 
@@ -381,7 +426,7 @@ class _TileLayout:
         """Add sentences on the quorum sizes and the hottest keys, as far as they fit."""
         spread = self._spread
         settings = spread.settings
-        rows_per_sentence = 60 // max(1, width) + 1  # A sentence has about 60 characters.
+        rows_per_sentence = _SENTENCE_LENGTH // max(1, width) + 1
 
         flow.line()
         if flow.rows_left >= rows_per_sentence and self._scene.followed is None:
@@ -389,7 +434,7 @@ class _TileLayout:
             noun = "node" if counts_fallback_nodes else "replica"
             flow.say(f"By default, a write waits for {counted(settings.w, noun)}, and a read for {settings.r}.")
 
-        flow.gap(2)
+        flow.gap(needed=2)
         if flow.rows_left >= rows_per_sentence and spread.hottest and not spread.is_named:
             hot_keys = ", ".join(visible(key[-_HOT_KEY_LENGTH:]) for key in spread.hottest)
             flow.say(f"Hottest keys: {hot_keys}.")
@@ -406,7 +451,7 @@ class _TileLayout:
     def _server_member(self, name: str) -> Member:
         """Return a server's appearance in the graph: its number of keys, and its hints or its part in a rebalance."""
         spread = self._spread
-        if name in spread.idle:
+        if name in spread.idle:  # The node is down, stopped or paused.
             return Member(name, spread.idle[name], ill=True)
 
         caption = ""
@@ -419,6 +464,7 @@ class _TileLayout:
         if spread.hints[name]:
             remark = counted(spread.hints[name], "hint")
         elif spread.is_moving and spread.beats is not None:
+            # `beats` describes the latest membership change.
             changing_node, activity = spread.beats.subject
             if changing_node == name:
                 remark = activity
