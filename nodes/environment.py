@@ -4,12 +4,14 @@ A *machine*, the state machine of one service on one node, does no I/O. Each *tu
 *effects*, such as `Send`, `SetTimer` and `Save`. `Environment._perform` converts them into items on the *agenda*, the
 queue of future events: a packet's arrival, a timer's expiry, the end of a disk sync. Start reading at `_perform`.
 
-Timers take effect immediately. The sends, responses and writes of one machine keep their order, and whatever follows a
-synced write waits until the disk has synced it: the write puts a `Fence` into the service's queue in `Node.waiting`.
-One sync covers everything that the service has written when the sync starts, as in a database's group commit.
+Timers take effect immediately. The sends and responses that follow a synced write wait, in order, until the disk has
+synced it: the write puts a `Fence` into the service's queue in `Node.waiting`. Only a `Send` with `at_once` bypasses
+that queue. One sync covers everything that the service has written when it starts, as in a database's group commit.
 
 An *incarnation* of a node lasts from a boot until the node goes down, when `Environment.end` discards its state.
-*Client requests* are those submitted from outside the simulation with `World.ask`. Times are microseconds.
+*Client requests* are those submitted from outside the simulation with `World.ask`. Each arrives as a `Question`, is
+listed in `Node.asked` while a machine works on it, and ends with an `Answer`. The *tap* is an optional callback that
+sees each packet when it is sent and when it is lost. Times are microseconds.
 
 This code runs for every packet, so a few functions inline a helper to save the call. Comments mark those places.
 """
@@ -134,7 +136,7 @@ class Environment:
                 watch.after_faults()
 
     def _report(self, observation: Observation) -> None:
-        """Pass an observation other than a turn to all observers."""
+        """Pass a fault, a crash or a boot to all observers. Turns and losses go only to their subscribers."""
         for watch in self._observer_set.watches:
             watch.observer(observation)
 
@@ -161,7 +163,7 @@ class Environment:
     # ------------------------------------------------------------ effects
 
     def _perform(self, node: Node, service: str, effects: Sequence[Effect]) -> None:
-        """Perform the effects of one turn. If a write fails, drop the remaining effects."""
+        """Perform the effects of one turn. If a write crashes the node or halts the service, drop the rest."""
         waiting = node.waiting[service]
         needs_sync = False
         for effect in effects:
@@ -185,10 +187,11 @@ class Environment:
                     waiting.append(effect)
                 else:
                     self._reply(node, effect)
-            elif self._write(node, service, effect):  # All other effects are writes.
+            else:  # All other effects are writes.
+                may_continue = self._write(node, service, effect)
+                if not may_continue:
+                    return
                 needs_sync = needs_sync or effect.sync
-            else:
-                return
 
         if needs_sync:
             self._sync(node, service)
@@ -273,14 +276,18 @@ class Environment:
         self._complete_request(effect.request_id, result)
 
         accepts_terminate = effect.request_id in node.terminating and type(effect.result) is Ok
-        if accepts_terminate:
+        if accepts_terminate:  # The service has agreed to a graceful shutdown, so its process can exit.
             self.agenda.push(self.now, Exit(node.name, service, node.life))
 
     def _refine_result(self, node: Node, service: str, answer: Answer) -> Record:
-        """Return the answer's result, replacing an `Unknown` by a more precise outcome if the client has kept one."""
+        """Return the answer's result, replacing an `Unknown` by the outcome taken from the client's `Hindsight`.
+
+        A client cannot rule out that the network has duplicated a rejected request, but the world can.
+        """
         hindsight = getattr(node.machines.get(service), "hindsight", None)
         if isinstance(hindsight, Hindsight) and type(answer.result) is Unknown:
-            return hindsight.outcome(answer.request_id, answer.result, node.name in self._duplicated_senders)
+            has_duplicates = node.name in self._duplicated_senders
+            return hindsight.outcome(answer.request_id, answer.result, has_duplicates)
         return answer.result
 
     def _complete_request(self, request_id: int, result: Record) -> None:
@@ -297,6 +304,10 @@ class Environment:
         Removing an item from a heap is slow, so the agenda item of the previous timer with this name is reused if it is
         due early enough, and `World._look_at_timer` later moves it to the right time. The item gets the ticket (the
         tiebreaker within an instant) that a new item would get now, so the reuse does not change the order of turns.
+
+        A `Timer` therefore has three times. `due` is when it expires, `looked_at` is when the world will check whether
+        it has expired, and `item_at` is when its item comes up on the agenda. `item_at` is earlier than `looked_at`
+        only while a reused item has not been moved yet.
         """
         key = (service, effect.name)
 
@@ -304,7 +315,7 @@ class Environment:
         if effect.longest > duration:
             rng = node.timer_rngs.get(key)
             if rng is None:
-                rng = self._timer_rng(node, service, effect.name)
+                rng = self._find_or_create_timer_rng(node, service, effect.name)
             duration += rng.below(effect.longest - duration + 1)
             if self.draws is not None:
                 duration = self.draws.duration(node.name, service, effect, duration)
@@ -337,7 +348,7 @@ class Environment:
         if isinstance(fault, PostponeTimer):
             timer.due += fault.extra
         else:
-            self._set_timer(node, fault.service, SetTimer(fault.timer, 0, 0))
+            self._set_timer(node, fault.service, SetTimer(fault.timer, shortest=0, longest=0))
 
     def advance_timer(self, node: Node, service: str, name: str, due: int) -> None:
         """Make a timer that is set expire earlier, at the true time `due`."""
@@ -346,8 +357,8 @@ class Environment:
         node.timers[service, name] = Timer(item, set_at, due, looked_at=due, item_at=due)
         self.agenda.push(due, item)
 
-    def _timer_rng(self, node: Node, service: str, name: str) -> RandomStream:
-        """Return a timer's random stream, which it shares with all timers whose names have the same first word."""
+    def _find_or_create_timer_rng(self, node: Node, service: str, name: str) -> RandomStream:
+        """Return and cache a timer's random stream, which all timers whose names have the same first word share."""
         first_word = name.partition(" ")[0]
         key = (service, first_word)
         rng = node.timer_rngs.get(key)
@@ -444,7 +455,8 @@ class Environment:
     def end(self, node: Node, reason: str) -> None:
         """End a node's incarnation, discarding its timers, its inbox and its waiting effects.
 
-        Unless `reason` is `LOST_POWER`, the operating system keeps running and resets the connections.
+        Client requests that a machine has seen end as `Unknown`, and those still in the inbox as `Failed`. Unless
+        `reason` is `LOST_POWER`, the operating system keeps running and resets the connections.
         """
         # Keep what is needed below, because `Node.clear` discards it.
         inbox = node.inbox
@@ -471,14 +483,15 @@ class Environment:
             self.transport.end_processes(node)
         if reason == LOST_POWER:
             return
-        node.refusals = refusals
+        node.refusals = refusals  # The operating system continues to refuse packets for services that exited earlier.
         for service, machine in machines.items():
             self._close_connections(node, service, machine)
 
     def _close_connections(self, node: Node, service: str, machine: Machine) -> None:
         """Act as the operating system of a process that has exited: refuse new packets, and reset its connections.
 
-        This applies to machines that model their own connections, such as the keeper's, and to those without TCP.
+        This applies only to machines that model this themselves (`Listens`, `HasConnections`). For those that use the
+        TCP simulation, `Transport.end_processes` does it.
         """
         if isinstance(machine, Listens):
             refusal = machine.refusal_after_exit()

@@ -62,7 +62,23 @@ WHOLE_NODE = ""
 
 
 class FaultInjector(Traffic):
-    """The part of a `World` that applies faults, and keeps track of pending triggers, shutdowns and restarts."""
+    """The part of a `World` that applies faults, and keeps track of pending triggers, shutdowns and restarts.
+
+    Faults move a node's process between these states:
+
+    - Down. `Restart` boots the node, or with a `start_time` first sets `Node.starts_at` and schedules `Launched`.
+    - Up. `Kill` and `PowerLoss` take the node down immediately. `Pause` makes its events wait until `Resume`.
+    - Shutting down, after `ShutDown`. Each service that supports it receives `Terminate`, and its acceptance schedules
+      an `Exit`, which stops that service. The node is killed after the last of them, or when `grace` has elapsed.
+
+    The class relies on these members of `Environment`:
+
+    - `end` takes a node down, `_report` notifies the observers, and `_release` performs the effects (sends and
+      responses) that were waiting for a disk sync.
+    - `transport` is the TCP simulation, `draws` overrides random choices, and `wiring` links the services of one node
+      and must learn of every fault. Each of them may be None.
+    - `replans_lifted_faults` is whether lifting a fault also speeds up the work that is already in progress.
+    """
 
     def __init__(self, seed: int | str, latency: Latency, shuffle_ties: bool) -> None:
         super().__init__(seed, latency, shuffle_ties)
@@ -97,11 +113,11 @@ class FaultInjector(Traffic):
     # ------------------------------------------------------------ injection
 
     def inject(self, fault: Fault) -> None:
-        """Report a fault to the observers, and apply it. A fault that is already in effect changes nothing."""
+        """Report a fault to the observers, and then apply it. A redundant fault, such as a second `Kill`, is valid."""
         self._report(Injected(self.now, fault))
 
         if isinstance(fault, MessageFault):
-            self._redirect(fault)
+            self._redirect(fault)  # Drop, delay, hold, duplicate or deliver one packet.
         elif isinstance(fault, TimerFault):
             self._move_timer(self.nodes[fault.node], fault)
         elif isinstance(fault, ServiceFault):
@@ -123,14 +139,15 @@ class FaultInjector(Traffic):
             self.wiring.follow(fault)
 
     def _calm(self) -> None:
-        """Lift all faults, discard the pending triggers, and bring every node and service up."""
+        """Lift the lasting faults, discard the pending triggers, and try to bring every node and service up."""
         self._pending_triggers.clear()
         self._heal()
         for node in self.nodes.values():
             self._disturb_disk(node, MendDisk(node.name))
-            self._disturb_timing(node, SlowNode(node.name, None))
+            # None restores the node's usual speed and capacity.
+            self._disturb_timing(node, SlowNode(node.name, service_time=None))
             if node.has_other_capacity:
-                set_capacity(self, node, None)
+                set_capacity(self, node, capacity=None)
             # The clock keeps its offset, because a jump back would itself be a fault.
             self._disturb_timing(node, Drift(node.name, 0))
 
@@ -174,7 +191,8 @@ class FaultInjector(Traffic):
     def _finish_sync(self, node: Node, service: str, writes: int) -> None:
         """Finish a disk sync. Triggers that wait for the sync fire before the effects behind it are released."""
         if self._pending_triggers and node.up:
-            synced = node.disk.file(service).until(writes)
+            synced = node.disk.file(service).until(writes)  # Read these first, because the sync removes them.
+            # Sync before the triggers fire, so that the writes survive a power loss. The second sync below is harmless.
             node.disk.sync(service, writes)
             self._fire_triggers(node, partial(is_synced, synced=synced))
         super()._finish_sync(node, service, writes)
@@ -200,6 +218,7 @@ class FaultInjector(Traffic):
                     self.end(node, KILLED)
                 self._launch(node)
             case Pause():
+                # A node that is down cannot be paused. While `held` is set, new events wait in the inbox.
                 node.paused = node.up
                 node.held = node.up
             case Resume():
@@ -223,8 +242,9 @@ class FaultInjector(Traffic):
             self.end(node, LOST_POWER)
         elif self.transport is not None:
             self.transport.end_processes(node)
-        node.refusals.clear()
+        node.refusals.clear()  # Without an operating system, nothing refuses incoming packets any more.
 
+        # Which unsynced writes survive is random, unless `draws` overrides that choice.
         make_rng = partial(RandomStream, self.seed, "power loss", node.name, node.life)
         override_draw = partial(self.draws.spared, node.name) if self.draws else None
         node.disk.lose_power(make_rng, override_draw)
@@ -244,7 +264,7 @@ class FaultInjector(Traffic):
             return  # The launch was cancelled, or replaced by a later one.
         self.boot(node.name)
         if self.wiring is not None:
-            self.wiring.follow(None)
+            self.wiring.follow(None)  # The node has changed state without a new fault.
 
     def _resume(self, node: Node) -> None:
         """End a pause: release the effects whose writes were synced meanwhile, and then schedule the inbox."""
@@ -258,7 +278,10 @@ class FaultInjector(Traffic):
     # ------------------------------------------------------------ graceful shutdown
 
     def _shut_down(self, node: Node) -> None:
-        """Start a graceful shutdown: send `Terminate` to the services, and schedule a kill after the grace period."""
+        """Start a graceful shutdown: send `Terminate` to the services that support it, and schedule a kill.
+
+        The kill comes after the grace period, or immediately if no service supports `Terminate`.
+        """
         node.is_shutting_down = True
         services = _graceful_services(node)
         for service in services:
@@ -272,7 +295,9 @@ class FaultInjector(Traffic):
 
         `service` is `WHOLE_NODE` if the time has come to end a node that is shutting down.
         """
-        self.is_exiting = node.is_shutting_down
+        self.is_exiting = node.is_shutting_down  # Makes the final `Kill` count as a shutdown.
+
+        # Decide this before `StopService`, which removes the service's machine and its entry in `halted`.
         has_full_disk = node.must_halt(service) or service in node.halted
         is_halt = has_full_disk and not node.is_shutting_down
 
@@ -286,6 +311,7 @@ class FaultInjector(Traffic):
 
     def _continue_shutdown(self, node: Node, stopped_service: str) -> None:
         """Kill a node that is shutting down once its graceful services have all exited, or its time is up."""
+        # `exits_at` is when the slowest process among the stopped services will have exited.
         node.exits_at = max(node.exits_at, self.now + self.exit_times.get(stopped_service, 0))
         if stopped_service != WHOLE_NODE:
             if _graceful_services(node):

@@ -9,7 +9,8 @@ reorders them. The n-th packet of a lane draws the same latency whatever happene
 histories can be compared.
 
 A fault that affects only one kind of message (`OfKind`) is kept on a *kind link*: a second `Link` that those messages
-cross after the main one. A link with a bandwidth limit has a queue, which messages with `has_own_channel` bypass.
+cross after the main one. A link with a bandwidth limit has a queue. Messages with `has_own_channel`, such as
+keep-alives on a separate connection, bypass that queue and may overtake the packets in it.
 """
 
 from __future__ import annotations
@@ -97,6 +98,16 @@ class Link:
 
     A `tcp` link approximates TCP: it retransmits lost packets, drops duplicates, and lets a late packet delay those
     behind it.
+
+    The state has three parts:
+
+    - The faults, which `disturb` sets and `mend` resets. Their attributes are declared in `mend`.
+    - The packets in flight: the order of each lane, and the bandwidth queue. `empty` resets them, and `mend` does not.
+    - `plain` and `is_disturbed`, which are cached summaries of the faults. Code that sets a fault's attribute directly
+      must call `update_plain`, or packets will take the fast path past the fault.
+
+    Sending a packet (`carry`, `plain_arrival_time`, `lets_through`) advances the lane's random streams, so those
+    methods must not be used to inspect a link.
     """
 
     __slots__ = (
@@ -150,6 +161,7 @@ class Link:
     def mend(self) -> None:
         """Lift all faults, including those for single kinds of messages."""
         self.cut = False
+        """Whether a `Cut` blocks this direction."""
         self.parted = False
         """Whether a partition separates the two nodes."""
         self.held = False
@@ -215,7 +227,8 @@ class Link:
     def set_limit(self, bytes_per_second: int, queue: int) -> None:
         """Limit the bandwidth, with a queue of `queue` bytes. A `bytes_per_second` of 0 removes the limit.
 
-        Packets that are already queued are rescheduled separately, by `lifted_faults.replan_link`.
+        This treats the queue as empty. `lifted_faults.replan_link` then reschedules the packets that were in it. The
+        caller must also call `update_plain`.
         """
         self.limit = bytes_per_second
         self.queue = queue
@@ -226,18 +239,18 @@ class Link:
         match fault:
             case Cut():
                 self.cut = True
-            case Delay(_, _, latency):
+            case Delay(latency=latency):  # None restores the usual latency.
                 self.set_latency(latency or self.usual)
-            case Slow(_, _, extra):
+            case Slow(extra=extra):
                 self.extra = extra
-            case Lose(_, _, probability):
+            case Lose(probability=probability):
                 self.loss = probability
-            case Duplicate(_, _, probability):
+            case Duplicate(probability=probability):
                 self.duplicate = probability
-            case Reorder(_, _, probability, window):
+            case Reorder(probability=probability, window=window):
                 self.reorder = probability
                 self.window = window
-            case Limit(_, _, bytes_per_second, queue):
+            case Limit(bytes_per_second=bytes_per_second, queue=queue):
                 self.set_limit(bytes_per_second, queue)
             case Hold() | Release():
                 self._set_held(fault)
@@ -252,7 +265,8 @@ class Link:
     def has(self, fault: LinkFault) -> bool:
         """Return whether the link is already in the state that this fault would put it in."""
         if isinstance(fault, OfKind):
-            kind_link = self.kinds.get(fault.kind) or Link(self.source, self.target, NO_TIME, 0)
+            # A kind without faults has no link, so ask a temporary one.
+            kind_link = self.kinds.get(fault.kind) or Link(self.source, self.target, NO_TIME, seed=0)
             return kind_link.has(fault.fault)
 
         # List the faults that would change nothing, and look for this one among them.
@@ -271,7 +285,9 @@ class Link:
             in_effect.append(Hold(*ends))
         elif not self.kinds:
             in_effect.append(Release(*ends))
-        if not self.limit:  # With the first `fault_edition`, even repeating a limit empties the queue.
+        # Repeating a limit can change something: `set_limit` empties the queue, and runs with the first
+        # `Spec.fault_edition` do not restore it. So only the absence of a limit is listed.
+        if not self.limit:
             in_effect.append(Limit(*ends, 0))
         if not (self.blocked or self.is_disturbed):
             in_effect.append(HealLink(*ends))
@@ -288,12 +304,13 @@ class Link:
         """Apply a fault to the kind link for `kind`, which is kept only as long as it has a fault."""
         kind_link = self.kinds.get(kind)
         if kind_link is None:
-            kind_link = Link(self.source, self.target, NO_TIME, f"{self._seed} {kind}", self.tcp)
+            kind_link = Link(self.source, self.target, NO_TIME, f"{self._seed} {kind}", tcp=self.tcp)
         kind_link.disturb(fault)
 
         # Build a new dict, because the current one may be the shared `NO_KINDS`.
         self.kinds = {name: link for name, link in self.kinds.items() if name != kind}
-        if not kind_link.plain or kind_link.latency != NO_TIME:
+        has_fault = not kind_link.plain or kind_link.latency != NO_TIME
+        if has_fault:
             self.kinds[kind] = kind_link
 
     def set_latency(self, latency: Latency) -> None:
@@ -319,7 +336,7 @@ class Link:
     def update_plain(self) -> None:
         """Recompute `plain` and `is_disturbed`. Call this after every change to the link's faults."""
         self.plain = not (self.blocked or self.disordered or self._mean)
-        """Whether packets can take the fast path, `plain_arrival_time`."""
+        """Whether packets can take the fast path, `plain_arrival_time`, which cannot draw exponential latencies."""
         self.is_disturbed = self.disordered or self.latency != self.usual
         """Whether any fault is active other than a cut or a partition."""
 
@@ -332,7 +349,7 @@ class Link:
 
     @property
     def loss_share(self) -> float:
-        """The fraction of packets that is lost at random."""
+        """The fraction of packets that is lost at random. Any new fault that drops packets must be counted here."""
         return self.loss
 
     @property
@@ -342,7 +359,7 @@ class Link:
 
     @property
     def delays_packets(self) -> bool:
-        """Whether a fault may delay a packet."""
+        """Whether a fault may delay a packet, ignoring the faults of kind links."""
         return bool(self.is_slow or self.reorder or self.held or self.latency != self.usual)
 
     @property
@@ -360,7 +377,7 @@ class Link:
 
     @property
     def is_lossy(self) -> bool:
-        """Whether a packet of any kind can be lost."""
+        """Whether the link is blocked or loses packets at random, ignoring kind links and a full queue."""
         return self.blocked or self.loss_share > 0
 
     @property
@@ -509,12 +526,13 @@ class Link:
                 return QUEUE_FULL
             leaves_at = last_byte_at
         if self.held:
-            return ()
+            return ()  # The caller keeps the packet until a `Release`.
 
-        arrives_at = self._arrival_time(lane, leaves_at + delay)
+        arrives_at = self._draw_arrival_time(lane, leaves_at + delay)
         if self.duplicate and not self.tcp and lane.disorder.random() < self.duplicate:
+            # Use the `disorder` stream, so that a duplicate does not shift the latencies of later packets.
             duplicate_delay = self._draw_latency(lane.disorder)
-            return arrives_at, self._arrival_time(lane, leaves_at + duplicate_delay)
+            return arrives_at, self._draw_arrival_time(lane, leaves_at + duplicate_delay)
         return (arrives_at,)
 
     def _retransmitting(self, lane: Lane) -> int | None:
@@ -569,8 +587,11 @@ class Link:
         self.backlog.append(packet)
         self.sent_until = packet.leaves
 
-    def _arrival_time(self, lane: Lane, due: int) -> int:
-        """Return when a packet that is `due` really arrives, after `extra`, reordering and the packets ahead of it."""
+    def _draw_arrival_time(self, lane: Lane, due: int) -> int:
+        """Draw when a packet that is `due` really arrives, after `extra`, reordering and the packets ahead of it.
+
+        The result becomes the lane's `last_due`, unless the packet is reordered on a link without TCP.
+        """
         due += self.extra
         if self.reorder and lane.disorder.random() < self.reorder:
             due += lane.disorder.below(self.window + 1)
@@ -602,13 +623,16 @@ class Network:
         self.links_from[node] = {}
 
     def link(self, source: str, target: str) -> Link:
-        """Return the link from `source` to `target`. Raise KeyError if either is unknown, or if they are equal."""
+        """Return the link from `source` to `target`, creating it on first use.
+
+        Raise KeyError if either node is unknown, or if they are equal.
+        """
         links = self.links_from[source]
         if target not in links:
             if target == source or target not in self.links_from:
                 raise KeyError(target)
             tcp = source in self.tcp_nodes or target in self.tcp_nodes
-            links[target] = Link(source, target, self._usual_latency(source, target), self._seed, tcp)
+            links[target] = Link(source, target, self._usual_latency(source, target), self._seed, tcp=tcp)
         return links[target]
 
     def _usual_latency(self, source: str, target: str) -> Latency:
@@ -667,7 +691,7 @@ class Network:
             share_a_group = any(source in group and target in group for group in groups)
             if not share_a_group:
                 parted_links.append(self.link(source, target))
-        newly_blocked = [link for link in parted_links if not link.blocked]
+        newly_blocked = [link for link in parted_links if not link.blocked]  # Before the old partition is lifted.
 
         for link in self.links():
             link.parted = False

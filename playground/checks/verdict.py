@@ -4,8 +4,14 @@ A *check* tests one property of a run, such as linearizability. It produces a `C
 `fail` or `unknown`. `unknown` never counts as a pass. A failed result lists `Finding`s, one for each violation, and a
 finding may have `Lead`s, which point the `why` command to earlier *turns* (a node's handling of one event).
 
+A scenario may expect a check to fail. `CheckResult.verdict` then tells whether that expectation was met, and `found`
+keeps the check's own verdict. To ask whether the property held, use `holds`, which takes both into account.
+
+The module also turns the outcome of the linearizability search into a result (`linearizability_result`).
+
 These records appear in the JSON report. Their texts may contain users' keys and values, so they are escaped before
-they reach a terminal. Times are microseconds of virtual time.
+they reach a terminal: `visible` escapes all line breaks, and `visible_sentence` keeps those of a traceback.
+Times are microseconds of virtual time.
 """
 
 from __future__ import annotations
@@ -88,6 +94,7 @@ class Finding(Record, frozen=True):
 
     def __post_init__(self) -> None:
         """Escape the texts, so that a user's key or value in them cannot start a new line of a report."""
+        # The record is frozen, so plain assignment would raise.
         force_setattr(self, "sentence", visible_sentence(self.sentence))
         force_setattr(self, "cause", visible(self.cause))
 
@@ -106,15 +113,19 @@ class Finding(Record, frozen=True):
         return self.sentence
 
     def operations(self, most: int) -> list[Operation]:
-        """Return the last `most` operations of the evidence, in order.
+        """Return the last `most` operations of the evidence, in order. `most` must be at least 2.
 
-        If an earlier operation ends at the time of the finding, it replaces the first of them.
+        The operation that ends at the time of the finding is the one that the finding is about. If it is too early to
+        be among them, it replaces the first of them.
         """
         operations = [record for record in self.evidence if isinstance(record, Operation)]
-        omitted_culprits = [operation for operation in operations[:-most] if operation.ended_at == self.at]
+        omitted = operations[:-most]
+        omitted_culprits = [operation for operation in omitted if operation.ended_at == self.at]
         if not omitted_culprits:
             return operations[-most:]
-        return [omitted_culprits[-1], *operations[1 - most :]]
+
+        remaining_places = most - 1
+        return [omitted_culprits[-1], *operations[-remaining_places:]]
 
     @property
     def in_words(self) -> str:
@@ -204,6 +215,7 @@ class CheckResult(Record, frozen=True):
             if any(isinstance(record, Operation) for record in finding.evidence):
                 return self.detail  # The detail is a drawing of these operations.
 
+        # Split off the last `quoted` lines. Any line break before them is escaped as part of the sentence.
         sentence, *quoted_lines = self.detail.rsplit("\n", self.quoted)
         return "\n".join((visible_sentence(sentence), *map(visible, quoted_lines)))
 
@@ -249,7 +261,7 @@ def linearizability_result(operations: Iterable[Operation], expired: Callable[[]
     if counterexample is not None:
         drawing = draw(counterexample)
         finding = _describe_counterexample(counterexample)
-        return CheckResult(LINEARIZABLE, "fail", drawing, (finding,), promise=LINEARIZABILITY_GUARANTEE)
+        return CheckResult(LINEARIZABLE, "fail", detail=drawing, findings=(finding,), promise=LINEARIZABILITY_GUARANTEE)
 
     detail = f"{counted(outcome.operations, 'operation')} on {counted(outcome.keys, 'key')}"
     if outcome.undecided:
@@ -265,19 +277,24 @@ def _describe_counterexample(counterexample: Counterexample) -> Finding:
     """
     operation = counterexample.last
     server = dict(operation.details).get("node")
-    if operation.f == "get":
+    is_read = operation.f == "get"  # `f` is the operation's function: get, put, cas or append.
+    if is_read:
         sentence = _describe_impossible_read(counterexample, server)
     else:
         sentence = _describe_impossible_update(counterexample, server)
 
-    nodes = tuple(dict.fromkeys(involved.client for involved in counterexample.operations))
+    distinct_clients = dict.fromkeys(involved.client for involved in counterexample.operations)
+    nodes = tuple(distinct_clients)
     if server:
         nodes += (str(server),)
-    return Finding(sentence, operation.ended_at, nodes, evidence=tuple(counterexample.operations))
+    return Finding(sentence, at=operation.ended_at, nodes=nodes, evidence=tuple(counterexample.operations))
 
 
 def _describe_impossible_read(counterexample: Counterexample, server: object) -> str:
-    """Describe what the counterexample's last operation read, and which values it could have read."""
+    """Describe what the counterexample's last operation read, and which values it could have read.
+
+    `server` is the node that responded, or None if the history does not record it.
+    """
     read = counterexample.last
     key = short(counterexample.key)
     source = f" from {server}" if server else ""

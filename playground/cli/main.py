@@ -2,13 +2,22 @@
 
 The functions here declare options and delegate to `playground.cli.handlers`. Each imports its handler only when it is
 called, to keep startup fast. The docstrings of the commands are their `--help` text, and each `*_SECTIONS` table groups
-a command's options under headings in that text.
+a command's options under headings in that text. The other subcommands are registered in `contents.ELSEWHERE`.
+
+Some shared decorators do not map to a parameter of the same name:
+
+    cluster_options   adds --use, --nodes and --set, which all arrive in `settings`
+    plantable         adds --plant, which activates a deliberate bug for the duration of the command
+    node_options      adds the options for the user's own servers, which the scenario loader applies
+
+A command returns its exit code, and raises `BadInput` for an error that the user can correct. It prints with `say` to
+standard output and with `tell` to standard error.
 
 `main` turns every exception into a short message and one of these exit codes:
 
     0    success
     1    a check failed
-    2    invalid input
+    2    invalid input, or an operating system error
     3    the result is undecided, or a replay differs from the saved run
     70   a bug in the playground
     130  interrupted by Ctrl-C
@@ -96,7 +105,7 @@ EVENT_OPTIONS = (
 
 def event_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Decorate a command with the options that print, save and filter the event log."""
-    for option in reversed(EVENT_OPTIONS):
+    for option in reversed(EVENT_OPTIONS):  # Decorators apply from the bottom up, so this keeps the order in the help.
         command = option(command)
     return command
 
@@ -158,10 +167,13 @@ def app(context: click.Context) -> int:
         return open_screen(coach=True)
 
     # The terminal UI needs a terminal, so piped output gets the report of an example instead.
-    from playground.cli.handlers.run import Options, run_all
+    from playground.cli.handlers.run import run_all
+    from playground.cli.handlers.run_options import Options
 
     return run_all(["raft-leader-crash"], Options())
 
+
+# ---------------------------------------------------------------- subcommands
 
 RUN_SECTIONS = {
     "Common options": "--seed --use --set --verbose --html",
@@ -265,7 +277,8 @@ def run(
       expect lost-writes() == 0
     """
     from playground.cli.event_options import EventOptions
-    from playground.cli.handlers.run import Options, print_script, print_settings, run_all
+    from playground.cli.handlers.run import print_script, print_settings, run_all
+    from playground.cli.handlers.run_options import Options
 
     if show_script:
         modifies_scenario = settings or compare or profile or unfair or seed is not None
@@ -280,15 +293,27 @@ def run(
         raise BadInput("--input requires a non-empty file path")
 
     input_path = given or ""
-    log = EventOptions.typed(events, events_to, only, around, routine, ids)
-    options = Options(seed, json, history, save, verify_determinism, input_path, force, verbose, log, junit, html)
+    log = EventOptions.typed(events, file=events_to, only=only, around=around, routine=routine, ids=ids)
+    options = Options(
+        seed=seed,
+        json=json,
+        history=history,
+        save=save,
+        verify=verify_determinism,
+        given=input_path,
+        force=force,
+        verbose=verbose,
+        events=log,
+        junit=junit,
+        html=html,
+    )
 
     comparison = None
     has_multi_run_option = any(value is not None for value in (seeds, jobs, dask))
     if compare or each_fault or has_multi_run_option:
         from playground.cli.handlers.compare import Request
 
-        comparison = Request(compare, seeds, jobs, dask, each_fault)
+        comparison = Request(compare, seeds=seeds, jobs=jobs, dask=dask, each_fault=each_fault)
     return run_all(list(scenarios), options, profile_of(profile, unfair), settings, comparison)
 
 
@@ -310,13 +335,13 @@ def list_scenarios(json: bool, words: tuple[str, ...] = (), shows_all: bool = Fa
     from playground.runs.scenarios.listing import example_list, scenario_list
 
     if json:
-        say_json(scenario_list(True, words))
+        say_json(scenario_list(as_json=True, words=words))
     elif words and sys.stdout.isatty():
         from playground.cli.handlers.listing import with_lessons
 
         say(with_lessons(words))
     elif shows_all or not sys.stdout.isatty():
-        say(scenario_list(False, words))
+        say(scenario_list(as_json=False, words=words))
     else:
         say(example_list())
 
@@ -367,8 +392,9 @@ def replay(
     from playground.cli.event_options import EventOptions
     from playground.cli.handlers.replay import Options, replay
 
-    log = EventOptions.typed(events, events_to, only, around, routine, ids)
-    report, exit_code = replay(recording, Options(until, log, history, as_typed, force))
+    log = EventOptions.typed(events, file=events_to, only=only, around=around, routine=routine, ids=ids)
+    options = Options(until=until, events=log, history=history, as_typed=as_typed, force=force)
+    report, exit_code = replay(recording, options)
     say(report)
     return exit_code
 
@@ -451,7 +477,7 @@ def open_run(run: str, why: bool, check: str, seed: int | None, settings: tuple[
     """
     from playground.cli.handlers.screen import open_recording
 
-    return open_recording(run, why, check, seed, settings)
+    return open_recording(run, why=why, check=check, seed=seed, settings=settings)
 
 
 PLAY_SECTIONS = {
@@ -525,11 +551,20 @@ def play(
     if scenario and programs:  # With several arguments, the first is a server command too.
         from playground.cli.handlers.screen import show_programs
 
-        return show_programs((scenario, *programs), writes, variables, seed, speed, glyphs, settings)
+        server_commands = (scenario, *programs)
+        return show_programs(
+            server_commands,
+            writes=writes,
+            variables=variables,
+            seed=seed,
+            speed=speed,
+            glyphs=glyphs,
+            settings=settings,
+        )
 
     if writes or variables:
         raise click.UsageError('--write and --variables require server commands, such as "raft.py 0" "raft.py 1"')
-    return open_screen(scenario, seed, speed, glyphs, from_zero, settings=settings, profile=profile)
+    return open_screen(scenario, seed, speed, glyphs, from_zero=from_zero, settings=settings, profile=profile)
 
 
 @app.command(hidden=True)
@@ -556,19 +591,31 @@ def open_screen(
     settings: tuple[str, ...] = (),
     profile: str | None = None,
 ) -> int:
-    """Run the terminal UI until the user quits, and return the exit code."""
+    """Run the terminal UI until the user quits, and return the exit code.
+
+    The parameters are the options of `play`, except for `coach`, which only the bare `playground` command sets.
+    """
     from playground.cli.handlers.screen import show_cluster
 
-    return show_cluster(scenario, seed, speed, glyphs, from_zero, coach, settings, profile)
+    return show_cluster(
+        scenario, seed, speed, glyphs, from_zero=from_zero, coach=coach, settings=settings, profile=profile
+    )
+
+
+# ---------------------------------------------------------------- the process and its errors
 
 
 def main() -> None:
-    """Run the `playground` command with the arguments in `sys.argv`, and exit the process."""
+    """Run the `playground` command with the arguments in `sys.argv`, and exit the process.
+
+    The error handling has three layers. From the inside out, `_dispatch_with_retry` retries a command, `_run` reports
+    its errors, and `_main` handles errors that occur while reporting.
+    """
     if os.environ.get(VARIABLE):  # The shell is requesting tab completions. Click prints them and exits.
         offer_names(app)
         app.main(prog_name="playground", complete_var=VARIABLE)
 
-    restart_with_fixed_hashes(sys.argv[1:])
+    restart_with_fixed_hashes(sys.argv[1:])  # If the command names a Python file, this may replace the process.
     atexit.register(gc.freeze)  # Garbage collection at exit would take a sixth of the time of a short run.
     sys.exit(_main(sys.argv[1:]))
 
@@ -576,7 +623,7 @@ def main() -> None:
 def _main(arguments: list[str]) -> int:
     """Run a command line and return its exit code, even if reporting an error fails or is interrupted."""
     try:
-        with outlets():
+        with outlets():  # This wraps the standard streams. A full disk raises OSError.
             return _run(arguments)
     except KeyboardInterrupt:  # Ctrl-C can also arrive while `_run` is formatting an error.
         return STOPPED

@@ -8,6 +8,10 @@ consumer protocol (KIP-848). `Fetcher` buffers records, `Delivery` passes them t
 commits offsets, and `Reads` serves one-off reads of a partition. In a classic rebalance, an *eager* member gives up all
 its partitions, while a *cooperative* one gives up only those that move.
 
+`Session` is the I/O that all parts of the client share: it sends requests, sets timers, caches metadata, and logs
+decisions with `explain`. `Outcomes` completes commands. A `Pending` is a request in flight, and its `purpose` is a tag
+that the sender chose, such as "join", "offsets" or "commit 7". The offset `UNKNOWN` (-1) means "not looked up yet".
+
 Only records that the application has finished processing are committed. Within one assignment, a record is delivered
 once. A new assignment resumes at the committed offset, so later records may be delivered again.
 """
@@ -59,7 +63,20 @@ NO_MEMBER = (Error.UNKNOWN_MEMBER_ID, Error.ILLEGAL_GENERATION)
 
 
 class Consumer:
-    """A consumer, which belongs to one group at a time or reads without a group."""
+    """A consumer, which belongs to one group at a time or reads without a group.
+
+    Its life cycle has three states:
+
+    1. Stopped (`_is_on` is False). Only `ReadPartition` returns records.
+    2. Starting (`_waiting` is set), from a `Consume` command until the first assignment, which completes that command.
+    3. Consuming. A classic member goes through "joining", "syncing" and "stable" (`Membership.state`) in every
+       rebalance. It looks up the committed offsets of new partitions only while it is stable.
+
+    `_stop` returns to the first state, after `StopConsuming`, `close`, another `Consume` or a fatal error.
+
+    Handlers mostly just record what is due, in `_needs_offsets` and `Membership.must_join`, and `step` sends the
+    requests. The caller must therefore call `step` after every event.
+    """
 
     fetcher_type = Fetcher
     """The class of the fetcher, which a subclass may replace."""
@@ -101,7 +118,7 @@ class Consumer:
 
     @property
     def member_id(self) -> str:
-        """The id that the group coordinator has assigned to this member."""
+        """The member's id in its group, or "" if it has none yet."""
         return self._membership.member_id
 
     @property
@@ -132,7 +149,8 @@ class Consumer:
     def transaction_committed(self, offsets: tuple[CommittedOffset, ...]) -> None:
         """Record that a transaction has committed these offsets."""
         group_offsets = offsets if self.group else ()
-        if self._delivery.committed(group_offsets):
+        has_outdated_positions = self._delivery.committed(group_offsets)
+        if has_outdated_positions:
             self._needs_offsets = True
         self._delivery.transaction_ended()
 
@@ -142,7 +160,8 @@ class Consumer:
         `in_doubt` has the offsets of a transaction that may have committed after all.
         """
         group_offsets = in_doubt if self.group else ()
-        if self._delivery.rewind(group_offsets):
+        has_moved_positions = self._delivery.rewind(group_offsets)
+        if has_moved_positions:
             self._needs_offsets = True
         self._delivery.transaction_ended()
 
@@ -153,7 +172,7 @@ class Consumer:
     def hold(self, on: bool) -> None:
         """Suspend (if `on`) or resume the consumer's own polls and auto-commits, so that a transaction can poll."""
         if self._delivery.is_held and not on:
-            self._commits.begin()
+            self._commits.begin()  # The auto-commit timer is not renewed while the consumer is suspended.
         self._delivery.is_held = on
 
     def consumed_view(self) -> tuple[ConsumedPartition, ...]:
@@ -248,14 +267,17 @@ class Consumer:
         for topic in command.topics:
             self._session.want(topic)
         self._session.refresh_soon()
-        self._commits.begin()
+        self._commits.begin()  # Start auto-committing. This does nothing unless the group has been set, as above.
 
     def close(self) -> None:
         """Stop consuming because the process is shutting down: auto-commit if enabled, and leave the group."""
         self._stop("the consumer was shut down before its first assignment")
 
     def _stop(self, reason: str, error: Error = Error.NONE) -> None:
-        """Stop consuming and leave the group. A pending `Consume` command fails with `error` and `reason`."""
+        """Stop consuming, commit for the last time, and leave the group.
+
+        A pending `Consume` command fails with `reason` and `error`, or with UNKNOWN_MEMBER_ID after an orderly stop.
+        """
         if self._waiting is not None:
             request_id, command = self._waiting
             self._waiting = None
@@ -267,6 +289,7 @@ class Consumer:
             self._commits.last_one()
             self._leave_group()
 
+        # Reset the state last, because the final commit needs the positions and the member id.
         self._is_on = False
         self._fetcher.positions = {}
         self._membership.forget()
@@ -284,7 +307,10 @@ class Consumer:
     def step(self) -> None:
         """Do whatever is due at the end of a turn: join the group, look up offsets, deliver records and fetch more."""
         self._reads.step()
-        if not self._is_on or not self._check_metadata():
+        if not self._is_on:
+            return
+        has_metadata = self._await_metadata()  # This stops the consumer if a topic turns out not to exist.
+        if not has_metadata:
             return
 
         # Get an assignment, and the offsets at which to start.
@@ -302,7 +328,7 @@ class Consumer:
             self._delivery.poll(self.group, self.generation)
         if self._reconciler is not None:
             self._delivery.poll_again_soon()
-        self._fetcher.find_beginnings()
+        self._fetcher.find_beginnings()  # Look up where the partitions without a committed offset start.
         self._fetcher.fetch()
 
         # A partition without a valid offset is fatal if there is no reset policy.
@@ -321,13 +347,14 @@ class Consumer:
         is_eager = self._reconciler is None and not self._membership.is_cooperative
         return self._session.settings.exact_auto_commit and is_eager and self._commits.is_last_under_way
 
-    def _check_metadata(self) -> bool:
-        """Return whether there is enough topic metadata to proceed, and request a refresh for unknown topics.
+    def _await_metadata(self) -> bool:
+        """Refresh the metadata of unknown topics or give up on them, and return whether consuming can proceed.
 
         The first assignment needs metadata for all topics. If one is still unknown after two request timeouts, the
         `Consume` command fails. A topic that is deleted later does not block the others, and may be created again.
         """
-        if all(map(self._session.topics.get, self._topics)):
+        has_all_metadata = all(map(self._session.topics.get, self._topics))
+        if has_all_metadata:
             return True
 
         missing_topics = [topic for topic in self._topics if not self._session.partitions(topic)]
@@ -338,15 +365,16 @@ class Consumer:
                 self._stop(f"there is no topic {unknown_topics[0]}", Error.UNKNOWN_TOPIC_OR_PARTITION)
                 return False
             self._session.refresh_soon()
-        return self._waiting is None
+        return self._waiting is None  # Only the first assignment waits for missing topics.
 
     def _assign_all_partitions(self) -> None:
         """Assign all partitions to a consumer without a group. Each starts where `auto.offset.reset` specifies."""
         for topic in self._topics:
             for partition in self._session.partitions(topic):
                 if partition not in self._fetcher.positions:
-                    self._fetcher.assign(partition).is_resetting = True
-        self._complete_consume_request(0)
+                    position = self._fetcher.assign(partition)
+                    position.is_resetting = True
+        self._complete_consume_request(generation=0)
 
     def _complete_consume_request(self, generation: int) -> None:
         """Complete the pending `Consume` command, if there is one, with the first assignment's generation."""
@@ -358,10 +386,14 @@ class Consumer:
     # ------------------------------------------------------------ group membership
 
     def _join(self) -> None:
-        """Join the group. An eager member first commits its processed records and gives up all its partitions."""
+        """Join the group. An eager member first commits its processed records and gives up all its partitions.
+
+        `Commits.before_rebalance` sends that commit, and returns True if the join must wait for its response. `step`
+        then calls this method again once the commit has ended.
+        """
         if not self._membership.is_cooperative and self._fetcher.positions:
             if self._commits.before_rebalance():
-                return  # The commit's response causes another turn, which continues here.
+                return
             self._membership.remember(tuple(self._fetcher.positions))
             self._fetcher.positions = {}
 
@@ -415,8 +447,9 @@ class Consumer:
 
         # Only a member of the consumer protocol identifies itself.
         member_fields = (self.member_id, self.generation) if self._reconciler is not None else ()
+        # The session fills in the first two fields, which are the client id and the correlation id.
         request = OffsetFetchRequest("", 0, self.group, partitions, self._fetcher.read_committed, *member_fields)
-        is_sent = self._membership.ask(request, "offsets")
+        is_sent = self._membership.ask(request, purpose="offsets")
         if not is_sent:  # The coordinator is not known yet.
             self._needs_offsets = True
 
@@ -462,7 +495,9 @@ class Consumer:
         self._fetcher.forget_preferred_replicas()
         for partition in self._fetcher.recreated():
             self._session.explain(rules.RECREATED_POSITION, partition=partition)
-            self._fetcher.assign(partition).is_resetting = not self.group
+            # A group member looks for a committed offset first. Any other consumer applies `auto.offset.reset`.
+            position = self._fetcher.assign(partition)
+            position.is_resetting = not self.group
             self._needs_offsets = bool(self.group)
 
         if self.group and self._membership.topics_have_changed():
@@ -513,6 +548,7 @@ class Consumer:
         """Handle a successful JoinGroup, SyncGroup, OffsetFetch or Heartbeat response."""
         match response:
             case JoinGroupResponse() if self._fetcher.positions and self._membership.has_missed_one(response):
+                # A generation has passed unnoticed, in which others may have read this member's partitions.
                 self._rejoin_as_new_member(Error.ILLEGAL_GENERATION)
             case JoinGroupResponse():
                 self._membership.is_asking = False
@@ -596,9 +632,9 @@ class Consumer:
                 self._session.timer(timer, self._session.settings.heartbeat_interval)
                 if self._membership.state == "stable":
                     self._membership.heartbeat()
-            case "consumer rejoin":
+            case "consumer rejoin":  # The delay before the next join is over.
                 self._membership.is_backing_off = False
-            case "consumer busy":
+            case "consumer busy":  # The application has processed its latest poll.
                 self._delivery.finished()
             case "consumer poll-limit" if self._is_on and self._delivery.is_busy:
                 # The application has been processing one poll for too long (`max.poll.interval.ms`).
@@ -606,7 +642,7 @@ class Consumer:
                 self._leave_group()
                 self._rejoin_as_new_member(Error.UNKNOWN_MEMBER_ID)
             case "consumer commit":
-                self._commits.on_timer(self._is_on and not self._delivery.is_held)
+                self._commits.on_timer(is_on=self._is_on and not self._delivery.is_held)
             case "consumer again" if self.group and self._membership.state == "stable":
                 self._needs_offsets = any(
                     position.position == UNKNOWN and not position.is_resetting

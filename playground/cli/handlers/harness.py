@@ -11,7 +11,8 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import Note, Received, Send
 from nodes.observation import Observation, Turn
-from playground.cli.handlers.run import Options, run_all
+from playground.cli.handlers.run import run_all
+from playground.cli.handlers.run_options import Options
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
 from playground.io.input_file import read_text

@@ -7,7 +7,11 @@ In a page under docs/, a generated table sits between the comments `<!-- generat
 test fails on a stale page, and `playground docs --write` updates it.
 
 A *system* is one of the simulated distributed systems, such as Raft. A *form* is the syntax of a command in the script
-language, with placeholders in capitals. A *question* is a function of that language that queries the cluster.
+language, with placeholders in capitals. A *question* is a function of that language that queries the cluster. A
+*preset* is a named cluster configuration, such as `production`.
+
+To add a table, write a function that returns its Markdown with a final newline, add it to `TABLES`, put the two
+comments into a page, and run `playground docs --write`.
 """
 
 from __future__ import annotations
@@ -55,6 +59,8 @@ PLAIN_PLACEHOLDERS = frozenset(
     | {"N", "R", "W", "ID", "GROUP", "TOPIC", "TOPICS", "OFFSET", "PATH", "DATA", "ITEM", "RESOURCE", "TIME"}
 )
 """The placeholders that need no example, because they are names or numbers, or the page explains them."""
+_SYSTEMS_WITH_SECTIONS = (*BUILT_IN, PROGRAM)
+"""The systems on the pages of settings and checks: the built-in ones, and the host for users' Python programs."""
 OWN_TABLE_FROM = 10
 """The number of limits with the same effect from which they get a separate table."""
 
@@ -133,8 +139,9 @@ def _requests_table() -> str:
 
 def _questions_table() -> str:
     """Return the table of questions. Questions about metrics are only listed, because another page defines them."""
-    metrics = _format_names(question.form for question in QUESTIONS if question.name in BY_QUESTION)
-    others = language("function", (question for question in QUESTIONS if question.name not in BY_QUESTION))
+    metric_question_names = BY_QUESTION.keys()
+    metrics = _format_names(question.form for question in QUESTIONS if question.name in metric_question_names)
+    others = language("function", (question for question in QUESTIONS if question.name not in metric_question_names))
     return f"These functions give the [metrics](figures.md) of the run so far: {metrics}.\n\n{others}"
 
 
@@ -162,9 +169,9 @@ def settings() -> str:
 
     If several systems share a settings class, the later ones refer to the first table instead of repeating it.
     """
-    first_headings: dict[type[Record], str] = {}
+    first_headings: dict[type[Record], str] = {}  # The heading under which each settings class first appeared.
     parts = []
-    for system in (*BUILT_IN, PROGRAM):
+    for system in _SYSTEMS_WITH_SECTIONS:
         machines = system_of(system).machines
         parts.append(f"## {system}\n")
 
@@ -172,11 +179,11 @@ def settings() -> str:
             (system, machines.settings, machines.ranges),
             (f"{system}.client", machines.client_settings, machines.client_ranges),
         )
-        for key, record, ranges in server_and_client:
-            heading = f"`[cluster.{key}]`"
-            first_heading = first_headings.setdefault(record, heading)
+        for toml_key, settings_class, ranges in server_and_client:
+            heading = f"`[cluster.{toml_key}]`"
+            first_heading = first_headings.setdefault(settings_class, heading)
             if first_heading == heading:
-                parts.append(table((heading, "default", "meaning"), _setting_rows(record, ranges)))
+                parts.append(table((heading, "default", "meaning"), _setting_rows(settings_class, ranges)))
             else:
                 parts.append(f"{heading} has the settings of {first_heading}.\n")
     return "\n".join(parts)
@@ -185,9 +192,11 @@ def settings() -> str:
 def named_clusters() -> str:
     """Return a section for each service of the production preset, with its settings in every preset."""
     sections = []
-    for service, part in parts_of(clusters.with_imitations(PRODUCTION)):
+    # Include the services that the preset runs only on request. Each one imitates a real product, such as Kafka.
+    production = clusters.with_imitations(PRODUCTION)
+    for service, imitation in parts_of(production):
         settings_table = table(clusters.COLUMNS, clusters.rows(service.name))
-        sections.append(f"### {service.name}, after {part.product}\n\n{settings_table}")
+        sections.append(f"### {service.name}, after {imitation.product}\n\n{settings_table}")
     return "\n".join(sections)
 
 
@@ -207,7 +216,8 @@ def _setting_rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, s
 def docstrings(record: type[Record]) -> Mapping[str, str]:
     """Return the docstring of each field, including inherited fields, as one line of text.
 
-    Python discards the docstrings of fields, so they are read from the source.
+    Python discards the docstrings of fields, so they are read from the source. Only the first base class is followed.
+    A field without a docstring is omitted, which makes `_setting_rows` raise KeyError.
     """
     (definition,) = ast.parse(inspect.getsource(record)).body
     assert isinstance(definition, ast.ClassDef), f"{record} is not a class."
@@ -217,6 +227,7 @@ def docstrings(record: type[Record]) -> Mapping[str, str]:
     if issubclass(base, Record) and base.__struct_fields__:
         texts.update(docstrings(base))
 
+    # A field's docstring is a string literal that directly follows its annotated assignment.
     for statement, next_statement in pairwise(definition.body):
         match statement, next_statement:
             case ast.AnnAssign(target=ast.Name(id=field_name)), ast.Expr(value=ast.Constant(value=str(text))):
@@ -243,7 +254,7 @@ def _format_allowed_values(ranges: Ranges, name: str, annotation: Any, default: 
 
     is_time = annotation == Microseconds
     allowed = range_of(ranges, name, is_time)
-    usual = TIME if is_time else COUNT
+    usual = TIME if is_time else COUNT  # The default ranges for durations and for plain numbers.
 
     bounds = []
     if allowed.least != usual.least:
@@ -269,9 +280,9 @@ def checks() -> str:
 
     A check that an earlier section lists with the same guarantee is linked instead of repeated.
     """
-    first_systems: dict[tuple[str, str], str] = {}
+    first_systems: dict[tuple[str, str], str] = {}  # The system that first listed each (check, guarantee) pair.
     parts = []
-    for system in (*BUILT_IN, PROGRAM):
+    for system in _SYSTEMS_WITH_SECTIONS:
         rows = []
         links = []
         for check, guarantee in _guarantee_rows(system):
@@ -293,6 +304,7 @@ def _guarantee_rows(system: str) -> list[tuple[str, str]]:
     """List the name and the guarantee of each of a system's checks."""
     checks_module = import_module(module_of(system, "checks"))
     guarantees: dict[str, str] = dict(checks_module.GUARANTEES)
+    # The check of protocol invariants is shared between systems, and so is the text of its guarantee.
     if INVARIANTS in system_of(system).checking.names:
         guarantees[INVARIANTS] = GUARANTEE
     return [(f"`{name}`", guarantee) for name, guarantee in guarantees.items()]
@@ -305,7 +317,9 @@ def fault_kinds() -> str:
     """Return the table of the kinds of random faults that a scenario can list, with system-specific kinds last."""
     systems_by_kinds: dict[tuple[str, ...], list[str]] = {}
     for system in BUILT_IN:
-        faults = system_of(system).fault_model.faults(service_of(system), (), ("c1",))
+        # Ask for the faults of a minimal cluster: default settings, no scripted requests, and one client.
+        service = service_of(system)
+        faults = system_of(system).fault_model.faults(service, (), ("c1",))
         if faults is not None and faults.kinds:
             systems_by_kinds.setdefault(faults.kinds, []).append(system)
 
@@ -328,7 +342,8 @@ def _profiles_table() -> str:
 def limits_table() -> str:
     """Return the tables of the playground's limits, and of what happens when each is exceeded.
 
-    Limits that share their effect with many others get a separate table, which states the effect once.
+    A limit's *effect* is the sentence that says what happens beyond it, and may be empty. Limits that share their
+    effect with many others get a separate table, which states the effect once.
     """
     effect_counts = Counter(effect for _, _, effect in limits())
     main_rows = []
