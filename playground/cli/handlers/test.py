@@ -2,10 +2,14 @@
 
 The testing itself is in `playground.extras.own_code`. `test_code` calls its stages in order:
 
-1. `prepare` runs the code once without faults (the dry run) and plans an `Experiment`.
+1. `prepare` runs the code without faults (the dry run) and plans an `Experiment`.
 2. A `Retrial` replays an earlier failure, taken from a file on the command line or from the `Memory` of the last test.
 3. An `Examination` searches for new failures.
 4. Each failure is saved with its *recipe*, the data that a later test needs to replay it.
+
+The code is either a *node* (one server, as a Python class or a Maelstrom program) or *plain programs* (ordinary Python
+scripts, of the kind "programs"). The report goes to standard output, or to standard error if the JSON takes its place.
+`tell` always prints to standard error. A `failure_file` of "" means that the command names no saved failure.
 """
 
 from __future__ import annotations
@@ -22,6 +26,7 @@ from typing import Any
 from msgspec.structs import replace
 from rich.text import Text
 
+from playground.checks.evidence import Remark
 from playground.cli.habits import STANDARD_OUTPUT
 from playground.debug.reports.cases import Suite, junit
 from playground.extras.own_code import report
@@ -29,7 +34,8 @@ from playground.extras.own_code.failure import Failure
 from playground.extras.own_code.memory import Memory
 from playground.extras.own_code.options import OF_THE_EFFORT, OF_THE_REPORT, Limits, Options, limits_of
 from playground.extras.own_code.preparation import Experiment, prepare
-from playground.extras.own_code.programs.setup import setup_of, stem_of
+from playground.extras.own_code.programs.command_lines import stem_of
+from playground.extras.own_code.programs.setup import setup_of
 from playground.extras.own_code.recipe import flags_of, is_a_failure_file, recipe_in, version_of
 from playground.extras.own_code.retrial import Retrial
 from playground.extras.own_code.run_report import Row
@@ -73,21 +79,22 @@ def test_code(
     `given` holds the options that the user typed. `as_typed` converts the options stored in a saved failure to the
     same form. Raises BadInput if the options or the code cannot be used.
     """
-    options, failure_file = _split_off_failure_file(_reclaim_code_from_pdb(options), given)
+    options = _reclaim_code_from_pdb(options)
+    options, failure_file = _split_off_failure_file(options, given)
     retrial = None
     if failure_file:
         retrial = Retrial(recipe_in(failure_file), is_alone=True)
-        options = retrial.recipe.completing(options)
+        options = retrial.recipe.completing(options)  # Add the options that were saved with the failure.
 
     kind = _validate_options(options, given)
     prints_json = options.json == STANDARD_OUTPUT
-    files = _output_files(options, kind, failure_file)
+    files = _output_files(options, kind, failure_file)  # Reject unusable paths before spending time on the test.
     limits = _choose_limits(options, kind, given, failure_file)
     started_at = monotonic()
     console = Report(stderr=prints_json)
     command = _format_command(options.programs, given)
 
-    LONG_COMPUTATIONS.forget()
+    LONG_COMPUTATIONS.forget()  # This state is per process, and may describe the code of an earlier test.
     try:
         with _preparation_deadline(limits):
             experiment = prepare(options, kind)
@@ -98,17 +105,19 @@ def test_code(
         return unprepared.decision.exit_code
     _print_rows(report.opening_rows(experiment.opening), console)
 
-    limits = limits.after(monotonic() - started_at - LONG_COMPUTATIONS.wasted)
+    # Time spent waiting for an infinite loop does not count against the limit.
+    preparation_seconds = monotonic() - started_at - LONG_COMPUTATIONS.wasted
+    limits = limits.after(preparation_seconds)
     memory = Memory(options)
-    if retrial is None and not options.is_exact:
+    if retrial is None and not options.is_exact:  # If the user chose the runs, no earlier test may affect the result.
         retrial = memory.recall()
     examination, retrial_rows = _examine_with_restart(experiment, limits, retrial, console)
 
     failures = [_complete_recipe(failure, options, experiment, examination) for failure in examination.failures]
-    if failure_file and not options.to:
+    if failure_file and not options.to:  # The failure is already saved.
         saved_paths = [failure_file] * len(failures)
     else:
-        saved_paths = list(_save_failures(failures, experiment.name, files.get("--to"), options.force))
+        saved_paths = list(_save_failures(failures, experiment.name, files.get("--to"), force=options.force))
 
     if failure_file:
         # A command that names the file cannot search, so the suggested search spells out the file's options.
@@ -144,10 +153,10 @@ def retest_saved_failure(path: str, node: str) -> int | None:
         return None
 
     is_recording = path.lower().endswith(".json")
-    if not is_recording and recipe.version in ("", version_of(node)):
+    if not is_recording and recipe.version in ("", version_of(node)):  # Only a recipe with steps has a version.
         return None
     with node_options(NO_OPTIONS):
-        return test_code(Options(programs=(node, path)), {})
+        return test_code(Options(programs=(node, path)), given={})
 
 
 def _examine_with_restart(
@@ -165,6 +174,7 @@ def _examine_with_restart(
         if examination.is_interrupted:
             return examination, rows
 
+        # Either the sweep has seen the loop end, or `is_only_slow` reruns the failure with the higher limit.
         needs_restart = examination.sweep.has_ended_later or is_only_slow(examination.failures, examination.experiment)
         if not needs_restart:
             return examination, rows
@@ -173,7 +183,7 @@ def _examine_with_restart(
             "the search with a higher CPU time limit."
         )
         if retrial is not None:  # A retrial can run only once.
-            retrial = Retrial(retrial.recipe, retrial.is_alone, retrial.was_gone)
+            retrial = Retrial(retrial.recipe, is_alone=retrial.is_alone, was_gone=retrial.was_gone)
 
     examination = Examination(experiment, limits)
     return examination, _examine(examination, retrial, console)
@@ -196,7 +206,7 @@ def _examine(examination: Examination, retrial: Retrial | None, console: Report)
 @contextmanager
 def _preparation_deadline(limits: Limits) -> Iterator[None]:
     """Show a progress line during the dry run, and raise TimeIsUp if it leaves no time for any other run."""
-    progress = SweepProgress(math.inf, math.inf)
+    progress = SweepProgress(total=math.inf, limit=math.inf)
     end = monotonic() + limits.sweep_time if limits.total_time < math.inf else math.inf
     try:
         with deadline(end, lambda: progress.show_words(f"Running without faults ({span(progress.elapsed)})")):
@@ -228,7 +238,8 @@ def _validate_options(options: Options, given: Typed) -> Kind:
 def _choose_limits(options: Options, kind: Kind, given: Typed, failure_file: str) -> Limits:
     """Return the limits on the test's time and effort. Replaying a saved failure has no overall time limit."""
     without_time = {name: words for name, words in given.items() if name != "time"}
-    limits = limits_of(options, kind == "programs", _format_command(options.programs, without_time))
+    untimed_command = _format_command(options.programs, without_time)
+    limits = limits_of(options, are_programs=kind == "programs", untimed=untimed_command)
     if failure_file:  # A regression test must not depend on the speed of the computer.
         return limits._replace(total_time=math.inf)
     return limits
@@ -241,7 +252,7 @@ def _output_files(options: Options, kind: Kind, failure_file: str) -> dict[str, 
     if kind == "programs" and not failure_file and not options.to:
         first_program = setup_of(options).lines[0]
         paths["--to"] = f"{stem_of(first_program)}-failure.toml"
-    return outputs(paths, options.force, (*options.programs, options.scenario, failure_file))
+    return outputs(paths, force=options.force, inputs=(*options.programs, options.scenario, failure_file))
 
 
 def _split_off_failure_file(options: Options, given: Typed) -> tuple[Options, str]:
@@ -257,7 +268,8 @@ def _split_off_failure_file(options: Options, given: Typed) -> tuple[Options, st
 
     failure_file = failure_files[0] if failure_files else ""
     for name, words in given.items():
-        if failure_file and name in OF_THE_EFFORT and name != "jobs":
+        is_search_option = name in OF_THE_EFFORT and name != "jobs"
+        if failure_file and is_search_option:
             raise BadInput(
                 f"{words[0]} applies only to a search, but with {visible(failure_file)} only the saved failure is "
                 "replayed"
@@ -297,8 +309,10 @@ def _format_command(programs: Sequence[str], given: Typed) -> str:
 
 
 def _report_unprepared(timeout: TimeIsUp, options: Options, limits: Limits) -> report.Unprepared:
-    """Return the report for code whose dry run used up the time limit."""
-    remarks = where_the_time_goes(timeout.scenario, None, limits.sweep_time) if isinstance(timeout, SlowDryRun) else ()
+    """Return the report for code whose dry run used up the time limit. This reruns its start to profile it."""
+    remarks: tuple[Remark, ...] = ()
+    if isinstance(timeout, SlowDryRun):
+        remarks = where_the_time_goes(timeout.scenario, seed=None, time_of_test=limits.sweep_time)
     name = " ".join(options.programs) or "The code"
     return report.Unprepared(name, limits, remarks)
 
@@ -314,6 +328,7 @@ def _complete_recipe(failure: Failure, options: Options, original: Experiment, e
     if retrial and retrial.failure and retrial.recipe.was_widened:
         was_widened = True
 
+    # A schedule (the steps that the schedule search took) fits only the version of the code that produced it.
     version = version_of(options.programs[0]) if failure.recipe.schedule else ""
     recipe = replace(
         failure.recipe, flags=flags_of(options), tested=original.scope, was_widened=was_widened, version=version
@@ -347,7 +362,7 @@ def _numbered_output(first_output: Output | None, index: int, force: bool) -> Ou
     if first_output is None or index == 0:
         return first_output
     stem, suffix = os.path.splitext(first_output.path)
-    return Output("--to", f"{stem}-{index + 1}{suffix}", force, ())
+    return Output("--to", f"{stem}-{index + 1}{suffix}", force=force, inputs=())
 
 
 def _write_reports(

@@ -9,9 +9,10 @@ from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
+from playground.debug.causes.chains import chain, is_repair
 from playground.debug.causes.graph import Flight, Graph, Point
 from playground.debug.causes.summary import is_routine
-from playground.debug.causes.why import Explanation, chain, is_repair, of_message
+from playground.debug.causes.why import Explanation, of_message
 from playground.debug.travel.keyframes import Keyframe, Keyframes
 from playground.session.recording import Recording
 

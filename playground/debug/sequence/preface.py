@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from algorithms.machine import counted
+from playground.debug.causes.chains import is_repair
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.in_force import in_force, parts_of
 from playground.debug.causes.summary import fault_words, is_routine
-from playground.debug.causes.why import is_repair
 from playground.debug.sequence.rows import Mark, Stretch
 from playground.debug.sequence.wording import seconds
 from playground.io.escaping import brief

@@ -1,7 +1,8 @@
 """The table of bug fixes that changed a run or its verdict, by release.
 
 A recording from an earlier release may replay differently if it uses a system that has been fixed since. When a replay
-diverges, `corrected_since` lists the fixes that could explain the difference.
+diverges, `corrected_since` lists the fixes that could explain the difference. The list is only a hint for the
+user: nothing here changes how a run is replayed.
 
 A stored recording must replay identically in every later release. The only exception is a bug fix, and only for the
 runs that the bug affected. When you fix such a bug:
@@ -28,18 +29,21 @@ class Correction(NamedTuple):
     release: str
     """The first release that has the fix."""
     systems: tuple[str, ...]
-    """The kinds of service that the fix affects."""
+    """The kinds of service that the fix affects, as in `ServiceSpec.kind`."""
     what: str
     """A short phrase for the corrected behavior, which users see in a list."""
     real_clients: bool = False
-    """Whether the fix affects only runs with real clients."""
+    """Whether the fix affects only runs with real client libraries, as opposed to simulated clients."""
     production_edition: int = editions.PRODUCTION_1
-    """The edition of the `production` preset that introduced the fix.
+    """The edition of the `production` preset (the real systems' defaults) that introduced the fix.
 
-    A recording stores its edition, so a new one affects only files that just say `use production`.
+    Runs of an earlier edition do not get the fix, and the default matches every run. A recording stores its edition, so
+    a new edition affects only files that just say `use production`.
     """
 
 
+# The rows are in order of release, which is also the order in which users see them. A comment describes the bugs of the
+# single row below it.
 CORRECTIONS = (
     Correction("0.2.0", ("balancer",), "retries that stuck to one worker"),
     Correction("0.2.0", ("balancer",), "an older pool that replaced a newer one"),
@@ -86,7 +90,7 @@ CORRECTIONS = (
     Correction("0.6.0", ("broker",), "the check of lost writes, for a record that its leader has not committed yet"),
     Correction("0.6.0", ("ring",), "the check of the settle phase's own read under a sloppy quorum"),
     Correction("0.6.0", ("maelstrom",), "servers that shared a package's globals, and rules that read old values"),
-    # Each of these made correct programs fail the `no-crash` check.
+    # Both bugs made correct programs fail the `no-crash` check.
     Correction(
         "0.7.0", ("maelstrom", "program"), "long computations, and tasks that are asked late for their exception"
     ),
@@ -94,7 +98,7 @@ CORRECTIONS = (
     Correction("0.7.0", ("ring", "broker"), "the zone or rack of a node that is added, or is no first member"),
     Correction("0.7.0", ("broker",), "the order of reassignments of one partition that wait for new brokers"),
     Correction("0.7.0", ("program",), "gRPC's back-off of new channels, its dropped futures and its reuse of ports"),
-    # Each of these let incorrect programs pass.
+    # Incorrect programs passed.
     Correction("0.7.0", ("program",), "the checks of Raft's leaders, votes and logs, and tasks that lack a file"),
     # PSETEX rounded down to a whole second, so a lease could end early.
     Correction("0.8.0", ("redis_server",), "PSETEX, RESTORE, COMMAND, errors of arity and other replies of fakeredis"),
@@ -106,34 +110,34 @@ CORRECTIONS = (
         "0.9.0",
         ("raft", "ring", "broker"),
         "production's connections; production_edition=1 gives the old run",
-        production_edition=2,
+        production_edition=editions.PRODUCTION_2,
     ),
     Correction(
         "1.0.0",
         ("raft", "ring", "broker"),
         "production's random faults, full disks and head start; production_edition=2 gives the run of 0.9.0",
-        production_edition=3,
+        production_edition=editions.PRODUCTION_3,
     ),
     # Pausing the leader caused an outage of 0.6 s, compared with 11 to 20 s in ZooKeeper.
     Correction(
         "1.1.0",
         ("keeper",),
         "production's timeouts and clients; production_edition=3 gives the run of 1.0.0",
-        production_edition=4,
+        production_edition=editions.PRODUCTION_4,
     ),
     # An isolated member failed six times as many writes as in etcd.
     Correction(
         "1.1.0",
         ("raft",),
         "production's writes at a member without a leader; production_edition=3 gives the run of 1.0.0",
-        production_edition=4,
+        production_edition=editions.PRODUCTION_4,
     ),
     # A slow consumer starved its last partitions.
     Correction(
         "1.1.0",
         ("broker",),
         "the order in which production's consumers read; production_edition=3 gives the run of 1.0.0",
-        production_edition=4,
+        production_edition=editions.PRODUCTION_4,
     ),
     # A correct script failed the check `lemmas`.
     Correction("1.2.0", ("ring",), "production's refusal of a join that the same node had already proposed"),
@@ -142,7 +146,7 @@ CORRECTIONS = (
         "1.2.0",
         ("raft", "ring", "broker"),
         "production's changes of members and placement of data; production_edition=4 gives the run of 1.1.0",
-        production_edition=5,
+        production_edition=editions.PRODUCTION_5,
     ),
 )
 
@@ -150,11 +154,11 @@ CORRECTIONS = (
 def corrected_since(release: Release, spec: Spec) -> str:
     """Describe the fixes made after `release` that could affect the cluster `spec`.
 
-    The fixes are grouped by system, as in `raft (leases) and ring (blocking read repair)`. The result is empty if
-    there are none.
+    `release` is the one that made the recording. The fixes are grouped by system, as in
+    `raft (leases) and ring (blocking read repair)`. The result is empty if there are none.
     """
     corrections = [correction for correction in CORRECTIONS if _may_affect(correction, release, spec)]
-    systems = dict.fromkeys(service.kind for service in spec.services)
+    systems = dict.fromkeys(service.kind for service in spec.services)  # Each kind once, in the order of the services.
 
     descriptions = []
     for system in systems:

@@ -3,6 +3,10 @@
 `run_rows` describes one failure after *shrinking*, which removes the faults that the failure does not need.
 `cause_rows` summarizes a search that continued past its failures. Both yield `Row`s for the caller to print.
 
+A `FailedRun` has the failed `check` with its *findings* (the individual violations), the programs' printed `lines`, the
+traced `events`, and a `background` of other facts, such as crashes. A finding's *leads* are the moments that it cites
+as evidence. `visible` escapes the control characters in text that comes from the user's programs.
+
 The timeline merges the programs' output, the faults and the violation into `Moment`s. The output can be long, so only
 the lines near a fault or the violation are shown, along with a few others that help to explain the failure.
 """
@@ -36,9 +40,10 @@ from playground.session.language.values import OnNodes
 from playground.session.plugin.catalogue import PROGRAM
 from playground.session.recording import Intervention
 
-# Lines of output that are shown around each fault and around the violation.
 BEFORE = 3
+"""The number of timeline lines that are shown before each fault and before the violation."""
 AFTER = 2
+"""The number of lines that are shown after them."""
 
 EXTENDED_RECOVERY_TIMEOUT = 300 * SECOND
 """The `--patience` that the report suggests, which is twice the wait that confirms a failure.
@@ -52,12 +57,16 @@ MOST_CRASHES = 3
 MOST_SWITCHES = 3
 """The maximum number of thread switches in the timeline."""
 _MOST_LOST_WRITES = 3
+"""The maximum number of lost writes that are listed for a service."""
 LONGEST_TRACEBACK = 40
 """The maximum number of lines shown from the instant of the violation."""
 LONGEST_LINE = 200
 """The number of characters at which a line of output is truncated."""
 ACCESS_LINE = re.compile(r'[A-Z]+ \S+ HTTP/1\.[01]\S*" [1-4][0-9][0-9]\b')
 """Matches a web server's access log, except for server errors. The trace already shows the requests that matter."""
+_QUOTED_SUBJECT = re.compile(r'"([^"]{3,})"')
+"""Matches a quoted text of at least three characters, such as the name of a record."""
+_TAB_WIDTH = 4
 
 
 class Row(NamedTuple):
@@ -68,7 +77,11 @@ class Row(NamedTuple):
 
 
 class Moment(NamedTuple):
-    """A line of the timeline. `at` is its virtual time (us), `node` its label, and `style` is as in `Row`."""
+    """A line of the timeline. `at` is its virtual time (us), `node` its label, and `style` is as in `Row`.
+
+    The style also identifies the kind of moment: `fault` for a fault or its end, `failure` for the violation, and empty
+    for output and traced events. A line that stands for omitted output is `faint`, and has no `node`.
+    """
 
     at: int
     node: str
@@ -85,13 +98,24 @@ def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = (
     check = smallest.check
     verb = "failed" if check.verdict == "fail" else "was inconclusive for"
     description = check.violations[0].sentence if check.violations else check.detail
-    yield Row(f"✗ Seed {first.run.seed} {verb} the {check.name} check: {description}", "failure")
+    yield Row(f"✗ Seed {first.run.seed} {verb} the {check.name} check: {description}", style="failure")
     if smallest.lines or check.service == PROGRAM:
         yield from _proof_rows(smallest)
     for pitfall in smallest.background.pitfalls:
         yield Row(f"  {visible(pitfall.sentence)}")
 
     yield Row("")
+    yield from _condition_rows(first, smallest, questions)
+    yield from _loss_rows(smallest)
+    yield from _crash_rows(smallest)
+    if smallest.lines or smallest.events:
+        yield Row("")
+        yield Row("What happened:", style="heading")
+        yield from _timeline_rows(smallest)
+
+
+def _condition_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row]) -> Iterator[Row]:
+    """Yield the conditions under which the failure occurs: its faults, the plan's assumptions and varied settings."""
     if smallest.faults_before_it:
         yield from _fault_rows(first, smallest)
         yield from _lost_state_rows(smallest)
@@ -99,17 +123,10 @@ def run_rows(first: FailedRun, smallest: FailedRun, questions: Sequence[Row] = (
         heading = "The failure occurs without any faults."
         if questions:
             heading += " Check these assumptions:"
-        yield Row(heading, "heading")
+        yield Row(heading, style="heading")
     yield from questions
     if smallest.settings:
         yield Row(f"Settings varied by this seed: {' '.join(smallest.settings)}")
-
-    yield from _loss_rows(smallest)
-    yield from _crash_rows(smallest)
-    if smallest.lines or smallest.events:
-        yield Row("")
-        yield Row("What happened:", "heading")
-        yield from _timeline_rows(smallest)
 
 
 def _fault_rows(first: FailedRun, smallest: FailedRun) -> Iterator[Row]:
@@ -117,11 +134,13 @@ def _fault_rows(first: FailedRun, smallest: FailedRun) -> Iterator[Row]:
     groups = _groups(smallest.faults_before_it)
     original_count = len(_groups(first.faults))
     reduction = f" (reduced from {original_count})" if original_count > len(groups) else ""
-    yield Row(f"The failure reproduces with {counted(len(groups), 'fault')}{reduction}:", "heading")
+    yield Row(f"The failure reproduces with {counted(len(groups), 'fault')}{reduction}:", style="heading")
     for group in groups:
-        yield Row(f"  {_format_time(group[0].begin.at)}  {_format_fault(group, smallest)}", "fault")
+        yield Row(f"  {_format_time(group[0].begin.at)}  {_format_fault(group, smallest)}", style="fault")
     if smallest.stopped_by:
-        yield Row(f"{smallest.stopped_by} stopped the shrinking early, so fewer faults may be sufficient.", "faint")
+        yield Row(
+            f"{smallest.stopped_by} stopped the shrinking early, so fewer faults may be sufficient.", style="faint"
+        )
 
 
 def _loss_rows(failure: FailedRun) -> Iterator[Row]:
@@ -133,11 +152,11 @@ def _loss_rows(failure: FailedRun) -> Iterator[Row]:
             continue
         service = check.service.replace("_", "-")
         yield Row("")
-        if check.holds is False:
-            yield Row(f"The {service} service lost acknowledged writes, which its settings allow:", "heading")
+        if check.holds is False:  # None would mean that the check is undecided.
+            yield Row(f"The {service} service lost acknowledged writes, which its settings allow:", style="heading")
             for finding in check.findings[:_MOST_LOST_WRITES]:
                 yield Row(f"  {_format_time(finding.at or 0)}  {visible(finding.sentence)}")
-            yield Row("  To report only bugs in the programs, omit --lossy.", "faint")
+            yield Row("  To report only bugs in the programs, omit --lossy.", style="faint")
         else:
             yield Row(
                 f"The {service} service lost no acknowledged writes, so the cause is in the programs or a library."
@@ -165,6 +184,7 @@ def _proof_rows(failure: FailedRun) -> Iterator[Row]:
 
 def _timeout_advice_rows(failure: FailedRun) -> Iterator[Row]:
     """Yield the advice to allow more time for recovery, unless the test already allows the suggested time."""
+    # The setting `patience` is the recovery timeout. Services without one count as 0.
     timeout = max(getattr(service.settings, "patience", 0) for service in failure.run.spec.services)
     if timeout >= EXTENDED_RECOVERY_TIMEOUT:
         return
@@ -172,7 +192,7 @@ def _timeout_advice_rows(failure: FailedRun) -> Iterator[Row]:
     advice = f"If your programs need more time, add --patience {minutes}min."
     if failure.waited:
         advice = f"The check still failed after {failure.waited // SECOND} s without faults. {advice}"
-    yield Row(f"  {advice}", "faint")
+    yield Row(f"  {advice}", style="faint")
 
 
 def _lost_state_rows(failure: FailedRun) -> Iterator[Row]:
@@ -184,7 +204,7 @@ def _lost_state_rows(failure: FailedRun) -> Iterator[Row]:
     if stateless_nodes:
         options = " ".join(f"--spare {node}" for node in failure.run.spec.nodes)
         yield Row(f"The program writes no files, so {join_with_and(stateless_nodes)} lost all state on restart.")
-        yield Row(f"If it is not meant to survive a restart, add {options}.", "faint")
+        yield Row(f"If it is not meant to survive a restart, add {options}.", style="faint")
 
 
 def _crash_rows(failure: FailedRun) -> Iterator[Row]:
@@ -195,7 +215,7 @@ def _crash_rows(failure: FailedRun) -> Iterator[Row]:
     already_reported = 1 if failed_by_crash else 0
     if crash_count > already_reported:
         yield Row("")
-        yield Row(f"The programs crashed {counted(crash_count, 'time')}:", "heading")
+        yield Row(f"The programs crashed {counted(crash_count, 'time')}:", style="heading")
         for node, exception, times in crashes[:MOST_CRASHES]:
             yield Row(f"  {node}, {counted(times, 'time')}: {visible(brief(exception, LONGEST_LINE))}")
     if failed_by_crash:
@@ -216,7 +236,7 @@ def cause_rows(search: SeedSweep) -> Iterator[Row]:
     failed_count = sum(group.runs for group in outcomes.groups.values())
     seeds = counted(search.tried, "seed")
     causes = counted(len(outcomes.groups), "cause")
-    yield Row(f"✗ {failed_count:,} of {seeds} failed, with {causes}:", "failure")
+    yield Row(f"✗ {failed_count:,} of {seeds} failed, with {causes}:", style="failure")
     for cause, group in outcomes.groups.items():
         yield Row(f"  {visible(cause)}: {counted(group.runs, 'seed')} (first: seed {group.first.seed})")
     for line in (*outcomes.known_lines(), *outcomes.evidence.lines()):
@@ -227,11 +247,15 @@ def cause_rows(search: SeedSweep) -> Iterator[Row]:
 
 
 def _format_time(at: int) -> str:
+    """Format a virtual time (us) as seconds, padded so that times below 1,000 s line up in a column."""
     return f"{at / SECOND:7.3f} s"
 
 
 def _format_command(command: Intervention, failure: FailedRun) -> str:
-    """Format a recorded command as a user would type it, without the list of all nodes or the client's name."""
+    """Format a recorded command as a user would type it.
+
+    A list of all nodes after `--` becomes `*`, and a request `program: REQUEST on CLIENT` becomes just `REQUEST`.
+    """
     spec = failure.run.spec
     all_nodes = " ".join((*spec.nodes, *spec.clients))
     text = command.text.replace(f" -- {all_nodes}", " -- *")
@@ -283,14 +307,16 @@ def _timeline_rows(failure: FailedRun) -> Iterator[Row]:
         if is_shown:
             timeline += stretch
         else:
-            timeline.append(Moment(stretch[0].at, "", f"({counted(len(stretch), 'line')} omitted)", "faint"))
+            timeline.append(
+                Moment(stretch[0].at, node="", text=f"({counted(len(stretch), 'line')} omitted)", style="faint")
+            )
     timeline.sort(key=lambda moment: moment.at)
 
     node_width = max((len(moment.node) for moment in (*moments, *timeline)), default=0)
     blank_prefix = " " * len(_format_time(0))
     for at, node, text, style in timeline:
         prefix = f"{_format_time(at)}  {node:<{node_width}}" if node else blank_prefix
-        line = visible(brief(text.expandtabs(4), LONGEST_LINE))
+        line = visible(brief(text.expandtabs(_TAB_WIDTH), LONGEST_LINE))
         yield Row(f"  {prefix}  {line}", style)
 
 
@@ -328,13 +354,15 @@ def _claim_indexes(moments: list[Moment], failure: FailedRun) -> set[int]:
 def _collect_moments(failure: FailedRun) -> list[Moment]:
     """Return the output, the faults and the violation in time order. At equal times, the output comes first."""
     printed = _drop_harmless_switches(failure)
-    user_lines = compress(printed, outside_libraries(line.text for line in printed))
+    # A library's traceback frames would drown out those of the user's code.
+    is_outside_libraries = outside_libraries(line.text for line in printed)
+    user_lines = compress(printed, is_outside_libraries)
     moments = [Moment(line.at, line.node, line.text) for line in user_lines if not ACCESS_LINE.search(line.text)]
 
     for fault in failure.faults:
         for command in (fault.begin, fault.end):
             if command is not None:
-                moments.append(Moment(command.at, "fault", _format_command(command, failure), "fault"))
+                moments.append(Moment(command.at, node="fault", text=_format_command(command, failure), style="fault"))
 
     if failure.check.violations:
         violation = failure.check.violations[0]
@@ -342,7 +370,7 @@ def _collect_moments(failure: FailedRun) -> list[Moment]:
         if at is None:  # A violation without a time goes last.
             last_event_at = failure.events[-1].at if failure.events else 0
             at = max(0, last_event_at, *(moment.at for moment in moments))
-        moments.append(Moment(at, "✗", violation.sentence, "failure"))
+        moments.append(Moment(at, node="✗", text=violation.sentence, style="failure"))
 
     relevant = [moment for moment in moments if failure.has_led_to_it(moment.at)]
     return sorted(relevant, key=lambda moment: moment.at)
@@ -365,7 +393,7 @@ def _mention_indexes(moments: list[Moment]) -> set[int]:
     The subject is the quoted text at the start of the violation's description, if there is any.
     """
     violation = next((moment.text for moment in moments if moment.style == "failure"), "")
-    subject = re.match(r'"([^"]{3,})"', violation)
+    subject = _QUOTED_SUBJECT.match(violation)
     if subject is None:
         return set()
     whole_word = re.compile(rf"(?<!\w){re.escape(subject[1])}(?!\w)")

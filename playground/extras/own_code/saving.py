@@ -6,7 +6,7 @@ from hashlib import blake2b
 from pathlib import Path
 
 from playground.extras.own_code.failure import Failure
-from playground.extras.own_code.programs.setup import stem_of
+from playground.extras.own_code.programs.command_lines import stem_of
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.folders import state_folder

@@ -10,6 +10,9 @@ An *outage* (a crash or a stall) could hide lost data, so the search may continu
 outage then becomes a *lesser* failure. If a run shows behavior that the fault-free *dry run* missed, the experiment is
 *widened* and the search restarts. The verdict rests on `Evidence`, in which a *doubt* prevents a pass and a *remark*
 only qualifies it.
+
+`Limits` gives each search two budgets, in real seconds. It normally stops at its *usual* time, but continues up to
+`search_time` or `sweep_time` until it has done its *least* steps or seeds. `tell` prints to standard error.
 """
 
 from __future__ import annotations
@@ -71,12 +74,14 @@ RARE = 0.1
 OF_OUTAGES = {"no-crash", "progress", "liveness", "ends", "eventually"}
 """The checks that detect only crashes and stalls."""
 
+# Announcements of the extra work that follows a failure.
 LOOKING = "Also checking for lost or inconsistent data (press Ctrl-C to report this failure now)..."
 WITHOUT_FAULTS = "Also running without faults (press Ctrl-C to report this failure now)..."
 LONGEST_SUMMARY = 200
 """The maximum length of a failure's one-line summary, in characters."""
 _EXIT_INTERRUPTED = 130
 
+# `INTERRUPTED` and `NO_RUN` are reported as doubts, and `FORGETFUL` as a remark.
 INTERRUPTED = Remark("interrupted", "the test was interrupted by Ctrl-C")
 NO_RUN = Remark("no-run", "no run finished")
 FORGETFUL = Remark(
@@ -91,6 +96,17 @@ class Examination:
 
     Call `run` once, optionally after `try_first`, and then read `failures`, `evidence` and `decision`. Ctrl-C stops the
     search and keeps the results so far.
+
+    The examination is in one of three states:
+
+    - *Searching* (`_should_continue`): the next phase runs.
+    - *Widening*: `_note_wider_experiment` has set `_wider_experiment`. The remaining searches are skipped, and `run`
+      starts over with that experiment.
+    - *Over* (`_is_over`): a failure was found, the user pressed Ctrl-C, or only a retrial was requested. This takes
+      precedence over widening.
+
+    The attributes that `__init__` sets last for the whole test. Those that `_reset` sets belong to one attempt, and are
+    replaced after the retrial and after widening. The verdict is not stored: the properties derive it from both.
     """
 
     def __init__(self, experiment: Experiment, limits: Limits) -> None:
@@ -101,7 +117,7 @@ class Examination:
         self._remarks: tuple[Remark, ...] = ()
         self._doubts: tuple[Remark, ...] = ()
         self._replayed_failure: Failure | None = None
-        """A failure that occurred in the dry run or during the retrial, but that the search did not find."""
+        """A crash in the dry run, or a different failure during the retrial, that the search did not find."""
         self._reset(experiment, limits)
 
     def _reset(self, experiment: Experiment, limits: Limits) -> None:
@@ -114,7 +130,9 @@ class Examination:
 
         self.searched: Searched | None = None
         """The result of the schedule search, or None if that has not run."""
-        self.sweep = SeedSweep(experiment.scenario, limits.known, limits.keeps_going, self._may_find_worse)
+        self.sweep = SeedSweep(
+            experiment.scenario, known=limits.known, keeps_going=limits.keeps_going, may_find_worse=self._may_find_worse
+        )
         self._lesser_failures: list[Failure] = []
         """The outages after which the schedule search found a worse failure."""
         self._evidence_ignoring_crashes: Evidence | None = None
@@ -160,6 +178,7 @@ class Examination:
             self._run_phases()
         self.seconds += self._progress.elapsed
 
+        # The seeds of the search count towards confirming that the earlier failure is fixed.
         if self.retrial is not None and self.retrial.awaits_search:
             is_conclusive = self._has_failed or self.decision.outcome == "pass"
             seeds_tried = self.sweep.tried if is_conclusive else 0
@@ -174,7 +193,7 @@ class Examination:
         """Run each phase that applies, until one finds a failure or calls for a wider experiment."""
         if not self._is_over and can_search(self.experiment.scenario):
             self._search_schedules()
-        if self._should_continue and not self.experiment.plan.is_futile:
+        if self._should_continue and not self.experiment.plan.is_futile:  # In a futile plan, faults would hit nothing.
             self._sweep()
         if self._should_continue:
             self._replay_earlier_failures()
@@ -188,10 +207,12 @@ class Examination:
         new_choices = [choice for choice in wider.plan.choices if choice not in self.experiment.plan.choices]
         explanations = [f"{choice.reason}, so {choice.what}" for choice in new_choices if not choice.narrows]
         tell(f"A later run showed that {join_with_and(explanations)}. Restarting the search.")
-        self._reset(wider._replace(opening=self.experiment.opening), self.limits.after(self._progress.elapsed))
+        remaining_limits = self.limits.after(self._progress.elapsed)
+        self._reset(wider._replace(opening=self.experiment.opening), remaining_limits)
 
     @property
     def _should_continue(self) -> bool:
+        """Whether to search further with the current experiment."""
         return not self._is_over and self._wider_experiment is None
 
     @property
@@ -208,17 +229,19 @@ class Examination:
         """Return whether to search past an outage, which is useful only if the runs check more than outages."""
         return self.limits.looks_for_worse and not OF_OUTAGES.issuperset(coverage.checked(self.experiment, evidence))
 
-    def _must_widen(self, evidence: Evidence) -> bool:
-        """Return whether the evidence calls for a wider experiment, and if so, remember that experiment."""
+    def _note_wider_experiment(self, evidence: Evidence) -> None:
+        """Set `_wider_experiment` if the evidence calls for one and none has been chosen yet."""
         self._wider_experiment = self._wider_experiment or self.experiment.widened(evidence)
-        return self._wider_experiment is not None
 
     def _deadline_after(self, seconds: float) -> float:
         """Return the `time.monotonic` deadline `seconds` after the start, or infinity if the test has no time limit."""
         return self._started_at + seconds if self.limits.total_time < math.inf else math.inf
 
     def _show_progress(self) -> None:
-        """Update the progress line, and announce it if slow runs extend the test."""
+        """Update the progress line. If slow runs take the sweep past its usual time, announce that once.
+
+        Raising `progress.limit` to the full `sweep_time` is what prevents a second announcement.
+        """
         limits = self.limits
         progress = self._progress
         is_past_usual_time = progress.limit < progress.elapsed < limits.sweep_time
@@ -295,29 +318,28 @@ class Examination:
             self._show_progress()
             self.is_interrupted = was_interrupted()
 
-            if not has_failure and self._is_pointless(so_far.evidence, ignores_outages):
+            if not has_failure and ignores_outages and _are_mostly_broken_off(so_far.evidence):
                 return False
+            if not has_failure and not ignores_outages:
+                self._note_wider_experiment(so_far.evidence)
+                if self._wider_experiment is not None:
+                    return False
             return self._has_search_time(so_far, time_fraction, end) and not self.is_interrupted
 
+        # The first Ctrl-C only sets a flag, which `should_continue` reads, so that the search can return its result.
         with interrupts_noted() as was_interrupted:
             return search_node(
                 scenario,
                 steps,
-                plan.search_faults,
-                plan.sizes,
-                limits.seed,
-                limits.jobs,
-                should_continue,
+                faults=plan.search_faults,
+                sizes=plan.sizes,
+                seed=limits.seed,
+                jobs=limits.jobs,
+                goes_on=should_continue,
                 checks_progress=not ignores_outages,
                 end=end,
                 ignores_crashes=ignores_outages,
             )
-
-    def _is_pointless(self, evidence: Evidence, ignores_outages: bool) -> bool:
-        """Return whether a schedule search should stop early, because most runs crash or the plan is too narrow."""
-        if ignores_outages:
-            return 2 * evidence.broken_off > evidence.runs
-        return self._must_widen(evidence)
 
     def _has_search_time(self, so_far: Searched, time_fraction: float, end: float) -> bool:
         """Return whether the time limits allow the schedule search to wait for another batch of steps."""
@@ -347,7 +369,8 @@ class Examination:
 
             has_time = progress.elapsed < limits.sweep_time or end < math.inf  # The sweep enforces `end` itself.
             has_done_enough = progress.elapsed > limits.usual_sweep_time and sweep.tried >= limits.least_seeds
-            return not self._must_widen(sweep.outcomes.evidence) and has_time and not has_done_enough
+            self._note_wider_experiment(sweep.outcomes.evidence)
+            return self._wider_experiment is None and has_time and not has_done_enough
 
         def on_failure(failure: FailedRun, looks_for_worse: bool) -> None:
             progress.hide()
@@ -358,7 +381,15 @@ class Examination:
             self._status = "" if looks_for_worse else "Shrinking"
 
         jobs = limits.real_time_jobs if is_real_time else limits.jobs
-        sweep.run(limits.seeds, jobs, limits.shrink_time, should_continue, on_failure, end, limits.overtime)
+        sweep.run(
+            limits.seeds,
+            jobs=jobs,
+            seconds=limits.shrink_time,
+            goes_on=should_continue,
+            on_failure=on_failure,
+            end=end,
+            overtime=limits.overtime,
+        )
 
     def _replay_earlier_failures(self) -> None:
         """Reproduce a failure from the retrial or the dry run that the search did not find. It is not shrunk."""
@@ -374,7 +405,7 @@ class Examination:
         try:
             for source, seed in runs:
                 if failed_run := new_failure_in(source, seed, self.experiment.scenario.expect, limits.known):
-                    unshrunk = Found(cause_of(failed_run.check), failed_run, failed_run)
+                    unshrunk = Found(cause_of(failed_run.check), first=failed_run, smallest=failed_run)
                     self._replayed_failure = Failure.of_simulation(unshrunk)
                     return
         except TimeIsUp:
@@ -413,7 +444,8 @@ class Examination:
                 self._remarks = stale_final_reads(scenario)
         if self.sweep.tried < limits.least_seeds and not self.experiment.plan.is_futile:
             self._status = "Profiling a slow run"
-            self._remarks += where_the_time_goes(scenario, limits.seeds[self.sweep.tried], limits.sweep_time)
+            first_unfinished_seed = limits.seeds[self.sweep.tried]
+            self._remarks += where_the_time_goes(scenario, first_unfinished_seed, limits.sweep_time)
 
     # ------------------------------------------------------------ verdict
 
@@ -425,7 +457,7 @@ class Examination:
         """
         fault_free = self._fault_free_failure
         if fault_free is None:
-            return sorted(self._search_failures, key=lambda failure: not failure.needs_no_fault)
+            return sorted(self._search_failures, key=lambda failure: not failure.needs_no_fault)  # False sorts first.
 
         others = [
             other for other in self._search_failures if other.cause != fault_free.cause and not other.is_undecided
@@ -585,6 +617,11 @@ class Examination:
     def exit_code(self) -> int:
         """The exit code of `playground test`: that of the decision, or 130 after Ctrl-C."""
         return _EXIT_INTERRUPTED if self.is_interrupted else self.decision.exit_code
+
+
+def _are_mostly_broken_off(evidence: Evidence) -> bool:
+    """Return whether most runs ended prematurely, as after a crash, which makes searching further pointless."""
+    return 2 * evidence.broken_off > evidence.runs
 
 
 def _how_to_finish(seed: int) -> str:

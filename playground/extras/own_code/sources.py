@@ -15,7 +15,7 @@ from playground.extras.hosts.maelstrom.recognition import recognise, without_com
 from playground.extras.hosts.program.real_ports import how_to_serve
 from playground.extras.hosts.program.start_line import StartLine, start_line
 from playground.extras.own_code.options import Options
-from playground.extras.own_code.programs.setup import words_of
+from playground.extras.own_code.programs.command_lines import words_of
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.python_sources import MOST_FILES, own_sources

@@ -3,9 +3,17 @@
 `SYSTEM` is the plug-in that the playground loads. Each class here implements one part of the interface in
 `playground.session.plugin.system`, mostly by connecting it to other modules of this package.
 
-A *guest* is the user's code for one server. `Lives` and `ClientLives` are the factories that create a node's machine at
-each boot, and so hold the state that outlasts a restart. A *transcript* is the guests' recorded output, with which a
-run can be replayed without the user's code.
+A *service* is one instance of a system in a cluster. A *guest* is the user's code for one server. `Lives` and
+`ClientLives` are the factories that create a node's machine at each boot, and so hold the state that outlasts a
+restart. `lives` returns the factories of all servers, and `servers` the machines of those that are up. A *transcript*
+is the guests' recorded output, with which a run can be replayed without the user's code.
+
+A run is assembled in this order:
+
+1. `MaelstromMachines.server` and `client` return partial factories, because they do not receive the cluster or seed.
+2. `in_cluster` completes each factory, and checks that the user has approved the code.
+3. `MaelstromCode.connect` gives all factories the same shared state, before any node boots. Cluster-wide facts can
+   afterwards be read from the first server's factory.
 """
 
 from __future__ import annotations
@@ -77,14 +85,18 @@ if TYPE_CHECKING:
 
 
 class MaelstromLog(ServiceNotes):
-    """How the event log classifies the notes of guests and their clients."""
+    """How the event log classifies the notes (log messages) of guests and their clients.
+
+    `chapters` documents the kinds of note, and `notes` gives some of them a category (`Sort`) of their own.
+    """
 
     chapters = (
         Chapter(
-            "maelstrom",
-            (REPORTS, ENDED),
-            "Your own nodes, written for Jepsen's Maelstrom workbench. Whatever such a node prints is shown unchanged.",
-            {"role": "leader", "request": "read", "result": "ok"},
+            title="maelstrom",
+            rules=(REPORTS, ENDED),
+            terms="Your own nodes, written for Jepsen's Maelstrom workbench. Whatever such a node prints is shown "
+            "unchanged.",
+            examples={"role": "leader", "request": "read", "result": "ok"},
             of_clients=(ENDED,),
         ),
     )
@@ -121,15 +133,16 @@ class MaelstromMachines(Machines):
         Raises BadInput if a node has a reserved name, the user has not approved the code, or the transcript is corrupt.
         """
         assert isinstance(factory, partial), "`server` and `client` return partials."
-        node_name = factory.args[0]
+        node_name = factory.args[0]  # The `name` that `server` or `client` bound.
         settings = service.settings
         client_settings = service.client_settings(node_name)
         assert isinstance(settings, MaelstromSettings), "The service belongs to this system."
         assert isinstance(client_settings, MaelstromClientSettings), "The service belongs to this system."
 
         _reject_reserved_names(spec)
-        setup = Setup(settings, client_settings, spec.clients, seed)
-        if settings.node and not settings.transcript:
+        setup = Setup(settings=settings, client=client_settings, clients=spec.clients, seed=seed)
+        runs_user_code = settings.node and not settings.transcript  # `node` is the user's file or command.
+        if runs_user_code:
             _admit_code(settings.node, spec)
         known(setup)  # Load the transcript now, so that a corrupt one is rejected before the run starts.
         return cast(Factory, factory(setup))
@@ -152,7 +165,7 @@ def _admit_code(code: str, spec: Spec) -> None:
     inherited_approvals = os.environ.get(INHERITED, "").split("\n")
     if code != OPTIONS.get().node and code not in inherited_approvals:
         raise BadInput(f"this run needs code of your own; if you trust it, add --node {as_argument(code)}")
-    with_node(spec, code)
+    with_node(spec, code)  # Called only for its side effects, such as adding the code to `ADMITTED`.
 
 
 class MaelstromCode(UserCode):
@@ -176,7 +189,7 @@ class MaelstromCode(UserCode):
         shared = members[0].shared
         for member in members:
             member.shared = shared
-        if shared.setting_up.is_ordered:
+        if shared.setting_up.is_ordered:  # An ordered setup needs the nodes, so as not to wait for one that is down.
             shared.setting_up.nodes = {name: world.node(name) for name in spec.members(service.name)}
 
     def recorded(self, world: World, service: ServiceSpec) -> ServiceSpec:
@@ -188,7 +201,8 @@ class MaelstromCode(UserCode):
         if not transcript:
             return service
 
-        declared = server_factories[0].shared.referee.recorded().text
+        rule_checker = server_factories[0].shared.referee
+        declared = rule_checker.recorded().text
         settings = replace(service.settings, transcript=packed(transcript), declared=declared)
         return replace(service, settings=settings)
 
@@ -206,7 +220,17 @@ def _client_factories(world: World, service: str, spec: Spec) -> list[ClientLive
 
 
 class MaelstromRequests(Requests):
-    """The requests that scripts can send: key-value operations, membership changes and the workload's own RPCs."""
+    """The requests that scripts can send: key-value operations, membership changes and the workload's own RPCs.
+
+    An `Ask` is a request together with its client and service. `resolve` validates it, and `request` then converts it
+    to the client's command. Each of the `commands` arrives as a `PluginRequest` with these arguments:
+
+        rpc NODE NAME VALUES...
+        final-read NODE
+        wind-down
+
+    `reading` translates the operations for the history that the checkers read.
+    """
 
     verbs = ("put", "get", "cas", ADD, REMOVE)
     commands = {"rpc": Call, "final-read": FinalRead, "wind-down": WindDown}
@@ -230,7 +254,7 @@ class MaelstromRequests(Requests):
             if workload != "lin-kv":
                 raise BadInput(f'the workload {workload} has no keys; write "{service.name}: rpc NODE REQUEST VALUES"')
             return ask
-        if not request.arguments:
+        if not request.arguments:  # It is a wind-down.
             return ask
 
         node, *rpc = request.arguments
@@ -241,12 +265,15 @@ class MaelstromRequests(Requests):
         if rpc:
             name, *values = rpc
             Call(node, str(name), *values).body(workload, requests_of(settings))  # Building the body validates it.
-        elif workload not in CONVERGENT:
+        elif workload not in CONVERGENT:  # It is a final-read, which only eventually consistent workloads have.
             raise BadInput(f"the workload {workload} has no final read")
         return replace(ask, request=PluginRequest(request.verb, (node, *rpc)))
 
     def request(self, ask: Ask, session: Running) -> Record:
-        """Return the command for the client. A membership change is applied here, and the client only confirms it."""
+        """Apply the request if it is a membership change, and return the command for the client.
+
+        For a membership change, that command only confirms it.
+        """
         if verb_of(ask.request) not in (ADD, REMOVE):
             return ask.request
         change(session.world, ask.service or NAME, *names_in(nodes_of(ask.request)))
@@ -257,7 +284,7 @@ class MaelstromRequests(Requests):
         if not isinstance(request, PluginRequest):
             return False
         match request.arguments:
-            case (_, str(name), *_):
+            case (_node, str(name), *_values):
                 return any(name in rpcs and not rpcs[name].result for rpcs in WORKLOADS.values())
         return False
 
@@ -282,14 +309,18 @@ class MaelstromWorkloads(Workloads):
 
 
 class MaelstromMessaging(Messaging):
-    """How the system's messages and notes are displayed."""
+    """How the system's messages and notes are displayed. `sayings` names the module that formats the messages."""
 
     sayings = "playground.extras.hosts.maelstrom.speech"
     log = MaelstromLog
 
 
 class MaelstromInspection(Inspection):
-    """What conditions, reports and the terminal UI can read from the user's servers."""
+    """What conditions, reports and the terminal UI can read from the user's servers.
+
+    `ledger` records the history of a run, and `section` adds the system's part of the report. `state` describes the
+    service's current members and health, and `narrator` describes changes of role.
+    """
 
     roles = ("leader", "follower", "candidate")
     ledger = staticmethod(Ledger)
@@ -331,7 +362,11 @@ class MaelstromInspection(Inspection):
 
 
 class MaelstromChecking(Checking):
-    """The checks of a run: `Conduct` checks the servers' behavior, and `Answers` checks the responses to clients."""
+    """The checks of a run: `Conduct` checks the servers' behavior, and `Answers` checks the responses to clients.
+
+    `watcher` checks a run live for the terminal UI. Once all faults have ended, `settling` waits for recovery, and
+    `repair_time` extends that wait. `excuse` reports an overload, which makes a missing recovery inconclusive.
+    """
 
     names = tuple(GUARANTEES)
     watcher = staticmethod(Conduct)
@@ -359,6 +394,7 @@ class MaelstromFaultModel(FaultModel):
     """
 
     spared = (SERVICES_NODE,)
+    """The node that hosts Maelstrom's shared services, which stand for reliable infrastructure."""
     fixed = ("nodes", "clients", "network", "disk", "workload", "duration")
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:

@@ -54,6 +54,7 @@ from playground.extras.hosts.program.transport import Transport
 from playground.extras.hosts.program.views import FUNCTIONS, ClientView, Flush, ProgramView
 from playground.extras.hosts.variables.reading import VariableSnapshot
 from playground.io.run_limits import OVER_LIMIT
+from playground.session import editions
 from playground.session.debugging import passed_over
 
 if TYPE_CHECKING:
@@ -70,6 +71,15 @@ REQUEST = "request "
 TYPE = "type"
 INTERRUPT = "interrupt"
 
+# The values of `ProgramView.role`. The docstring of `ProgramMachine` has the transitions.
+_IDLE = "idle"
+_RUNNING = "running"
+_ENDED = "ended"
+_FAILED = "failed"
+
+_AT_BOOT = 0
+"""The `Durable.start` that starts the program after a boot. The program's own starts are numbered from 1."""
+
 KEPT_LINES = 40
 """How many lines of recent output are kept for display."""
 LONGEST_TURN = 5_000_000
@@ -79,7 +89,7 @@ LONGEST_TURN = 5_000_000
 class Durable(Record, frozen=True):
     """A message from the machine to itself, which is delivered only once earlier writes have reached the disk.
 
-    It completes the `Sync` call `number` of the program's `start`-th start. A `start` of 0 stands for the boot.
+    It completes the `Sync` call `number` of the program's `start`-th start. `_AT_BOOT` starts the program instead.
     """
 
     start: int
@@ -87,9 +97,24 @@ class Durable(Record, frozen=True):
 
 
 class ProgramMachine(WallClock):
-    """The kernel of one node from a boot until it goes down. Times are in microseconds since the boot.
+    """The kernel of one node from a boot until it goes down. Times are in microseconds.
 
-    `launch` describes the program to run. `leader` is the pattern of the lines in which it claims leadership.
+    `launch` describes the program to run. `leader` is the pattern of the lines in which it claims leadership, and
+    `is_leader_guessed` indicates that the user did not specify it.
+
+    The first event must be the boot, which creates `_seed`, `_network` and `_journal`. The states are:
+
+        `_role`          `_process`   meaning
+        idle             None         The node has no program. This never changes.
+        running          None         The first start is pending, or a writer is between two runs.
+        running          a process    The program is running.
+        ended, failed    None         The program has exited. Requests fail immediately.
+
+    `_start_program` creates the process and `_end_program` drops it. A failed program runs again if `_supervise_exit`
+    schedules a restart.
+
+    `_now` is the time since the boot. `_wall_time` is the time of day, and includes the inherited `wall_offset`, which
+    the simulator keeps up to date.
     """
 
     hands_over = True
@@ -105,7 +130,7 @@ class ProgramMachine(WallClock):
         self.reading = VariableSnapshot()
         """The variables of the program, while it runs."""
         self._launch = launch
-        self._role = "running" if launch.arguments else "idle"
+        self._role = _RUNNING if launch.arguments else _IDLE
 
         self._uptime = Uptime()
         self._now = 0
@@ -123,19 +148,20 @@ class ProgramMachine(WallClock):
         self._keyboard = Keyboard(launch)
         self._crash_loop = CrashLoop()
         self._is_at_prompt = False
+        """Whether the program has read from its terminal during the current `_exchange`."""
         self._arguments = launch.arguments
         """The arguments of the current start. A writer gets a new key and value each time."""
         self._predecessor = ""
-        """The node whose program must be listening before this one starts."""
+        """The node whose program must be listening before this one starts, or "" if there is none."""
         self._wake_at: int | None = None
-        """When the program's next timeout expires."""
+        """When the program's next timeout expires, or None if only news can wake it."""
         self._neighbours: list[News] = []
         """The ports of other programs on a shared host, which each start of the program is sent."""
 
         self._functions: tuple[str, ...] = ()
         """The request handlers that the script defines, such as `get` and `put`."""
         self._pending_requests: dict[int, Record] = {}
-        """The command of each request that has no response yet, by request ID."""
+        """The command of each request that has no response yet, by request ID. It is shared with `Network`."""
         self._outcomes: Counter[type] = Counter()
         """How many requests have ended in `Ok`, `Failed` and `Unknown`."""
 
@@ -178,6 +204,7 @@ class ProgramMachine(WallClock):
 
         is_first_boot = now == 0
         if launch.after and is_first_boot:
+            # This timer is only a fallback. `_on_directory` resets it once the predecessor is listening.
             self._predecessor = launch.after[-1]
             self._set_timer(START, launch.start + len(launch.after) * LONGEST_TURN)
         elif now < launch.start:
@@ -189,11 +216,11 @@ class ProgramMachine(WallClock):
             self._start_program()
         else:
             # Start in a later turn. Checkers are attached after the first boot, and must see all of the output.
-            self._effects.append(Send(launch.node, Durable(start=0, number=0)))
+            self._effects.append(Send(launch.node, Durable(start=_AT_BOOT, number=0)))
 
     def _start_program(self) -> None:
         """Start a new process for the program, and pass it the pending requests."""
-        self.starts = self.starts + 1
+        self.starts += 1
         self._predecessor = ""
         self._keyboard.rewind()
         self._crash_loop.start()
@@ -201,7 +228,7 @@ class ProgramMachine(WallClock):
             self._arguments = self._keyboard.filled(self._launch.arguments, self._wall_time - EPOCH)
             self._note_input(f"$ {shlex.join(self._arguments)}")
         self._process = self._new_process(f"{self._seed} {self.starts}")
-        self._role = "running"
+        self._role = _RUNNING
 
         self._wake_at = self._now
         self._news += [*self._neighbours, *self._network.busy_ports]
@@ -223,7 +250,7 @@ class ProgramMachine(WallClock):
             self._on_directory(message)
         elif type(message) is not Durable:
             self._network.hear(message, self._now)
-        elif message.start == 0:
+        elif message.start == _AT_BOOT:
             self._start_program()
         elif message.start == self.starts:  # A sync from an earlier process is ignored.
             self._news.append(calls.Sync(message.number))
@@ -255,14 +282,14 @@ class ProgramMachine(WallClock):
 
     def _on_request(self, request_id: int, command: Record) -> None:
         """Accept a request. If the program is about to start, the request waits for it."""
-        if type(command) is Flush:
+        if type(command) is Flush:  # A test's task has used this node's sockets, and needs a turn to send the data.
             self._network.touch_all()
             self._effects.append(Answer(request_id, command))
             return
 
         self._pending_requests[request_id] = command
         is_terminate = type(command) is Terminate
-        if self._role != "running":
+        if self._role != _RUNNING:
             outcome = Ok() if is_terminate else Failed(f"no program is running on {self._launch.node}")
             self._respond(request_id, outcome)
             return
@@ -290,7 +317,7 @@ class ProgramMachine(WallClock):
         if self._keyboard.is_in_file and not self.activity.addresses:
             self._type_line()
         elif self._keyboard.has_more:
-            self._set_timer(INTERRUPT, None)
+            self._cancel_timer(INTERRUPT)
             self._set_timer(TYPE, self._now + self._keyboard.pause(self._wall_time - EPOCH))
 
     def _type_line(self) -> None:
@@ -319,7 +346,7 @@ class ProgramMachine(WallClock):
             self._effects.append(Note(f"the write has failed: {reason}"))
         elif self.activity.has_tried:
             self.activity.writes += 1
-        self._set_timer(INTERRUPT, None)
+        self._cancel_timer(INTERRUPT)
         self._set_timer(START, self._now + self._launch.write_gap)
 
     # ------------------------------------------------------------ the program
@@ -341,7 +368,10 @@ class ProgramMachine(WallClock):
 
         self._news.clear()
         if self._wake_at != self._timers.get(SLEEP):
-            self._set_timer(SLEEP, self._wake_at)
+            if self._wake_at is None:
+                self._cancel_timer(SLEEP)
+            else:
+                self._set_timer(SLEEP, self._wake_at)
 
     def _exchange(self, process: Process) -> None:
         """Send the process its news, wait until it blocks, and execute the calls that it made."""
@@ -364,7 +394,10 @@ class ProgramMachine(WallClock):
             self._effects.append(self._journal.write(sync=False))
 
     def _execute(self, process: Process, call: calls.Call) -> None:
-        """Execute a call that has no handler in `NETWORK`."""
+        """Execute a call that has no handler in `NETWORK`.
+
+        Calls that only report something fall through to `_record_activity`, and from there to `_log_call`.
+        """
         match call:
             case calls.Print(calls.STDERR) | calls.Raised() | calls.Timeout() if self._launch.is_writer:
                 pass  # `_end_write` reports a writer's failure in one line.
@@ -377,9 +410,10 @@ class ProgramMachine(WallClock):
             case calls.Store(change):
                 self._journal.add(change)
                 self.activity.take_change(change)
-                if WRITEBACK not in self._timers and self._launch.edition > 1:
+                # Like Linux, write unsynced data back after a delay. Recordings of the first runtime edition do not.
+                if WRITEBACK not in self._timers and self._launch.edition > editions.RUNTIME_1:
                     self._set_timer(WRITEBACK, self._now + WRITEBACK_DELAY)
-            case calls.Sync(number):
+            case calls.Sync(number):  # The message must follow the write, so that it waits for the disk.
                 self._effects += [
                     self._journal.write(sync=True),
                     Send(self._launch.node, Durable(self.starts, number)),
@@ -452,12 +486,12 @@ class ProgramMachine(WallClock):
         if failure:
             self._network.note_exception()
         self._network.close_all()
-        self._set_timer(TYPE, None)
+        self._cancel_timer(TYPE)
         if self._launch.is_writer:
             self._end_write(failure)
             return
 
-        self._supervise_exit(failure)
+        self._supervise_exit(failure)  # This looks for a pending `Terminate`, so it must precede the responses.
         for request_id, command in list(self._pending_requests.items()):
             outcome = Ok() if type(command) is Terminate else Unknown("the program has ended")
             self._respond(request_id, outcome)
@@ -473,13 +507,14 @@ class ProgramMachine(WallClock):
             failure = ""  # Many programs respond to SIGTERM with an exit code such as 143, which is not a crash.
 
         self.activity.has_finished = not failure and not was_terminated
-        self.activity.fatal_file = self._crash_loop.end(failure if self._launch.edition > 1 else "")
+        detects_crash_loops = self._launch.edition > editions.RUNTIME_1
+        self.activity.fatal_file = self._crash_loop.end(failure if detects_crash_loops else "")
         if failure:
             self.activity.crashes.append(failure)
-            self._role = "failed"
+            self._role = _FAILED
             self._effects.append(Note(f"the program has failed: {failure}"))
         else:
-            self._role = "ended"
+            self._role = _ENDED
             self._effects.append(Note("the program has ended"))
 
         if not self._launch.restart or exception in (AssertionError.__name__, *OVER_LIMIT):
@@ -493,16 +528,17 @@ class ProgramMachine(WallClock):
         """Complete a request with `outcome`, unless it has already been completed."""
         if self._pending_requests.pop(request_id, None) is not None:
             self._outcomes[type(outcome)] += 1
-            self._set_timer(f"{REQUEST}{request_id}", None)
+            self._cancel_timer(f"{REQUEST}{request_id}")
             self._effects.append(Answer(request_id, outcome))
 
-    def _set_timer(self, timer: str, due: int | None) -> None:
-        """Set a timer to expire at the time `due`, or cancel it if `due` is None."""
-        if due is not None:
-            self._timers[timer] = due
-            wait = max(0, due - self._now)
-            self._effects.append(SetTimer(timer, wait, wait))
-        elif self._timers.pop(timer, None) is not None:
+    def _set_timer(self, timer: str, due: int) -> None:
+        """Set a timer to expire at the time `due`, replacing any earlier one of the same name."""
+        self._timers[timer] = due
+        wait = max(0, due - self._now)
+        self._effects.append(SetTimer(timer, wait, wait))
+
+    def _cancel_timer(self, timer: str) -> None:
+        if self._timers.pop(timer, None) is not None:
             self._effects.append(CancelTimer(timer))
 
     # ------------------------------------------------------------ inspection
@@ -512,17 +548,17 @@ class ProgramMachine(WallClock):
         """Whether the program has not started yet, or awaits a restart that may confirm a crash loop."""
         if self._process is not None or self._launch.is_writer:
             return False
-        return self._role == "running" or (self._crash_loop.is_suspected and START in self._timers)
+        return self._role == _RUNNING or (self._crash_loop.is_suspected and START in self._timers)
 
     @property
     def leads(self) -> str:
         """The term that the program leads according to its output or variables, or "". Cheaper than `view().leads`."""
-        if self._role == "running" and (claimed_term := self.activity.claims.own):
+        if self._role == _RUNNING and (claimed_term := self.activity.claims.own):
             return claimed_term
         return str(self.reading.term) if self.reading.leads else ""
 
     def waiting(self) -> calls.Waiting:
-        """Return where the program's threads and tasks are blocked."""
+        """Query the process for where its threads and tasks are blocked."""
         return calls.Waiting(()) if self._process is None else self._process.waiting()
 
     @property

@@ -4,7 +4,7 @@
 whose result is the value in `observations`. `plan` and `peers` decide from that value what to check, and run nothing.
 `patterns` and `elections` find the lines of the `transcript` that speak of records, jobs and leaders. `work`
 takes the former for proof of work, unless they show `rejections`. `streaks` notices messages that never pause.
-`topics` chooses where the input goes.
+`topics` chooses where the input goes. `command_lines` finds the script of each program, and names its node.
 
 How a program runs inside a simulation is not here, but in `playground.extras.hosts.program`.
 """

@@ -18,11 +18,12 @@ from playground.extras.hosts.program import pitfalls
 from playground.extras.hosts.program.failures import exception_of
 from playground.extras.hosts.program.no_crash import NO_CRASH
 from playground.extras.own_code.plan import Choice, Plan
+from playground.extras.own_code.programs.command_lines import words_of
 from playground.extras.own_code.programs.locks import pausing_lock_holders
 from playground.extras.own_code.programs.observations import ProgramObservations
 from playground.extras.own_code.programs.outputs import checking_output
 from playground.extras.own_code.programs.peers import more_to_check, with_lasting_progress
-from playground.extras.own_code.programs.setup import Setup, words_of
+from playground.extras.own_code.programs.setup import Setup
 from playground.extras.own_code.programs.streaks import LOOK_FOR, MESSAGE_FLOOD
 from playground.extras.own_code.programs.variables import with_variables
 from playground.extras.own_code.programs.work import (

@@ -5,7 +5,15 @@ command lines to run, the services that they need and the properties to check. `
 options, and planning completes it with the results of the *dry run*, a first run without faults.
 
 `scenario_of` then builds the *tables* of a scenario file (its parsed TOML) and loads them with the ordinary scenario
-reader, which validates them. All times are in microseconds.
+reader, which validates them. The programs run as one more service of the cluster, named `PROGRAM`. The *chaos* table
+configures the random faults, and its *profile* selects their kinds. A *writer* is a client that is not under test, and
+only sends the `--write` templates. An *adapter* lets real client libraries talk to a simulated system.
+
+All times are in microseconds. A run has this timeline:
+
+    start - CREATING    the topics are created
+    start               the programs start; those on client nodes wait for a further `warm_up`
+    window              faults start and input arrives; with input, consumers first get time to join
 """
 
 from __future__ import annotations
@@ -29,6 +37,12 @@ from playground.extras.hosts.program.keyboard import KEY, VALUE
 from playground.extras.hosts.program.start_line import CURL, start_line
 from playground.extras.hosts.variables.safety import OF_LOGS, ONE_VOTE
 from playground.extras.own_code.options import Options
+from playground.extras.own_code.programs.command_lines import (
+    distinguish_by_arguments,
+    import_root,
+    script_path,
+    stem_of,
+)
 from playground.extras.serving.cluster import NODES, SETTLE, allowing, for_real_clients, served_scenario
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible
@@ -47,7 +61,6 @@ from playground.session.language.names import IT
 from playground.session.language.quoting import write_value
 from playground.session.plugin.catalogue import PROGRAM, names
 from playground.session.plugin.registry import system_of
-from playground.session.spec_tables import LONGEST_NAME
 from playground.session.table_conversion import cluster_table
 from playground.session.timings import REAL_SETTLE, REAL_START
 
@@ -78,6 +91,8 @@ PROMISES = (
     "progress", "patience", "leader", "variables", "rules", "applied", "output_files",
 )  # fmt: skip
 """The options with which a user states what to check. Each is passed on as a setting of the programs' service."""
+_PROMISE_MODIFIERS = ("patience", "variables")
+"""The `PROMISES` that only configure other checks: the recovery timeout, and where a server keeps its state."""
 TEST = "test"
 """The node that runs a pytest test with the `simulated` marker."""
 CLIENTS = ("c1", "c2", "c3")
@@ -91,9 +106,10 @@ LEAST_WRITE_TIMEOUT = 3 * SECOND
 
 _COPIED_OPTIONS = ("scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare", "lossy")
 """The fields that `Setup` takes unchanged from `Options`."""
+_SCENARIO_CONFLICTS = ("services", "nodes", "topics", "input", "duration", "lossy", "client", "writes")
+"""The fields of `Setup` that cannot be combined with `scenario`."""
 _MAX_QUOTED_TEMPLATE = 200
-_SUFFIX_LENGTH = 4
-"""The number of characters of a node's name that are reserved for a suffix."""
+"""The number of characters at which a template in an error message is truncated."""
 
 _Table = dict[str, Any]
 
@@ -141,7 +157,11 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     spare: tuple[str, ...] = ()
     """Nodes that are never killed."""
     promises: Mapping[str, Any] = {}
-    """The settings of the programs' service that state what to check, in the form of a scenario file."""
+    """The settings of the programs' service that state what to check, in the form of a scenario file.
+
+    Besides the `PROMISES`, the keys include settings that the playground adds, such as `ends` (the nodes whose programs
+    must exit), `consensus` and `commit_index`.
+    """
     names: tuple[str, ...] = ()
     """The node names of the first programs. The remaining nodes are named after their scripts."""
     imports_of: tuple[str, ...] = ()
@@ -167,6 +187,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     functions: tuple[str, ...] = ("get", "put")
     """The functions that the `client` defines."""
 
+    # What the dry run concludes about clients of a service.
     has_consumers: bool = False
     """Whether the dry run has seen a program fetch from a topic."""
     has_leases: bool = False
@@ -191,16 +212,16 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def has_stated_property(self) -> bool:
         """Whether the user has stated a property to check."""
-        return any(self.promises.get(key) for key in PROMISES if key not in ("patience", "variables"))
+        return any(self.promises.get(key) for key in PROMISES if key not in _PROMISE_MODIFIERS)
 
     def sources(self) -> list[bytes]:
         """Return the contents of the programs' scripts and of the user's modules that they import."""
-        scripts = (Path(_script_path(line)) for line in self.lines)
+        scripts = (Path(script_path(line)) for line in self.lines)
         return [source.content for source in own_sources(scripts)]
 
     def folders(self) -> list[Path]:
         """Return the directory from which each program imports the user's modules."""
-        return [_import_root(line) for line in self.lines]
+        return [import_root(line) for line in self.lines]
 
     @property
     def lines(self) -> tuple[str, ...]:
@@ -255,7 +276,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
             return tuple(dict.fromkeys(map(_resolve_system, self.services)))
 
         packages: set[str] = set()
-        for script in (*map(_script_path, self.lines), *self.imports_of):
+        for script in (*map(script_path, self.lines), *self.imports_of):
             packages.update(module.partition(".")[0] for module in libraries_of(script))
         if not packages:
             return ()
@@ -263,25 +284,41 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     def hides_imports(self) -> bool:
         """Return whether the scripts' imports do not reveal the services that they use, so that only a run can."""
-        scripts = [*map(_script_path, self.lines), *self.imports_of]
+        scripts = [*map(script_path, self.lines), *self.imports_of]
         if self.imports_of:  # The first program only calls the test in that file.
             del scripts[0]
         return any(map(has_unknown_imports, scripts)) or not (self.servers or self.systems())
 
     def program_nodes(self) -> dict[str, str]:
-        """Assign each of the `programs` a unique node name, and return their command lines by node."""
+        """Return the command lines of the `programs`, keyed by a unique node name for each."""
         # The steps of a scenario for real clients refer to its gateways, so the programs run on those nodes.
         gateways = load(self.scenario).spec.gateways if self.scenario else ()
         fixed_names = gateways or self.names
         derived_names = map(stem_of, self.programs[len(fixed_names) :])
         stems = [*fixed_names, *derived_names][: len(self.programs)]
         if self.one_host:
-            stems = _distinguish_by_arguments(stems, self.programs)
+            stems = distinguish_by_arguments(stems, self.programs)
 
         lines_by_node: dict[str, str] = {}
         for stem, line in zip(stems, self.programs, strict=True):
             lines_by_node[_unique_node_name(stem, stems, lines_by_node)] = line
         return lines_by_node
+
+
+def _quote_if_spaced(line: str) -> str:
+    return f"'{line}'" if " " in line else line
+
+
+def _unique_node_name(stem: str, all_stems: list[str], assigned: Container[str]) -> str:
+    """Return `stem` if it is a unique and valid node name, and otherwise `stem` with the first unused number."""
+    # The stem must need no quotes in a script, and must differ from the keyword `it`, the operator and every system.
+    if all_stems.count(stem) == 1 and is_bare(stem) and stem not in (IT, OPERATOR, PROGRAM, *names()):
+        return stem
+
+    # The other stems and the assigned names block fewer than twice as many numbers as there are stems.
+    separator = "_" if stem[-1].isdigit() else ""
+    candidates = (f"{stem}{separator}{number}" for number in range(1, 2 * len(all_stems) + 1))
+    return next(name for name in candidates if name not in assigned and name not in all_stems)
 
 
 # ---------------------------------------------------------------- from options to a setup
@@ -357,6 +394,7 @@ def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
     elif "chaos" in tables and setup.spare:
         tables["chaos"] |= {"spare": setup.spare}
 
+    # An allowed failure can make other checks fail too. Which of those exist is known only once the scenario is loaded.
     scenario = _load_tables(tables)
     consequences = [check for check in consequences_of(allowed) if check in check_names(scenario.spec)]
     scenario = allowing(scenario, consequences)
@@ -373,7 +411,9 @@ def _add_programs(tables: _Table, setup: Setup) -> None:
     """Add the service that runs the programs to `tables`, with its client nodes and its workload."""
     cluster = tables["cluster"]
     client_lines = setup.program_nodes()
-    server_lines = {node: client_lines.pop(node) for node in setup.peers}
+    server_lines = {}
+    for node in setup.peers:  # Peers move from the client nodes to the server nodes.
+        server_lines[node] = client_lines.pop(node)
     if len(setup.servers) > 1:
         server_lines = dict(zip(_server_names(cluster, len(setup.servers)), setup.servers, strict=True))
 
@@ -439,6 +479,7 @@ def _load_tables(tables: _Table) -> Scenario:
     try:
         return read_scenario(tomli_w.dumps(tables), PROGRAM, file_name)
     except (TypeError, BadInput) as error:
+        # Matches a prefix such as `the test, line 3, column 5: "program": `.
         position = rf'^{file_name}(, line \d+(, column \d+)?)?: ("(program|on)": )?'
         raise BadInput(re.sub(position, "", str(error))) from None
 
@@ -506,6 +547,7 @@ def _default_tables(setup: Setup) -> _Table:
     cluster = _default_cluster(setup)
     window = setup.window
 
+    # A final wait extends the script from its last step to the end of the window.
     steps = list(_topic_steps(setup))
     if setup.input:
         last_step_at = window.start + _arrival_offsets(setup)[-1]
@@ -538,11 +580,13 @@ def _default_cluster(setup: Setup) -> _Table:
         if setup.topics or setup.input:
             raise BadInput("no program imports a Kafka client, so there are no topics; add --service kafka")
         default_count = NODES if setup.servers else 1
-        return {"nodes": setup.peers or node_count or default_count, "services": [], "clients": []}
+        nodes = setup.peers or node_count or default_count  # The table accepts either names or a count.
+        return {"nodes": nodes, "services": [], "clients": []}
 
     preferred_count = max(adapter.servers for adapter in adapters.values())
     default_count = NODES if setup.servers or setup.lossy else preferred_count
-    spec = served_scenario(tuple(adapters), node_count or default_count, (), warn).spec
+    spec = served_scenario(tuple(adapters), nodes=node_count or default_count, settings=(), notice=warn).spec
+    # Gateways connect clients from outside the simulation, whereas these programs run inside it.
     cluster = {key: value for key, value in cluster_table(spec).items() if key != "gateways"}
     for system, adapter in adapters.items():
         if len(spec.nodes) >= NODES:
@@ -554,7 +598,7 @@ def _default_cluster(setup: Setup) -> _Table:
 
 def _tables_from_scenario(setup: Setup) -> _Table:
     """Return the tables of the user's scenario. Raises BadInput if it conflicts with the options or has programs."""
-    for option in ("services", "nodes", "topics", "input", "duration", "lossy", "client", "writes"):
+    for option in _SCENARIO_CONFLICTS:
         if getattr(setup, option):
             raise BadInput(f"a scenario defines its own cluster and steps, so it cannot be combined with {option}")
 
@@ -584,7 +628,7 @@ def _topic_steps(setup: Setup) -> Iterator[str]:
 
     for number, offset in enumerate(_arrival_offsets(setup), start=1):
         topic = topic_of_record(setup.input, number)
-        key_number = number // 2 % KEYS + 1
+        key_number = number // 2 % KEYS + 1  # Consecutive records share a key in pairs.
         value = setup.record.replace("{id}", f"record-{number}")
         at = write_duration(setup.window.start + offset)
         yield f"at {at} produce {write_value(topic)} key-{key_number} {write_value(value)}"
@@ -628,86 +672,3 @@ def _resolve_system(service: str) -> str:
         hint = nearest(service, (*systems, *systems_by_alias)) or f"; valid services: {', '.join(systems)}"
         raise BadInput(f'unknown service "{brief(service)}" for programs{hint}')
     return systems_by_alias[alias]
-
-
-# ---------------------------------------------------------------- command lines and node names
-
-
-def words_of(line: str) -> list[str]:
-    """Split a command line into its script (or `-m` and a module) and arguments. Raises BadInput if it is invalid."""
-    try:
-        words = [*start_line(line).words]
-    except ValueError as error:
-        raise BadInput(f'invalid command line "{brief(line)}": {str(error).lower()}') from None
-    if not words or words == ["-m"]:
-        raise BadInput('specify a Python script and any arguments, as in "consumer.py --group g"')
-    return words
-
-
-def _script_path(line: str) -> str:
-    """Return the path of the file that a command line runs."""
-    first_word, *arguments = words_of(line)
-    if first_word != "-m":
-        return first_word.partition("::")[0]
-    module_path = arguments[0].replace(".", os.sep)
-    if os.path.isfile(f"{module_path}.py"):
-        return f"{module_path}.py"
-    return os.path.join(module_path, "__main__.py")
-
-
-def _import_root(line: str) -> Path:
-    """Return the directory of a command line's script, or the working directory for `-m`."""
-    if words_of(line)[0] == "-m":
-        return Path()
-    return Path(_script_path(line)).parent
-
-
-def _quote_if_spaced(line: str) -> str:
-    return f"'{line}'" if " " in line else line
-
-
-def _unique_node_name(stem: str, all_stems: list[str], assigned: Container[str]) -> str:
-    """Return `stem` if it is a unique and valid node name, and otherwise `stem` with the first unused number."""
-    if all_stems.count(stem) == 1 and is_bare(stem) and stem not in (IT, OPERATOR, PROGRAM, *names()):
-        return stem
-    separator = "_" if stem[-1].isdigit() else ""
-    candidates = (f"{stem}{separator}{number}" for number in range(1, 2 * len(all_stems) + 1))
-    return next(name for name in candidates if name not in assigned and name not in all_stems)
-
-
-def _distinguish_by_arguments(stems: list[str], lines: tuple[str, ...]) -> list[str]:
-    """Extend duplicate stems with the first argument that is short and differs among their command lines.
-
-    `raft.py 0` and `raft.py 1` become `raft0` and `raft1`, which matches the IDs in the programs' own output.
-    """
-    duplicates = [index for index, stem in enumerate(stems) if stems.count(stem) > 1]
-    argument_lists = [_argument_values(lines[index]) for index in duplicates]
-
-    for column in zip(*argument_lists, strict=False):
-        are_distinct = len(set(column)) == len(column)
-        if are_distinct and all(re.fullmatch(r"\w{1,6}", argument, re.ASCII) for argument in column):
-            extended = list(stems)
-            for index, argument in zip(duplicates, column, strict=True):
-                extended[index] += f"_{argument}"
-            # Drop the underscore between a word and a number.
-            return [re.sub(r"(?<=[a-z]{2})_(?=\d+$)", "", name)[:LONGEST_NAME] for name in extended]
-    return stems
-
-
-def _argument_values(line: str) -> list[str]:
-    """Return the values of a command line's environment variables, followed by its arguments."""
-    parsed = start_line(line)
-    variable_values = [assignment.partition("=")[2] for assignment in parsed.variables]
-    return [*variable_values, *parsed.words[1:]]
-
-
-def stem_of(line: str) -> str:
-    """Derive a node name from the script of a command line. Raises BadInput if the command line is invalid."""
-    path = Path(_script_path(line))
-    script_name = path.parent.name if path.stem == "__main__" else path.stem
-    stem = re.sub(r"\W+", "_", script_name, flags=re.ASCII).strip("_")
-
-    resembles_default_node = re.fullmatch(r"[nc]\d+", stem)  # Such as the server n1 or the client c1.
-    if not stem[:1].isalpha() or resembles_default_node:
-        stem = f"app_{stem}"
-    return stem[: LONGEST_NAME - _SUFFIX_LENGTH]

@@ -3,10 +3,17 @@
 The search runs in *batches*, each a fixed number of steps from one seed. A *step* is one scheduling choice, such as
 delivering a message or firing a timer, and a *turn* is one server handling one event. `search`, which
 `playground.search.own_nodes` calls, hands the batches to worker processes or to a sandbox. `Findings` collects their
-results in order. A failure that a batch reports is only a *lead* until the full simulator has reproduced it. Anything
-that makes a pass unreliable, such as a lead that does not reproduce, is recorded as a *doubt*.
+results in order. *Shrinking* removes the steps that a failure does not need.
 
-The time of all `--jobs` is added up and compared with `--time` only every few thousand steps, so a search can overrun.
+A batch does not run the full simulator, so a failure that it reports is only a *lead* until the simulator has
+reproduced it. Anything that makes a pass unreliable, such as a lead that does not reproduce, is recorded as a *doubt*.
+A *remark* only qualifies the result.
+
+`node` is the user's `--node` value. It is the key into the registries of loaded code: `CODE` for classes, `PROGRAMS`
+for programs, and `CONFINED` for the untrusted classes that may run only in a sandbox.
+
+`playground explore` adds up the CPU time of all `--jobs` and compares it with `--time` only after each batch, so its
+search can overrun.
 """
 
 from __future__ import annotations
@@ -18,6 +25,7 @@ from contextlib import closing, suppress
 from itertools import islice
 from math import inf
 from time import monotonic
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -52,11 +60,18 @@ from playground.runs.scenarios.scenario import Scenario
 from playground.search.own_nodes import Counterexample, Searched
 from playground.session.spec import Spec
 
-# The budget of one batch: its steps, and the turns that it may spend on shrinking a failure.
-# A sandbox would terminate a much longer batch.
-OF_A_CLASS = (5_000, 60_000)
-IN_A_SANDBOX = (5_000, 30_000)
-OF_A_PROGRAM = (2_000, 12_000)
+
+class _BatchBudget(NamedTuple):
+    """The work that one batch may do."""
+
+    steps: int
+    shrinking_turns: int
+
+
+# The budgets for each kind of code. A sandbox would terminate a much longer batch.
+OF_A_CLASS = _BatchBudget(steps=5_000, shrinking_turns=60_000)
+IN_A_SANDBOX = _BatchBudget(steps=5_000, shrinking_turns=30_000)
+OF_A_PROGRAM = _BatchBudget(steps=2_000, shrinking_turns=12_000)
 
 REPLAY_SHRINKING_TURNS = 2_000
 """The turns that `follow` may spend on shrinking, if the earlier failure now needs additional steps."""
@@ -102,8 +117,11 @@ def search(
 ) -> Generator[Searched]:
     """Search the scenario's node for a failure, and yield the cumulative result after each batch.
 
-    See `playground.search.own_nodes.search_node` for the arguments. Raises BadInput unless the node is Python code
-    that runs in virtual time.
+    `steps` is the total budget, and `plan_for` explains `faults` and `sizes`. Runs stop at the `time.monotonic`
+    deadline `end`. With `checks_progress`, a cluster that does not recover after the faults fails. With
+    `ignores_crashes`, exceptions do not count as failures.
+
+    Raises BadInput unless the node is Python code that runs in virtual time.
     """
     node = simulated_node(scenario.spec)
     if not node:
@@ -117,19 +135,26 @@ def search(
     deadlines = _batch_deadlines(end)
 
     def generate_tasks() -> Iterator[Task]:
-        for index, first_step in enumerate(range(0, max(1, steps), batch_steps)):
+        first_steps = range(0, max(1, steps), batch_steps)  # A budget of 0 still gets one batch.
+        for index, first_step in enumerate(first_steps):
             if monotonic() >= end:
                 return
-            task_steps = min(batch_steps, steps - first_step)
-            yield Task(plan, f"{seed}/{first_step}", task_steps, shrinking_turns, index in LONG_RUNS, deadlines)
+            yield Task(
+                plan,
+                seed=f"{seed}/{first_step}",
+                steps=min(batch_steps, steps - first_step),
+                shrinking=shrinking_turns,
+                has_long_run=index in LONG_RUNS,
+                ends=deadlines,
+            )
 
     findings = Findings(scenario.spec, plan, sources if code else (), _fault_kinds(scenario, faults))
     if code is None:
-        batches = _run_in_workers(node, None, generate_tasks(), jobs)
+        batches = _run_in_workers(node, source=None, tasks=generate_tasks(), jobs=jobs)
     elif node in CONFINED:
         batches = _run_in_sandbox(code, generate_tasks())
     else:
-        batches = _run_in_workers(code.path, code.source, generate_tasks(), jobs)
+        batches = _run_in_workers(code.path, source=code.source, tasks=generate_tasks(), jobs=jobs)
 
     with suppress(TimeIsUp), closing(batches) as results:
         for result in results:
@@ -148,7 +173,7 @@ def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[S
     """
     node = simulated_node(scenario.spec)
     code = _class_code(scenario.spec, node)
-    plan = replace(plan_for(scenario, (), faults, ()), ignores_crashes=earlier.ignores_crashes)
+    plan = replace(plan_for(scenario, sources=(), faults=faults, sizes=()), ignores_crashes=earlier.ignores_crashes)
     if not earlier.follows_setup:  # Such a schedule has no steps that deliver a node's messages to itself.
         plan = replace(plan, settings=replace(plan.settings, latency_to_itself=0))
 
@@ -162,7 +187,7 @@ def follow(scenario: Scenario, faults: str | None, earlier: Schedule) -> tuple[S
         obstacle = searched.evidence.doubts[0].fact
     elif result.is_cut_short:
         obstacle = "the time limit expired"
-    elif result.lead:
+    elif result.lead:  # Unless the lead was confirmed as a failure, the cluster recovered in the simulator.
         obstacle = "the cluster is slow to recover"
     else:
         obstacle = result.obstacle
@@ -174,8 +199,8 @@ def _class_code(spec: Spec, node: str) -> Code | None:
     return CODE[node] if class_file(spec) else None
 
 
-def _batch_budget(node: str, code: Code | None) -> tuple[int, int]:
-    """Return the number of steps in a batch, and the number of turns that it may spend on shrinking."""
+def _batch_budget(node: str, code: Code | None) -> _BatchBudget:
+    """Return the budget for this kind of code. `code` is None for a program."""
     if code is None:
         return OF_A_PROGRAM
     return IN_A_SANDBOX if node in CONFINED else OF_A_CLASS
@@ -185,7 +210,8 @@ def _batch_deadlines(end: float) -> _Deadlines | None:
     """Return the deadlines for batches whose runs must stop at `end`, or None if there is no time limit."""
     if end == inf:
         return None
-    spare_time = part_way(1) - end
+    callers_deadline = part_way(share=1)
+    spare_time = callers_deadline - end
     return end, end + SHRINKING_ENDS * spare_time, end + TELLING_ENDS * spare_time
 
 
@@ -195,6 +221,9 @@ class Findings:
     `sources` is the user's source code, which is scanned for nondeterminism when a failure does not reproduce. It is
     empty for a program, whose runtime replaces every source of nondeterminism. `kinds` are the kinds of random fault
     that the plan covers.
+
+    Pass each result to `take` in task order, so that the outcome does not depend on which worker finishes first.
+    `so_far` and `are_final` may be called at any time.
     """
 
     def __init__(self, spec: Spec, plan: Plan, sources: tuple[str, ...], kinds: Sequence[str] = ()) -> None:
@@ -205,7 +234,7 @@ class Findings:
         self._tally = Tally()
         self._failure: Counterexample | None = None
         self._turns_at_first_failure = 0
-        """The total number of turns when the first failure was confirmed."""
+        """The total number of turns when the first failure was confirmed, or 0 until then."""
         self._turns_to_find = 0
         """The same count without the turns spent on shrinking."""
         self._doubts: list[Remark] = []
@@ -213,7 +242,10 @@ class Findings:
         """Whether a deadline cut a batch short. That batch may have held the long run, so only failures count now."""
 
     def take(self, result: Result | str) -> None:
-        """Add the result of a batch. A string is the reason why the batch produced no result."""
+        """Add the result of a batch, and run the simulator to confirm its lead if that is the shortest so far.
+
+        A string is the reason why the batch produced no result.
+        """
         if isinstance(result, str):
             self._doubts.append(Remark("search-ended", result, "check why your code uses so much memory or time"))
             return
@@ -222,9 +254,9 @@ class Findings:
         if not self._has_gap:
             self._tally.add(result.tally)
 
-        if result.untold:
+        if result.untold:  # The batch found a failure, but had no time to replay and describe it.
             self._record_out_of_time(result.untold)
-        if result.refusal:
+        if result.refusal:  # The program cannot run in virtual time.
             self._doubts.append(Remark("refused", visible(result.refusal), "add --real-time to sweep it in real time"))
         if result.unrepeated:
             fact = f"{visible(result.unrepeated)} failed, but passed when the same steps were replayed"
@@ -245,13 +277,16 @@ class Findings:
         self._doubts.append(Remark(OUT_OF_TIME, fact))
 
     def _confirm(self, lead: Lead) -> None:
-        """Replay a lead in the simulator, and keep it as the search's failure if the same check fails there."""
+        """Replay a lead in the simulator, and keep it as the search's failure if the same check fails there.
+
+        Otherwise, record a doubt. If the lead was a stalled cluster that recovers in the simulator, a remark suffices.
+        """
         check = lead.told.check
         # Only a liveness failure gets further requests, because they could hide any other failure.
         lasting = LASTING if check == LIVENESS else 0
         plan = replace(self._plan, settings=replace(self._plan.settings, lasting=lasting))
 
-        forget()
+        forget()  # Drop cached output, so that the simulator runs the user's code again.
         try:
             run = realized(self._spec, plan, lead.setting, lead.moves)
             has_failed = is_stuck(run) if check == LIVENESS else run.is_broken(check)
@@ -273,6 +308,7 @@ class Findings:
 
     def _build_counterexample(self, lead: Lead, run: Run) -> Counterexample:
         """Combine a lead with the simulator's run that reproduced it."""
+        # `CALM` is the move that ends all faults. `lead.needs` has the faults that the failure requires, if known.
         has_calm_phase = any(move.kind == CALM for move in lead.moves)
         other_faults = ""
         if lead.needs and lead.needs.faults:
@@ -310,6 +346,7 @@ class Findings:
         if self._failure is None:
             return len(self._doubts) >= MOST_DOUBTS
 
+        # This is not positive for a counterexample that is already readable, which therefore ends the search.
         excess_length = min(self._failure.steps / READABLE_STEPS - 1, MOST_EXCESS)
         extra_turns = excess_length * shrinking
         if extra_turns < CHANCES * self._turns_to_find:
@@ -345,13 +382,14 @@ def plan_for(scenario: Scenario, sources: Iterable[str], faults: str | None, siz
 
     inits = _init_variants(settings.init, scenario, sources)
     clusters = tuple(map(_node_names, sizes)) or (spec.members(service),)
+    cas_weight = getattr(spec.work(service), "cas", 1)  # Without a workload that sets it, compare-and-set is enabled.
     return Plan(
         service=service,
         settings=settings,
         tolerance=tolerance,
         clusters=clusters,
         inits=inits,
-        has_cas=bool(getattr(spec.work(service), "cas", 1)),
+        has_cas=bool(cas_weight),
         settle=scenario.expect.settle + settings.recovery,
         rules=Sources.of(settings),
         may_fail=scenario.expect.may_fail,
@@ -395,7 +433,10 @@ def _faults_without(kinds: Sequence[str], needed: Sequence[str]) -> str:
 
 
 def _run_in_workers(node: str, source: str | None, tasks: Iterator[Task], jobs: int) -> Generator[Result | str]:
-    """Run batches in `jobs` processes, and yield the results in task order. A dead worker yields an error message."""
+    """Run batches in `jobs` processes, and yield the results in task order. A dead worker yields an error message.
+
+    `source` is the text of a class, or None if `node` is the command of a program.
+    """
     with processes(jobs) as workers:
         pending = deque(workers.submit(run_batch, node, source, task) for task in islice(tasks, workers.capacity))
         while pending:
@@ -416,7 +457,8 @@ def _run_in_sandbox(code: Code, tasks: Iterable[Task]) -> Generator[Result | str
     from playground.extras.hosts.maelstrom.guests.sandbox import Sandbox
 
     def run_task(sandbox: Sandbox, task: Task) -> Result | str:
-        output = sandbox.guest().react(Input(encode(task), 0, 0))
+        # The sandbox runs a `Searcher` in place of a server. Its input is the task, and its output is the result.
+        output = sandbox.guest().react(Input(encode(task), now=0, key=0))
         try:
             return msgspec.json.decode("".join(output.lines), type=Result)
         except MALFORMED as error:

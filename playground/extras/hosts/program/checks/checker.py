@@ -6,7 +6,16 @@ checkers of this package. `ProgramWatcher` wraps it for the terminal UI.
 Safety violations are reported as they occur. Liveness is harder, because lost work looks the same as late work. The
 checker therefore tracks *debts*, which are things that a program has yet to do, and *signs*, which are events that must
 keep recurring. A debt is a violation only once the programs have run without faults for longer than
-`recovery_timeout`. The *settle phase* at the end of a run, when all faults have ended, gives them that time.
+`recovery_timeout`. The *settle phase* at the end of a run, when all faults have ended, gives them that time. A missing
+progress line or leader is also a violation while the only fault is that a minority of the servers has been killed.
+
+A *finding* is a recorded violation. A `Report` is the node, time and line of some output, and a `Lead` is a moment of
+the run that a finding points to. These settings have names that do not explain themselves:
+
+    patience   the recovery timeout, or 0 to derive it from the clients' timeouts
+    lasting    how long progress must continue once it has resumed
+    talking    which programs must keep sending messages: "some", "all", or "" for none
+    ends       the nodes whose programs must exit, for which they get `run_time` in addition to the recovery timeout
 
 All times are in microseconds of virtual time.
 """
@@ -72,16 +81,22 @@ from playground.session.language import write_duration
 INPUT_NAME = re.compile(r"record-[0-9]+")
 """Matches the name within the value of an input record. A record without a match is named by its whole value."""
 MAX_RECOVERY_TIMEOUTS = 4
-"""The maximum length of the settle phase, in recovery timeouts. Each outstanding input record adds one more."""
+"""The recovery timeouts that `longest_wait` allows for. With `awaits_late_records`, outstanding input adds more."""
 MOST_PLACES = 3
 """The maximum number of waiting programs that a finding lists, and of source locations for each."""
 OF_LOST_RECORDS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
 """The checks that fail when a record is lost."""
 USUAL_DELAY = 2_000_000
-"""Work that has been outstanding for less than this does not count as a backlog."""
+"""Work that has been outstanding for less than this does not count as a backlog.
+
+It is also how long a restarted program is given to truncate its output files.
+"""
 POLL_INTERVAL = 100_000
 """The interval between polls for a lack of progress."""
 _MAX_QUOTED_LINE = 200
+"""The number of characters at which a line in a finding is truncated."""
+_ANY_NODE = ""
+"""Stands for the node of a condition or sign that any program can satisfy."""
 
 # Advice that is added to findings.
 SYNC_FIRST = "Append to the output file, and call flush() and os.fsync() before committing or acknowledging"
@@ -111,7 +126,7 @@ class Backlog(Enum):
     PENDING = auto()
     """Work is outstanding, which a correct program may still be about to do."""
     OVERDUE = auto()
-    """A check has failed, or work has been outstanding without faults for longer than the clients' timeouts."""
+    """A check has failed, or work has been outstanding without faults for over two thirds of the recovery timeout."""
 
 
 class InputRequest(NamedTuple):
@@ -125,7 +140,15 @@ class InputRequest(NamedTuple):
 
 
 class PromiseChecker:
-    """The `Checker` for the promises of the programs in one service. `clients` are the names of the client nodes."""
+    """The `Checker` for the promises of the programs in one service. `clients` are the names of the client nodes.
+
+    The callers drive it as follows:
+
+    1. `attach` subscribes it to the other services. `ProgramWatcher` instead calls `observe_client` itself.
+    2. During the run, `observe` receives every turn and fault, and `look` is called periodically. Both add findings.
+    3. The settle phase waits for `unfinished`, `late_records` and `awaited` in turn, and then for `lasting` progress.
+    4. `results` can be called at any time. It stores nothing about overdue debts, so a late program can still pass.
+    """
 
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
         self._world = world
@@ -136,7 +159,7 @@ class PromiseChecker:
         self._findings = Findings(world)
 
         # The specialized checkers and trackers.
-        self.records = Records(self._findings, settings.exactly_once, settings.in_order)
+        self.records = Records(self._findings, exactly_once=settings.exactly_once, in_order=settings.in_order)
         self._locks = Locks(self._findings, lines_repeat=bool(settings.acquired))
         self._rivals = Rivals(self._findings, settings.released)
         self._leaders = Leaders(self._findings)
@@ -168,9 +191,10 @@ class PromiseChecker:
         # Liveness.
         self.sometimes = {_sometimes_label(pattern): False for pattern in settings.sometimes}
         """Whether each `sometimes` condition has been true, by its label in the report."""
-        self._unmet_eventually = {("", pattern): 0 for pattern in settings.eventually}
-        """Since when each `eventually` condition has been false, by node and name. The node of a pattern is ""."""
-        talkers = {"": [], "some": [""], "all": self._long_running}[settings.talking]  # The node "" is any node.
+        self._unmet_eventually = {(_ANY_NODE, pattern): 0 for pattern in settings.eventually}
+        """Since when each `eventually` condition has been false, by node and name. Patterns have `_ANY_NODE`."""
+        talkers_by_setting = {"": [], "some": [_ANY_NODE], "all": self._long_running}
+        talkers = talkers_by_setting[settings.talking]
         line_signs = [Sign(LINE, pattern) for pattern in settings.progress]
         message_signs = [Sign(MESSAGE, node) for node in talkers]
         self._signs = Signs(line_signs + message_signs)
@@ -216,9 +240,13 @@ class PromiseChecker:
 
     @property
     def lasting(self) -> int:
-        """How long progress must continue (us). It is 0 if no progress is expected, or a check has already failed."""
+        """How long progress must continue (us).
+
+        It is 0 if no progress is expected, a check has already failed, or this seed does not get a long run.
+        """
         if self._findings.sentences():
             return 0
+        # No sign has occurred in the future, so this yields every sign that is still expected.
         expects_progress = any(self._signs_owed(self._world.now + 1))
         if expects_progress and self._settings.is_long(self._world.seed):
             return self._settings.lasting
@@ -245,6 +273,7 @@ class PromiseChecker:
         return getattr(self._world.view(node, self._service), field, "") if node in self._world.nodes else ""
 
     def _has_ended(self, node: str) -> bool:
+        """Return whether the node's program has exited, or the node has none."""
         return self._view_field(node, "role") in ("ended", "failed", "idle")
 
     # ------------------------------------------------------------ observing
@@ -334,7 +363,11 @@ class PromiseChecker:
 
     def _forget_requests(self, node: str) -> None:
         """Drop the pending input of a client that went down, because it will never receive the responses."""
-        self._pending_input = {key: request for key, request in self._pending_input.items() if key[0] != node}
+        self._pending_input = {
+            (client, service, request_id): request
+            for (client, service, request_id), request in self._pending_input.items()
+            if client != node
+        }
 
     def _apply_statement(self, statement: Statement, report: Report) -> None:
         """Apply what a printed line states. `report` identifies the line."""
@@ -354,7 +387,7 @@ class PromiseChecker:
             case "eventually":
                 self._unmet_eventually.pop((node, subject), None)
             case "printed":
-                self._unmet_eventually.pop(("", subject), None)
+                self._unmet_eventually.pop((_ANY_NODE, subject), None)
             case "sometimes":
                 label = _sometimes_label(subject)
                 self.sometimes[label] = holds or self.sometimes.get(label, False)
@@ -389,6 +422,7 @@ class PromiseChecker:
 
     def _on_processed(self, record: str, report: Report) -> None:
         """Mark a record as processed. Progress on the backlog gives the remaining records more time."""
+        # These queries must precede the updates at the end, after which the record is no longer waiting.
         is_oldest = next(iter(self.records.waiting), None) == record
         is_backlog = self._is_backlog(record, report.at)
         if is_backlog:  # A redelivered record may be queued behind this one.
@@ -470,12 +504,12 @@ class PromiseChecker:
         for sign, debt in self._signs_owed(cutoff):
             may_be_down = self._redundant_servers if sign.kind == LINE else ()
             if self._faults.are_bearable(may_be_down):
-                self._signs.stalled.add(sign)
+                self._signs.stalled.add(sign)  # Report each stall only once.
                 self._report_stall(debt)
 
         leader_debt = self._leader_owed()
         if leader_debt and leader_debt.since < cutoff and self._faults.are_bearable(self._peers):
-            self._leaders.lost = None
+            self._leaders.lost = None  # Report each lost leader only once.
             self._report_stall(leader_debt)
 
     def _record_received_messages(self, now: int) -> None:
@@ -484,7 +518,7 @@ class PromiseChecker:
         self._message_counts = self.lives.heard()
         for node in self._long_running:
             if self._message_counts[node] > previous_counts[node]:
-                sender = node if self._settings.talking == "all" else ""
+                sender = node if self._settings.talking == "all" else _ANY_NODE
                 self._signs.give(Sign(MESSAGE, sender), Report(node, now))
 
     def _report_stall(self, debt: Debt) -> None:
@@ -535,11 +569,11 @@ class PromiseChecker:
 
             last = self._signs.last(sign)
             if last is None:
-                yield sign, Debt(PROGRESS, f"{sign.missing} at all", nodes, 0, f"{sign.which} never")
+                yield sign, Debt(PROGRESS, f"{sign.missing} at all", nodes, since=0, which=f"{sign.which} never")
             else:
                 sentence = f"{sign.missing} since {last.at / 1e6:.3f} s"
                 leads = (last.lead,) if last.line else ()
-                yield sign, Debt(PROGRESS, sentence, nodes, last.at, sign.which, leads)
+                yield sign, Debt(PROGRESS, sentence, nodes, since=last.at, which=sign.which, leads=leads)
 
     def _leader_owed(self) -> Debt | None:
         """Return the debt of electing a new leader, or None if no election is expected."""
@@ -549,7 +583,9 @@ class PromiseChecker:
             return None  # A leader exists, but its variables may have been mid-update each time they were read.
         claim, at = self._leaders.lost
         sentence = f"no program has become leader since {claim.leader}, which led term {claim.term}, stopped leading"
-        return Debt(PROGRESS, f"{sentence} at {at / 1e6:.3f} s", (), at, "no leader", (claim.lead,))
+        return Debt(
+            PROGRESS, f"{sentence} at {at / 1e6:.3f} s", nodes=(), since=at, which="no leader", leads=(claim.lead,)
+        )
 
     def unfinished(self) -> Iterator[Debt]:
         """Yield a debt for each program that is expected to exit and has not yet done so."""
@@ -570,16 +606,16 @@ class PromiseChecker:
             if since > until:
                 continue
             quoted_name = f'"{brief(name)}"'
-            if node:
-                yield Debt(EVENTUALLY, f'"{name}" did not become true', (node,), since, quoted_name)
+            if node != _ANY_NODE:
+                yield Debt(EVENTUALLY, f'"{name}" did not become true', (node,), since, which=quoted_name)
             else:
-                yield Debt(EVENTUALLY, f"no program printed {quoted_name}", (), since, quoted_name)
+                yield Debt(EVENTUALLY, f"no program printed {quoted_name}", nodes=(), since=since, which=quoted_name)
 
     def _processing_debts(self, until: int) -> Iterator[Debt]:
         """Yield a debt for each record that was acknowledged but not processed."""
         for record, report in self.records.waiting.items():
             if report.at > until:
-                break
+                break  # The records are in order of acknowledgement.
             sentence = f'"{brief(record)}" was acknowledged but not processed'
             leads = [report.lead] if report.line else []
             if complaint := self._complaints.get(record):
@@ -632,7 +668,7 @@ class PromiseChecker:
         return self._time_waited(debt) > self.recovery_timeout
 
     def _time_waited(self, debt: Debt) -> int:
-        """Return how long the debt has been open without any fault or progress (us)."""
+        """Return how long the debt has been open without any fault or progress (us). It is 0 during a fault."""
         since = max(debt.since, self._faults.changed_at)
         if debt.check == AT_LEAST_ONCE:
             since = max(since, self._caught_up_at)
@@ -661,7 +697,10 @@ class PromiseChecker:
     # ------------------------------------------------------------ results
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
-        """Return the current result of each check. The first result carries the evidence for all of them."""
+        """Return the current result of each check. The first result carries the evidence for all of them.
+
+        `expired` belongs to the `Checker` protocol. It is unused, because these checks involve no search.
+        """
         overdue = self._overdue_findings(world)
         results = []
         for name in self.names:
@@ -685,10 +724,18 @@ class PromiseChecker:
             if debt.check == DURABLE_OUTPUT and not is_deadlock:
                 cause = SYNC_FIRST
 
-            is_lasting = debt.check in OF_LOST_RECORDS
+            is_lasting = debt.check in OF_LOST_RECORDS  # A lost record is dated by when its debt arose.
             at = debt.since if is_lasting else None
             findings.add(
-                debt.check, sentence, debt.nodes, cause, at, is_lasting, debt.leads, debt.which, is_deadlock=is_deadlock
+                debt.check,
+                sentence,
+                debt.nodes,
+                cause,
+                at=at,
+                lasting=is_lasting,
+                leads=debt.leads,
+                which=debt.which,
+                is_deadlock=is_deadlock,
             )
         return findings
 
@@ -713,7 +760,9 @@ class PromiseChecker:
 
         has_work = any(count.times for count in counts)
         is_only_service = all(len(node.factories) == 1 for node in self._world.nodes.values())
-        traces = evidence_in(self.lives.all, len(self._peers) > 1, is_only_service, has_work)
+        traces = evidence_in(
+            self.lives.all, must_talk=len(self._peers) > 1, may_talk=is_only_service, has_work=has_work
+        )
         return Evidence(seen=tuple(counts)).plus(self._raft.evidence()).plus(traces)
 
     def _pattern_count(self, setting: str, label: str, times: int, kind: str = PROMISE) -> Seen:
@@ -763,15 +812,16 @@ class ProgramWatcher:
     def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
         self._world = world
         self._service = service
-        self._crashes = NoCrash(world, service, bool(getattr(settings, "restart", 0)))
+        self._crashes = NoCrash(world, service, is_supervised=bool(getattr(settings, "restart", 0)))
         self._promises = PromiseChecker(world, service, settings, clients)
         self.rules = NoCrash.rules + len(self._promises.names)
+        """The number of checks that this watcher covers."""
         self._polled_at = 0
 
     @property
     def violations(self) -> tuple[str, ...]:
         """The crashes so far, followed by the first finding of each failed check."""
-        results = self._promises.results(self._world, never)
+        results = self._promises.results(self._world, expired=never)
         broken_promises = [f"{result.name}: {result.findings[0]}" for result in results if result.findings]
         return (*self._crashes.violations, *broken_promises)
 
