@@ -1,53 +1,48 @@
-"""Describes a ring store at one moment, and decides when it has recovered.
+"""Describes a ring store at one moment, for the dashboard and for reports.
 
-`RingState` supplies the ring's health and status sentence to the dashboard and to reports. `RingSettling` drives the
-*settle phase* that ends a run: all faults are healed, and the ring must become *calm*, with nothing left to repair or
-move. `why_not_calm` explains why a ring is not calm yet.
+`RingState` first collects the facts: which members run, what they believe about each other, and which hints they keep.
+Its `status` then condenses these into a health, a headline and a sentence.
 
-A key's *home nodes* are its N replicas. A *hint* is a write that a *holder* keeps for an unreachable *target*. A *side*
-is a group of running members that can communicate. A node is *evicted* when it is removed automatically for being dead.
-The *coming* members are those of a membership change in progress. Times are microseconds.
+The *ring table* lists the members in one epoch; its `coming` members are those after a membership change in progress,
+and `everyone` includes both. A *hint* is a write that a *holder* keeps for an unreachable *target*. A *side* is a group
+of running members that can communicate. A *watcher* first suspects an unresponsive node, and then declares it dead. A
+node is *evicted* when it is removed automatically for being dead.
+
+A `Status` may name an *episode*, a process that the ring is going through, and the time at which its next timer is
+`due` (0 for none). Times are microseconds.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cached_property, lru_cache
 from itertools import chain, permutations, product
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from algorithms.machine import Ok, Record, counted
+from algorithms.machine import Record, counted
 from algorithms.placement.ring import HashRing
-from algorithms.ring.commands import FILES, Found, Read
+from algorithms.ring.commands import FILES, Read
 from algorithms.ring.epochs import Change as ChangeCommand
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.membership import DEAD, SUSPECTED
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
-from algorithms.ring.versions import Versions
 from algorithms.ring.view import RingClientView
-from nodes.world import World
-from playground.session.probe import Probe
 from playground.status.causes import Cause, Reason, missing_among
 from playground.status.servers import SPLIT
 from playground.status.state import WHOLE, Heading, Member, Past, ServiceState
 from playground.status.unavailability import MissingResource, Unavailability, Work
 from playground.status.values import DETECTING, SENTENCE, Health, Offer, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.ring.checks.reads import PROBE_KEY
-from playground.systems.ring.checks.replicas import JUST_NOW, is_same, waits_for_an_operator
-from playground.systems.ring.lookup import Store, alive, live_keys, newest, servers, store_of, table
+from playground.systems.ring.lookup import Store, alive, live_keys, servers, store_of, table
 from playground.systems.ring.movement import Change, copies_of, movement
 from playground.systems.ring.narration.blocked_move import BlockedMove, blocked_move, unfinished_gainers
 from playground.systems.ring.narration.eviction import Countdown, HeldBack, eviction_of
+from playground.systems.ring.recovery import why_not_calm
 from playground.systems.ring.shards import down_for_coordinators, down_ranges, range_names, range_of, unreached_ranges
-
-if TYPE_CHECKING:
-    from playground.session.plugin.running import Running
-    from playground.session.spec import ServiceSpec
 
 MOST_COPIES = 10_000
 """The most stored copies for which each key's replicas are counted. More would make every status update too slow."""
@@ -73,6 +68,12 @@ class RingState(ServiceState):
     The ring is degraded while a node is missing, is missing writes, or is taking over keys. During a partition no side
     represents the ring, so statements must hold for each of the `sides`. The sentences avoid the words "ring" and
     "range" where they can, because they also serve for placement by hash mod n.
+
+    A state is read-only, and is valid until the simulation advances. It inherits `world`, `service`, `settings`, and:
+
+    - `servers`, which knows the truth about processes, links and disks, whatever the nodes believe. `talk` means that
+      messages pass both ways, `full` lists full disks, and `absence` describes missing nodes, as in "n3 is down".
+    - `timeline`, whose `memory` holds the plan of the latest membership change. The narrator stores it there.
     """
 
     title = "the ring"
@@ -91,6 +92,7 @@ class RingState(ServiceState):
         self.missing = self.servers.missing(everyone)
         """The members that are not running, or are cut off from the best-connected one."""
         self.present = [name for name in everyone if name not in self.missing]
+        """The members that are not `missing`."""
         self.sides = self.servers.sides(everyone)
         """The running members in groups that can communicate, largest first."""
         self.is_split = len(self.sides) > 1
@@ -116,10 +118,10 @@ class RingState(ServiceState):
 
     def _add_view(self, state: State, everyone: tuple[str, ...]) -> None:
         """Add one server's view of the other members, and its hints, to `suspected`, `dead` and `hints`."""
-        for name, standing in state.membership.standing.items():
-            if standing.status == DEAD and name in everyone:
+        for name, belief in state.membership.standing.items():
+            if belief.status == DEAD and name in everyone:
                 self.dead.setdefault(name, state.name)
-            elif standing.status == SUSPECTED and name in everyone:
+            elif belief.status == SUSPECTED and name in everyone:
                 self.suspected.setdefault(name, state.name)
         for target, count in state.hints.counts():
             self.hints[state.name, target] += count
@@ -153,7 +155,10 @@ class RingState(ServiceState):
 
     @property
     def copies(self) -> tuple[int, int]:
-        """The progress of the latest membership change: the copies that have arrived, and the total to be moved."""
+        """The progress of the latest membership change: the copies that have arrived, and the total to be moved.
+
+        Both are 0 if the narrator has no plan for the ring's present change.
+        """
         change = self.timeline.memory
         if not isinstance(change, Change) or change.after != self.ring.goal:
             return 0, 0
@@ -234,6 +239,8 @@ class RingState(ServiceState):
         """The time after which a client resends a request; None for the driver, which gives up on a timeout."""
         return None if self.clients_take_turns else super().retry_time
 
+    # ------------------------------------------------------------ quorums
+
     @cached_property
     def missing_quorum(self) -> Status | None:
         """The status that explains why some or all writes must fail; None if they can succeed.
@@ -288,13 +295,21 @@ class RingState(ServiceState):
         return any(not any(map(self.servers.runs, replicas)) for replicas in self._replica_groups)
 
     def _client_views(self) -> Iterator[RingClientView]:
+        """Return the view of each running client, which lists its outstanding requests."""
         views = (self.world.view(client, self.service) for client in self.servers.clients)
         return (view for view in views if isinstance(view, RingClientView))
 
+    # ------------------------------------------------------------ the status
+
     @property
     def status(self) -> Status:
-        """The ring's health, with a headline and a sentence. A missing write quorum takes precedence."""
+        """The ring's health, with a headline and a sentence.
+
+        Each step overrides the previous one: the current activity, a pending eviction, a membership change without a
+        majority, and a missing write quorum. During failure detection, the last keeps the sentence about detection.
+        """
         if not self.present:
+            # A server may be running without being a member.
             noun = "member" if any(map(self.servers.runs, self.states)) else "node"
             return Status(Health.DOWN, f"no {noun}s running", f"No {noun} is running.")
 
@@ -327,7 +342,7 @@ class RingState(ServiceState):
         eviction = self.eviction
         if isinstance(eviction, Countdown):
             due = self.world.now + eviction.left if eviction.left else 0
-            return Status(status.health, status.headline, eviction.sentence, "countdown", due=due)
+            return Status(status.health, status.headline, eviction.sentence, episode="countdown", due=due)
 
         if eviction is None or status.episode or self.ring.coming:
             return status
@@ -371,14 +386,15 @@ class RingState(ServiceState):
         doubted = [name for name in self.present if name in self.suspected or name in self.dead]
         if doubted:
             sentence = f"{they(doubted, 'is', 'are')} up, but not all nodes have detected it yet."
-            return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
+            return Status(Health.DEGRADED, "catching up", sentence, episode="hand-off")
         if any(state.proposal is not None for state in self.states.values()):
-            return Status(Health.OK, "changing members", "The nodes are agreeing on a membership change.", "rebalance")
+            sentence = "The nodes are agreeing on a membership change."
+            return Status(Health.OK, "changing members", sentence, episode="rebalance")
 
         returned = [name for name in self.evicted if self.servers.talk(name, self.present[0])]
         if returned:
             sentence = f"{they(returned, 'is', 'are')} back and about to rejoin."
-            return Status(Health.OK, "healthy", sentence, "rebalance")
+            return Status(Health.OK, "healthy", sentence, episode="rebalance")
         if transfer := self._file_transfer_status():
             return transfer
 
@@ -395,15 +411,18 @@ class RingState(ServiceState):
         return Status(Health.OK, "healthy", sentence, offer=self._offer_to_rejoin())
 
     def _offer_to_rejoin(self) -> Offer | None:
-        """Return the dashboard's offer of a key press that brings a former member back, if there is one."""
+        """Return the dashboard's offer of a key press that brings a former member back, if there is one.
+
+        The dashboard replaces `{key}` and `{press}` according to the key that is bound to the offer's action.
+        """
         for name in self.ring.departed:
             if name not in self.evicted and self.servers.runs(name):
-                hint = f"select {name}, {{key}}: add it"
-                return Offer("shrink", f"{name} has left. To add it, {{press}}.", (hint,))
+                short_form = f"select {name}, {{key}}: add it"
+                return Offer(action="shrink", sentence=f"{name} has left. To add it, {{press}}.", shorter=(short_form,))
         for name in self.evicted:
             if not self.world.node(name).up:
-                hint = f"select {name}, {{key}}: bring it back"
-                return Offer("kill", f"To bring {name} back, {{press}}.", (hint,))
+                short_form = f"select {name}, {{key}}: bring it back"
+                return Offer(action="kill", sentence=f"To bring {name} back, {{press}}.", shorter=(short_form,))
         return None
 
     @cached_property
@@ -441,6 +460,8 @@ class RingState(ServiceState):
             return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
         return None
 
+    # ------------------------------------------------------------ missing members
+
     def _suspicions_of(self, suspects: list[str]) -> list[_Suspicion]:
         """Return the running members' suspicions of these nodes, with the first to expire first."""
         suspicions = []
@@ -468,14 +489,16 @@ class RingState(ServiceState):
         if not self.sides_consider_each_other_dead:
             other_sides = "other sides" if len(self.sides) > 2 else "other side"
             sentence = f"Some nodes have not yet declared the {other_sides} dead."
-            return Status(Health.DEGRADED, SPLIT, sentence, DETECTING, due=due)
+            return Status(Health.DEGRADED, SPLIT, sentence, episode=DETECTING, due=due)
 
         sentence = self._describe_hints_by_side()
-        if not self.hints or len(sentence) > SENTENCE:
+        is_too_long = len(sentence) > SENTENCE
+        if not self.hints or is_too_long:
             sentence = "The sides consider each other dead."
         return Status(Health.DEGRADED, SPLIT, sentence)
 
     def _describe_hints_by_side(self) -> str:
+        """Return a sentence with the number of hints on each side, in the form `4 on n1+n2, 0 on n3`."""
         parts = []
         for side in self.sides:
             total = sum(count for (holder, _), count in self.hints.items() if holder in side)
@@ -492,17 +515,19 @@ class RingState(ServiceState):
         due = suspicions[0].due if suspicions else 0
 
         if due > self.world.now:
-            _, watcher, suspect, since = suspicions[0]
-            elapsed = lasting(self.world.now - since)
-            timeout = lasting(due - since)
-            sentence = f"{watcher} has suspected {suspect} for {elapsed}; the suspicion timeout is {timeout}."
+            first = suspicions[0]
+            elapsed = lasting(self.world.now - first.since)
+            timeout = lasting(due - first.since)
+            sentence = (
+                f"{first.watcher} has suspected {first.suspect} for {elapsed}; the suspicion timeout is {timeout}."
+            )
         elif stopped != undetected:
             return self._absence_status()  # Other nodes vouch for a running node, so it may never be declared dead.
         elif any(name in self.suspected for name in undetected):
             sentence = f"{self.servers.absence(undetected)}."
         else:
             sentence = f"{self.servers.absence(undetected)} but not yet suspected."
-        return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, DETECTING, due=due)
+        return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, episode=DETECTING, due=due)
 
     def _absence_status(self) -> Status:
         """Return the status while members are missing, and no failure detection is pending."""
@@ -519,6 +544,8 @@ class RingState(ServiceState):
             sentence = f"{self.servers.absence(self.missing)}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence)
 
+    # ------------------------------------------------------------ hints
+
     def _describe_hints_for_missing(self, hints: Counter[tuple[str, str]]) -> str:
         """Describe the `hints` that are kept for missing members, and the total if there are others too."""
         count = hints.total()
@@ -533,12 +560,14 @@ class RingState(ServiceState):
 
     def holders(self, hints: Iterable[tuple[str, str]]) -> list[str]:
         """Return the holders of these (holder, target) pairs, in the cluster's order of nodes."""
-        names = {holder for holder, _ in hints}
-        return [name for name in self.world.nodes if name in names]
+        return self._in_cluster_order({holder for holder, _ in hints})
 
     def targets(self, hints: Iterable[tuple[str, str]]) -> list[str]:
         """Return the targets of these (holder, target) pairs, in the cluster's order of nodes."""
-        return self.holders((target, holder) for holder, target in hints)
+        return self._in_cluster_order({target for _, target in hints})
+
+    def _in_cluster_order(self, names: set[str]) -> list[str]:
+        return [name for name in self.world.nodes if name in names]
 
     def writes_in(self, hints: Iterable[tuple[str, str]]) -> int:
         """Count the distinct writes in the hints of these (holder, target) pairs. One write can be in many hints."""
@@ -558,7 +587,9 @@ class RingState(ServiceState):
         sentence = f"{counted(hints.total(), 'hint')} must still be replayed to {listed(self.targets(hints))}"
         if self.missing:
             sentence += f"; {self.servers.absence(self.missing)}"
-        return Status(Health.DEGRADED, "hints to replay", f"{sentence}.", "hand-off", due=due)
+        return Status(Health.DEGRADED, "hints to replay", f"{sentence}.", episode="hand-off", due=due)
+
+    # ------------------------------------------------------------ membership changes
 
     def _rebalance_status(self) -> Status:
         """Return the status during a membership change: its progress, or what is blocking it."""
@@ -573,7 +604,8 @@ class RingState(ServiceState):
         full = self.servers.full(ring.everyone)
 
         if full or stopped:
-            awaits_full_disk = any(name in full for name in unfinished_gainers(ring, self.states, self.settings))
+            receivers = unfinished_gainers(ring, self.states, self.settings)
+            awaits_full_disk = any(name in full for name in receivers)
             working_voters = set(ring.names) - {*full, *stopped}
             lacks_majority = self.settings.membership == "agreed" and 2 * len(working_voters) <= len(ring.names)
             blames_disks = awaits_full_disk or not stopped
@@ -589,7 +621,7 @@ class RingState(ServiceState):
             sentence = "The change has not taken effect yet."
 
         progress = arrived / total if arrived < total else None
-        return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=progress)
+        return Status(Health.DEGRADED, "rebalancing", sentence, episode="rebalance", progress=progress)
 
     @property
     def blocked_move(self) -> BlockedMove | None:
@@ -608,228 +640,3 @@ class RingState(ServiceState):
 def _replica_sets(ring: HashRing, n: int) -> frozenset[frozenset[str]]:
     """Return the distinct sets of `n` replicas among the ring's ranges."""
     return frozenset(frozenset(ring.preference_list_at(number, n)) for number in range(len(ring.bounds)))
-
-
-# ---------------------------------------------------------------- recovery
-
-
-def why_not_calm(world: World, service: str, may_differ: bool = False, hint_age: int = 0) -> str:
-    """Return the first reason why the ring is not calm, or an empty string if it is calm.
-
-    With `may_differ`, replicas with different content are ignored. So are hints younger than `hint_age`, unless their
-    holder has read them from its disk.
-    """
-    return next(_reasons_for_unrest(world, service, may_differ, hint_age), "")
-
-
-def _reasons_for_unrest(world: World, service: str, may_differ: bool, hint_age: int) -> Iterator[str]:
-    """Yield the reasons for `why_not_calm`. Only the first may be consumed: later checks assume that all members are
-    up."""
-    states = servers(world, service)
-    ring = table(world, service)
-    if ring is None:
-        yield f"no server of {service} is up"
-        return
-
-    yield from (f"{name} is a member and is down" for name in ring.everyone if name not in states)
-    yield from (f"{name} is not accepting clients" for name, state in states.items() if not state.serves_clients)
-    yield from (f"{member.name} has not yet rejoined" for member in ring.evicted if member.name in states)
-    if ring.coming:
-        yield f"ranges are still moving in epoch {ring.epoch}"
-
-    for name, state in states.items():
-        has_left = name not in ring.everyone and name not in state.everyone
-        if state.ring != ring and not has_left:  # A node that knows that it is not a member may have an old table.
-            yield f"{name} is at epoch {state.ring.epoch}, but the latest is {ring.epoch}"
-    for name, other in product(ring.names, repeat=2):
-        if not states[name].is_alive(other):
-            yield f"{name} believes that {other} is {states[name].membership.status(other)}"
-
-    yield from _outstanding_transfers(states, hint_age)
-    if not may_differ:
-        yield from differences(states)
-
-
-def _outstanding_transfers(states: dict[str, State], hint_age: int) -> Iterator[str]:
-    """Yield the data movement that is outstanding: hints, contacts with previous owners, and misplaced keys."""
-    for name, state in states.items():
-        for target, count in state.hints.counts():
-            if not hint_age or state.hints.age_for(target, state.now) >= min(hint_age, state.now):
-                noun = "hint" if count == 1 else "hints"
-                yield f"{name} keeps {count} {noun} for {target}"
-
-    for name, state in states.items():
-        for source in state.unheard:
-            yield f"{name} has not yet heard from {source.owner}, a previous owner of its ranges"
-
-    for name, state in states.items():
-        misplaced = sum(name not in state.homes(key) for key in state.storage.keys)
-        if misplaced == 1:
-            yield f"{name} holds 1 key that belongs to others"
-        elif misplaced:
-            yield f"{name} holds {misplaced} keys that belong to others"
-
-
-def differences(states: dict[str, State]) -> Iterator[str]:
-    """Yield a description of each key whose home nodes have different content, or that some of them are missing."""
-    reference = max(states.values(), key=lambda state: (state.ring.epoch, state.ring.proposer))
-    first_copies: dict[str, Versions] = {}
-    copy_counts: Counter[str] = Counter()
-    for name, state in states.items():
-        for key in state.storage.keys:
-            if name not in reference.homes(key):
-                continue
-            copy_counts[key] += 1
-            versions = state.storage.get(key)
-            first_copy = first_copies.setdefault(key, versions)
-            if not is_same(first_copy, versions, state.settings):
-                yield f"replicas of {key} differ"
-
-    for key, count in copy_counts.items():
-        homes = reference.homes(key)
-        # Nodes collect a tombstone at different times, so one that has already done so still counts as a replica.
-        running_homes = (states[name] for name in homes if name in states)
-        count += sum(home.tombstones.has_forgotten(key, first_copies[key]) for home in running_homes)
-        if count < len(homes):
-            yield f"{key} has {count} of {len(homes)} replicas"
-
-
-def backlog(world: World, service: str) -> dict[Hashable, int]:
-    """Count the missing copies, the misplaced copies and the hints.
-
-    The counts are keyed by epoch, because each epoch has its own home nodes. A copy that is merely out of date is not
-    counted: under load, some always are.
-    """
-    reference = newest(world, service)
-    if reference is None:
-        return {}
-    states = servers(world, service)
-
-    keys = dict.fromkeys(chain.from_iterable(state.storage.keys for state in states.values()))
-    missing = 0
-    misplaced = 0
-    for key in keys:
-        homes = set(reference.homes(key))
-        holders = {name for name, state in states.items() if key in state.storage.keys}
-        missing += len(homes - holders)
-        misplaced += len(holders - homes)
-
-    hints = 0
-    for state in states.values():
-        hints += sum(count for _, count in state.hints.counts())
-
-    epoch = reference.ring.epoch
-    return {(epoch, "missing"): missing, (epoch, "misplaced"): misplaced, (epoch, "hints"): hints}
-
-
-RETRY = 250_000
-"""The minimum virtual time between two probe requests (us)."""
-LOOK = 100_000
-"""The minimum virtual time between two comparisons of all keys (us)."""
-
-
-class RingSettling:
-    """The settle phase of a ring store.
-
-    It waits until a new write can be read, no node is suspected, no data is moving, and all replicas are equal.
-    """
-
-    def __init__(self, session: Running, service: str) -> None:
-        self._session = session
-        self._service = service
-        self._started_at = session.world.now
-        self._overtime_since: int | None = None
-
-        self._probe = Probe(session, service, RETRY)
-        self._has_written = False
-        self._written_at = 0
-        """When the successful probe write was sent. This is also the value that it wrote."""
-        self._has_read = False
-
-        self._compared_at = -LOOK
-        self._unrest = ""
-        """Why the ring was not calm at the last comparison."""
-
-    def look(self) -> str | None:
-        """Advance the settle phase. Return None while the ring is not calm, and then a summary of what was verified."""
-        if not (self._has_written and self._has_read):
-            self._correct_clocks()
-            self._send_probe()
-            return None
-
-        world = self._session.world
-        now = world.now
-        if now < self._compared_at + LOOK:
-            return None
-        self._compared_at = now
-
-        settings = self._session.state(self._service).settings
-        # Healthy writes leave hints too if `replica_timeout` is short, so in overtime only the earlier ones count.
-        hint_age = 0 if self._overtime_since is None else now - self._overtime_since
-        self._unrest = why_not_calm(world, self._service, hint_age=hint_age)
-        if not self._unrest:
-            return "a fresh write could be read, all replicas matched and no data was moving"
-
-        # If only a manual repair can make the replicas equal, it is enough that all hints have been replayed. By this
-        # time, each write that missed a replica during the faults has left its hint.
-        all_hints_exist = now > self._written_at + max(JUST_NOW, settings.operation_timeout)
-        if all_hints_exist and waits_for_an_operator(settings):
-            self._unrest = why_not_calm(world, self._service, may_differ=True, hint_age=hint_age)
-            if not self._unrest:
-                return "a fresh write could be read, no hints remained and no data was moving"
-        return None
-
-    def begin_overtime(self, spec: ServiceSpec) -> int:
-        """Start *overtime*, when the usual time to settle is up, and return how much longer the settings may require.
-
-        A node must first be seen alive again, and then receive its data. That time counts from the healing. Only the
-        hints that the workload has created until now get their full time from now on.
-        """
-        self._overtime_since = self._session.world.now
-        settings: Any = spec.settings
-        client: Any = spec.client
-        node_count = len(servers(self._session.world, self._service))
-
-        # Probes and anti-entropy reach one peer per round. A lost batch of hints is sent again in the third round.
-        detection_time = 2 * node_count * settings.probe_interval
-        replay_time = settings.operation_timeout + 3 * settings.hint_interval
-        repair_time = node_count * settings.anti_entropy_interval if settings.anti_entropy else 0
-        transfer_time = max(replay_time, repair_time) + 2 * settings.exchange_timeout
-        recovered_at = self._started_at + client.try_timeout + detection_time + transfer_time
-
-        has_workload = self._session.spec.work(self._service) is not None
-        least_time = replay_time if has_workload else 0
-        return int(max(recovered_at - self._overtime_since, least_time))
-
-    def _correct_clocks(self) -> None:
-        """Correct clocks that are so far off that servers would keep dropping each other's writes as expired."""
-        if not self._session.spec.has_tcp:
-            return
-        world = self._session.world
-        for name, state in servers(world, self._service).items():
-            # Two clocks can err in opposite directions, and the write needs time to travel.
-            tolerance = state.settings.operation_timeout // 4
-            if abs(world.node(name).clock.offset(world.now)) > tolerance:
-                self._session.do(f"skew {name} +0s", "the settle phase")
-                self._session.do("calm", "the settle phase")  # The checks treat any clock jump as a fault.
-
-    def _send_probe(self) -> None:
-        """Send the probe write until it succeeds, and then a read until it returns that write."""
-        if self._has_written:
-            outcome = self._probe.ask(f"get {PROBE_KEY}")
-            self._has_read = isinstance(outcome, Found) and str(self._written_at) in outcome.values
-            return
-
-        outcome = self._probe.ask(f'put {PROBE_KEY} "{self._session.world.now}"')
-        if isinstance(outcome, Ok):
-            self._has_written = True
-            self._written_at = self._probe.asked_at
-            self._probe.hurry()
-
-    def why_not(self) -> str:
-        """Return what the settle phase is still waiting for."""
-        if not self._has_written:
-            return "no client write has succeeded"
-        if not self._has_read:
-            return "no client has read the new write"
-        return self._unrest or "no check has run"

@@ -5,8 +5,14 @@ its servers and clients (`RingMachines`), translate commands (`RingRequests`), d
 read its state (`RingInspection`), check its runs (`RingChecking`) and guide random fault injection (`RingFaultModel`).
 Most of them delegate to the other modules of this package.
 
-A *machine* is a deterministic state machine that runs on a node, and a `Factory` creates one at each boot. A *ring
-table* (`Ring`) lists the members in one epoch. `GLOSSARY` defines the other terms. Times are microseconds.
+A *machine* is a deterministic state machine that runs on a node. A `Factory` creates one at each boot; here it is a
+`partial` of the machine's class. A `Spec` describes the whole cluster, and a `ServiceSpec` one service in it.
+`spec.rules` lists the behaviours of Cassandra that the cluster's *edition* imitates, so that old recordings still
+replay. The *driver* is the client that imitates Cassandra's. A *ring table* (`Ring`) lists the members in one epoch.
+`GLOSSARY` defines the other terms.
+
+A string such as "playground.systems.ring.capacity" names a module that is imported on first use. Times are
+microseconds.
 """
 
 from __future__ import annotations
@@ -69,9 +75,10 @@ from playground.systems.ring.narration.event_log import RingLog
 from playground.systems.ring.narration.report import holdings, recovery_in, removed_in, section_of
 from playground.systems.ring.narration.what_happened import RingNarrator
 from playground.systems.ring.production import CASSANDRA_TIMINGS, PRODUCTION
+from playground.systems.ring.recovery import RingSettling, backlog
 from playground.systems.ring.safer_settings import caveats, cure
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check
-from playground.systems.ring.state import RingSettling, RingState, backlog
+from playground.systems.ring.state import RingState
 from playground.systems.ring.validation import VERBS, files, place, refusal, request, resolve
 from playground.systems.ring.workload import RingWorkload, RingWorkloads, as_request
 
@@ -88,7 +95,10 @@ def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[
 
 
 def configure_client(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-    """Add what a client needs to know about the servers to its factory. Other factories are returned unchanged."""
+    """Add what a client needs to know about the servers to its factory. Other factories are returned unchanged.
+
+    `seed` belongs to the signature of `Machines.in_cluster`, and is not used.
+    """
     settings = _ring_settings(service)
     if not isinstance(factory, partial):
         return factory
@@ -128,7 +138,9 @@ def in_cluster(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) ->
     from algorithms.ring.cassandra import CassandraMachine, RemovalRules
     from algorithms.ring.pool import PooledDriver
 
-    removal = RemovalRules(spec.rules.keeps_replicas, spec.rules.skips_dead_receivers)
+    removal = RemovalRules(
+        keeps_replicas=spec.rules.keeps_replicas, skips_dead_receivers=spec.rules.skips_dead_receivers
+    )
     tcp_variants: dict[Any, Any] = {RingMachine: partial(CassandraMachine, removal=removal), Driver: PooledDriver}
     machine = tcp_variants.get(factory.func, factory.func)
     return partial(machine, *factory.args, **factory.keywords)
@@ -150,10 +162,15 @@ GLOSSARY = {
     "tombstone": "The record of a deletion.",
     "member": "A node that owns ranges of the ring.",
 }
+"""The ring's terms, with the definitions that users see."""
 
 
 class RingMachines(Machines):
-    """The ring's settings, and the factories for its servers and clients."""
+    """The ring's settings, and the factories for its servers and clients.
+
+    `variables` are the settings that the dashboard's "what if" form offers, and the `ranges` bound the numeric ones.
+    A factory comes from `server` or `client`, and then passes through `in_cluster`.
+    """
 
     settings = RingSettings
     ranges = RANGES
@@ -186,7 +203,8 @@ class RingMachines(Machines):
     def after_wipe(self, world: World, service: str, node: str) -> Factory | None:
         """Return the factory for a server whose disk was wiped, or None if it can start as before.
 
-        A founding member gets the newest ring table on any disk. Otherwise it would assume that the first still holds.
+        A server cannot tell an empty disk from its first boot, so a founding member would assume that the first ring
+        table still holds. It therefore gets the newest table on any disk.
         """
         factory: Any = world.node(node).factories[service]
         cells = (world.node(name).disk.saved(service).cell("ring") for name in world.names)
@@ -195,12 +213,18 @@ class RingMachines(Machines):
         if newest_table is None:
             return None
 
+        # A new machine from the factory knows only the first table.
         is_founder = node in factory().state.everyone
         return partial(factory, table=newest_table) if is_founder else None
 
 
 class RingRequests(Requests):
-    """The translation of commands into requests for the ring's client."""
+    """The translation of commands into requests for the ring's client.
+
+    A command passes through `refusal` (is it ever possible?), `resolve` (is it possible now?) and `request`.
+    `as_request` is the inverse of `request`. `answer` extracts the value from an outcome, and `reading` translates
+    requests and outcomes into the operations of a history.
+    """
 
     verbs = VERBS
     reading = RingTranslator()
@@ -212,15 +236,27 @@ class RingRequests(Requests):
 
 
 class RingMessaging(Messaging):
-    """The ring's message types, and how the event log describes them."""
+    """The ring's message types, and how the event log describes them. `sayings` names the module with their texts."""
 
     sayings = "playground.systems.ring.narration.messages"
-    types = (*get_args(Message), *get_args(CassandraMessage), RingResponse, ClientAck, Disconnected, ConnectionReset)
+    types = (
+        *get_args(Message),
+        *get_args(CassandraMessage),
+        RingResponse,
+        ClientAck,
+        Disconnected,
+        ConnectionReset,
+    )
     log = RingLog
 
 
 class RingInspection(Inspection):
-    """Read-only access to a ring's state, for conditions, reports and the dashboard."""
+    """Read-only access to a ring's state, for conditions, reports and the dashboard.
+
+    `select` resolves the `selectors`, as in `owner(x)`. `recovery` names the kinds of repair work that `recovery_in`
+    finds in a server's turn, and `removed_in` finds the automatic removals. `holdings` shows how much data each node
+    has, and `section` is the ring's part of a report.
+    """
 
     selectors = ("owner", "replica", "outsider")
     is_sharded = True
@@ -236,7 +272,7 @@ class RingInspection(Inspection):
     section = staticmethod(section_of)
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
-        """Return one line for each running server, with its number of keys and its epoch."""
+        """Return one line for each running server, with its number of keys that have a value, and its epoch."""
         lines = []
         for name, state in servers(world, service).items():
             key_count = len(store_of(world, service, name).copies)
@@ -264,12 +300,18 @@ class RingInspection(Inspection):
         sentence = f"{node} joins the ring and fetches its share of the keys from their current owners."
         command = f"{service}: add node {node}"
         weight = weight_for(world, service, node)
+        # `key_commands` are for the dashboard's key. Scripts keep the plain command, on which their digests depend.
         key_commands = (f"{command} --weight {weight:g}",) if weight != 1 else ()
         return Welcome(sentence, (command,), creates_node=True, key_commands=key_commands)
 
 
 class RingChecking(Checking):
-    """The safety checks for the ring, and the rules for its recovery at the end of a run."""
+    """The safety checks for the ring, and the rules for its recovery at the end of a run.
+
+    `watcher` has the checks that run on the dashboard. `weaknesses` lists what given settings do not guarantee, and
+    `as_shown` keeps those that did harm in a run. Once all faults are healed, `settling` waits for the ring to recover,
+    and `backlog` measures the data that has yet to move.
+    """
 
     names = (*checks.NAMES, INVARIANTS)
     planted_bugs = "playground.systems.ring.checks.planted_bugs"
@@ -298,7 +340,12 @@ class RingChecking(Checking):
 class RingFaultModel(FaultModel):
     """The settings that random testing may vary, and the faults that the ring is expected to survive.
 
-    Each inner tuple of the `variations` lists alternatives to the defaults, written as `--set` takes them.
+    In the three tables, each row lists alternatives of which a run draws at most one, written as `--set` takes them.
+    An empty string changes nothing. `rare_variations` are drawn less often. `small_variations` let a few dozen
+    requests reach paths that otherwise need many.
+
+    The settings in `needs_its_workload` are safe only together with `workload_variations`. `unfair_with` pairs a
+    profile of faults with a setting under which the ring does not claim to survive it.
     """
 
     variations = (
@@ -316,7 +363,10 @@ class RingFaultModel(FaultModel):
         # Most writes leave a long-lived hint. With strict quorums, the short timeout makes no read stale.
         ("sloppy_quorum=false replica_timeout=1ms hint_interval=2s",),
     )
-    small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"), ("", "transfer_chunk=1"))
+    small_variations = (
+        ("", "virtual_nodes=2", "virtual_nodes=4"),
+        ("", "transfer_chunk=1"),
+    )
     needs_its_workload = ("tombstone_grace",)
     races = "playground.systems.ring.faults.races"
     # An outage outlasts the longest timeout, and a replica that is away for that long may bring a deleted key back.
@@ -337,7 +387,7 @@ class RingFaultModel(FaultModel):
         return 0
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
-        """Return the changes that should let the ring survive the loss of any one failure domain, or None."""
+        """Return the changes that should let the ring survive the loss of any one zone or server, or None."""
         return cure(service, exposure)
 
     def caveats(self, service: ServiceSpec, members: tuple[str, ...], stopped: Collection[Work]) -> Iterator[str]:
@@ -360,11 +410,11 @@ class RingFaultModel(FaultModel):
         return RingFaults(service.name, _ring_settings(service).n)
 
     def rare_faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
-        """Return the replacement for `faults` in the profiles that draw rare variations."""
+        """Return a variant of `faults` that undoes or replaces half of its membership changes while they run."""
         return HastyRingFaults(service.name, self.faults(service, asked, clients).n)
 
     def budget(self, settings: RingSettings) -> int:
-        """Return how many servers may be unavailable while all reads and writes still succeed."""
+        """Return how many servers random faults may take out at once while the ring is still expected to serve."""
         spare_replicas = settings.n - max(settings.r, settings.w)
         return spare_replicas + 1 if settings.sloppy_quorum else spare_replicas
 

@@ -4,8 +4,12 @@
 dialogue and the web pages then draw. The other public functions build single sections of it.
 
 A page may have a *run* (commands that the lesson executes), a question, or a *goal* that the reader must reach. A *bet*
-is the reader's answer to a question, and a *need* is one condition of a goal. The *scene* is the lesson's cluster.
-`say` returns a phrase of the interface by its ID, in the lesson's language.
+is the reader's answer to a question, and a *need* is one condition of a goal. An *exercise* is a goal that is reached
+by submitting code. The *scene* is the lesson's cluster, and a page's `focus` selects what is shown of it. The *free
+hint* reveals which commands a goal needs, and costs no points.
+
+`say(id, *values)` returns a phrase of the interface in the lesson's language, so the string that is passed to it is an
+ID and not the text. Nothing here advances the lesson.
 """
 
 from __future__ import annotations
@@ -18,14 +22,12 @@ from typing import Literal, NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.checks.drawing import words
 from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult
 from playground.debug.causes.diagram import Diagram
 from playground.debug.causes.graph import Graph
 from playground.io.amounts import duration
 from playground.io.browser import IN_BROWSER
-from playground.io.escaping import brief
 from playground.runs.checking.second_run import second_run
 from playground.runs.conditions.evaluation import calls_in, named
 from playground.runs.narration.captions.steps import captions
@@ -38,6 +40,7 @@ from playground.session.spec import Spec
 from playground.teaching.lessons.catalogue import Phrases, translated_captions
 from playground.teaching.lessons.free_hint import has_free_hint
 from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Need, Predict, Quiz
+from playground.teaching.lessons.operation_bars import draw_bars
 from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
 from playground.teaching.lessons.scene import faults_in
@@ -51,15 +54,26 @@ from playground.teaching.lessons.wording import (
     why_not_yet,
 )
 
-MOST_OPERATIONS = 8
-"""The maximum number of operations in one timeline drawing."""
 NO_KEYS: Mapping[str, str] = {}
 """The default for `keys`, where commands have no keyboard shortcuts."""
 
 Tone = Literal[
-    "prose", "code", "step", "drawing", "ask", "option", "chosen", "good", "bad", "plain", "muted", "gap", "met",
-    "unmet", "value",
-]  # fmt: skip
+    "prose",  # Markdown.
+    "code",  # Commands.
+    "step",  # One step of a run, as a sentence.
+    "drawing",  # Preformatted text.
+    "ask",  # A question or a goal.
+    "option",  # A possible answer.
+    "chosen",  # The reader's answer.
+    "good",  # A right answer or a success.
+    "bad",  # A wrong answer or a failure.
+    "plain",  # An explanation.
+    "muted",  # A heading or an aside.
+    "gap",  # An empty line.
+    "met",  # A ticked item of a goal's checklist.
+    "unmet",  # An item without a tick.
+    "value",  # A value that is read from the cluster.
+]
 """The role of a passage, from which each front end chooses its style."""
 
 
@@ -121,10 +135,15 @@ def _join_groups(*groups: Iterable[Passage]) -> tuple[Passage, ...]:
 
 
 def in_english(passage: Passage, player: LessonPlayer) -> tuple[Passage, ...]:
-    """Prepare a passage whose text has no translation. In a translated lesson, its label gets its own line."""
+    """Lay out a passage whose label is translated, but whose text exists only in English.
+
+    In a translated lesson, the result is two passages: the label, and then the text.
+    """
     if player.lesson.language == ENGLISH:
         return (passage,)
-    return passage._replace(text=""), passage._replace(label="")
+    label_only = passage._replace(text="")
+    text_only = passage._replace(label="")
+    return label_only, text_only
 
 
 def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Group] | None = None) -> list[Passage]:
@@ -139,6 +158,7 @@ def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Gro
 
     texts = []
     for caption in captions(steps, services, nodes):
+        # A caption is the sentence for one step. It `acts` unless the step only waits.
         if caption.acts or _is_fault_duration(steps, caption.place):
             texts.append(caption.text)
 
@@ -147,11 +167,11 @@ def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Gro
         if not all(text in translations for text in texts):
             return [Passage("code", preview(run))]
         texts = [translations[text] for text in texts]
-    return [Passage("step", text, "-") for text in texts]
+    return [Passage("step", text, label="-") for text in texts]
 
 
 def _is_fault_duration(steps: Sequence[Step], index: int) -> bool:
-    """Return whether a step waits between two changes to the cluster. Only such a wait can affect an answer."""
+    """Return whether a step waits between two changes to the cluster. Such a wait is the duration of a fault."""
     if not isinstance(steps[index], Wait) or not 0 < index < len(steps) - 1:
         return False
     return _changes_cluster(steps[index - 1]) and _changes_cluster(steps[index + 1])
@@ -209,7 +229,7 @@ def question(asked: Predict | Quiz, say: Phrases, given: str | None = None) -> I
         yield Passage("chosen" if given == str(number) else "option", option.text, str(number))
 
     if asked.options:
-        yield Passage("chosen" if given == NO_IDEA else "option", say("no-idea"), "0")
+        yield Passage("chosen" if given == NO_IDEA else "option", say("no-idea"), label="0")
     elif given is not None:
         yield Passage("chosen", _format_answer(asked, given, say), say("your-bet"))
 
@@ -222,7 +242,8 @@ def _format_answer(asked: Predict | Quiz, answer: str, say: Phrases) -> str:
 def verdict(bet: Bet, say: Phrases, near: str = "") -> Iterator[Passage]:
     """Yield a decided question, whether the bet was right, and then the explanations.
 
-    A skipped question is not shown as wrong. `near` is a placeholder for a close answer, if that is not known yet.
+    A skipped question is not shown as wrong. With `near`, the bet is shown as close to the truth, and that text stands
+    for the reader's answer. The web pages need this, because they are generated before the reader answers.
     """
     asked = bet.asked
     yield Passage("muted", asked.text)
@@ -269,31 +290,39 @@ def _describe_goal(player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Pa
         yield Passage("good", "", say("reached-before"))
 
     if player.has_open_goal and (reason := why_lost(goal, scene, say)):
-        # The checklist is omitted, because its ticks would suggest that the goal is still close.
-        yield Passage("bad", say("start-again", reason), say("lost"))
-        if has_free_hint(player.lesson, goal) and not player.hides_commands:
-            yield from needed(player.as_typed(goal), say, keys)
-        yield from _hints(goal, player)
+        yield from _describe_lost_goal(goal, reason, player, keys)
         return
 
-    yield from _instructions(goal, player, keys)
+    yield from _describe_instructions(goal, player, keys)
     yield from checklist(goal, player)
     if player.is_shown:
         yield Passage("muted", say("solution"))
         yield solution(player.as_typed(goal))
 
     if scene.is_reached:
-        yield from _checks_broken_for(goal, player)
-        yield from _continuation_notice(goal, player)
+        yield from _describe_broken_checks(goal, player)
+        yield from _describe_continuation(goal, player)
     elif not player.is_shown:
         if goal.exercise is None:
             yield from _describe_progress(goal, player)
         else:
             yield from _describe_exercise(goal, goal.exercise.file, player)
-        yield from _hints(goal, player)
+        yield from _describe_hints(goal, player)
 
 
-def _instructions(goal: Goal, player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
+def _describe_lost_goal(goal: Goal, reason: str, player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
+    """Yield the `reason` why a goal can no longer be reached, and the hints that the reader has taken.
+
+    The checklist is omitted, because its ticks would suggest that the goal is still close.
+    """
+    say = player.say
+    yield Passage("bad", say("start-again", reason), say("lost"))
+    if has_free_hint(player.lesson, goal) and not player.hides_commands:
+        yield from needed(player.as_typed(goal), say, keys)
+    yield from _describe_hints(goal, player)
+
+
+def _describe_instructions(goal: Goal, player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
     """Yield how to work on a goal: its commands or the offer of the free hint, and whether time is manual."""
     if player.hides_commands:
         if not player.scene.commands:  # After the first command, the row is needed to explain a failed try.
@@ -304,16 +333,17 @@ def _instructions(goal: Goal, player: LessonPlayer, keys: Mapping[str, str]) -> 
         yield Passage("muted", player.say("manual-time"))
 
 
-def _checks_broken_for(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+def _describe_broken_checks(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     """Yield the results of the checks that the goal asked the reader to break."""
-    # In a bug hunt, a need's own text replaces the checker's, which might give away the missing rule.
+    # In a bug hunt, the reader must expose a planted bug. The checker's text might give it away, so it is omitted
+    # where a need has its own.
     is_bug_hunt = bool(player.scene.setup.bug)
     conditions = (need.condition for need in goal.needs if not (is_bug_hunt and need.text))
     for name in _failing_checks(conditions, player):
         yield from _describe_check(name, player)
 
 
-def _continuation_notice(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+def _describe_continuation(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     """Yield a notice that the next page continues from the lesson's solution, not from the reader's."""
     later_pages = player.lesson.pages[player.number + 1 :]
     keeps_cluster = bool(later_pages) and later_pages[0].setup is None
@@ -323,7 +353,7 @@ def _continuation_notice(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
         yield Passage("muted", player.say("own-solution", commands))
 
 
-def _hints(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+def _describe_hints(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     """Yield the hints that the reader has taken."""
     for number, hint in enumerate(goal.hints[: player.hints], 1):
         yield Passage("plain", hint, player.say("hint", number, len(goal.hints)))
@@ -348,6 +378,7 @@ def _checklist_item(text: str, needs: list[Need], player: LessonPlayer, is_untes
     is_stale_tick = scene.is_reached and not holds
     has_number = is_about_a_number(first_need) and not is_untested and not is_stale_tick
     number = number_of(first_need, scene) if has_number else ""
+    # A condition on a node that is down cannot be evaluated, so the item names that node.
     down_node = out_of_sight(first_need.condition, scene) if tone == "unmet" else ""
 
     if number:
@@ -405,7 +436,7 @@ def _describe_progress(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     say = player.say
     scene = player.scene
     for failure in scene.failures:
-        if failure.line == TYPED:
+        if failure.line == TYPED:  # The reader's own step, and not a line of the lesson.
             yield Passage("bad", say("step-fails", failure.text, failure.detail))
 
     has_tried = player.stage is Stage.TRYING and scene.commands and not player.is_reacting
@@ -478,13 +509,13 @@ def readings(player: LessonPlayer) -> Iterator[Passage]:
 
 def _draw_history(player: LessonPlayer, key: str) -> Passage:
     """Draw the latest client operations on `key`, or on all keys if it is empty."""
-    run = second_run(player.scene.session)
+    run = second_run(player.scene.session)  # A replay of the session that records the clients' operations.
     service = player.page.focus.service
     history = run.histories[service] if service else run.operations
     operations = [operation for operation in history if key in ("", str(operation.key))]
     if not operations:
         return Passage("muted", player.say("no-operations"))
-    return Passage("drawing", _draw_bars(operations))
+    return Passage("drawing", draw_bars(operations))
 
 
 def moment_of(player: LessonPlayer) -> int:
@@ -503,7 +534,8 @@ def diagram_of(player: LessonPlayer) -> Diagram:
     scene = player.scene
     focus = player.page.focus
     since = scene.began if focus.moment is None else moment_of(player)
-    return Diagram(Graph.of(scene.session.recording()), since, max(scene.now, since + 1), focus.service)
+    until = max(scene.now, since + 1)  # The interval is never empty.
+    return Diagram(Graph.of(scene.session.recording()), since, until, focus.service)
 
 
 def _failing_checks(conditions: Iterable[Condition | None], player: LessonPlayer) -> list[str]:
@@ -517,20 +549,20 @@ def _failing_checks(conditions: Iterable[Condition | None], player: LessonPlayer
 def _describe_check(name: str, player: LessonPlayer) -> Iterator[Passage]:
     """Yield a check's verdict, or its first violation with a drawing of the operations involved."""
     session = player.scene.session
-    result = _run_checks(session, session.world.now, len(session.interventions))[name]
+    result = _run_checks(session, now=session.world.now, command_count=len(session.interventions))[name]
     if not result.violations:
         yield Passage("plain", player.say(f"check-{result.verdict}", name))
         return
 
     violation = result.violations[0]
-    text = replace(violation, at=None).in_words
+    text = replace(violation, at=None).in_words  # Without its time, which is appended in this page's format.
     if violation.at is not None:
         text += f" (found at {violation.at / SECOND:.3f} s)"
     yield from in_english(Passage("bad", text, player.say("check-fail", name)), player)
 
     operations = [item for item in violation.evidence if isinstance(item, Operation)]
     if operations:
-        yield Passage("drawing", _draw_bars(operations))
+        yield Passage("drawing", draw_bars(operations))
 
 
 @lru_cache(maxsize=1)
@@ -540,51 +572,3 @@ def _run_checks(session: Session, now: int, command_count: int) -> dict[str, Che
     Checking is costly, and a page is drawn many times in one state. `now` and `command_count` serve only as cache keys.
     """
     return {result.name: result for result in second_run(session).checks()}
-
-
-class _Span(NamedTuple):
-    """The time during which an operation was in progress (us). `end` is None if it has no known end."""
-
-    start: int
-    end: int | None
-    operation: Operation
-
-
-def _span_of(operation: Operation) -> _Span:
-    # The outcome "info" means unknown, so the operation may still take effect at any later time.
-    end = None if operation.outcome == "info" else operation.ended_at
-    return _Span(operation.invoked_at or 0, end, operation)
-
-
-def _draw_bars(operations: Sequence[Operation]) -> str:
-    """Draw the latest operations as horizontal bars, narrow enough for the lesson's column.
-
-    The starts and ends are evenly spaced, so the drawing shows their order, but not the durations.
-    """
-    spans = sorted(map(_span_of, operations), key=lambda span: span.start)[-MOST_OPERATIONS:]
-    starts = {span.start for span in spans}
-    ends = {span.end for span in spans if span.end is not None}
-    instants = sorted(starts | ends)
-    scale = max(1, 2 * MOST_OPERATIONS // len(instants))
-    width = scale * (len(instants) - 1) + 2
-
-    lines = []
-    for span in spans:
-        left = scale * instants.index(span.start)
-        if span.end is None:
-            right = width - 1
-            tip = "┄"
-        else:
-            right = scale * instants.index(span.end)
-            tip = "┤"
-        bar = " " * left + "├" + "─" * (right - left - 1) + tip
-        lines.append(f"{bar:{width}} {_label_operation(span.operation)}")
-    return "\n".join(lines)
-
-
-def _label_operation(operation: Operation) -> str:
-    """Return the text beside an operation's bar: its client, verb and key, and the remaining details."""
-    client = str(operation.process).partition("/")[0]
-    verb, _, details = words(operation).partition(" ")
-    description = brief(f"{verb} {operation.key} {details}")
-    return f"{client} {description}"

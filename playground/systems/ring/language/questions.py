@@ -22,7 +22,7 @@ from playground.systems.ring.lookup import (
     servers,
     table,
 )
-from playground.systems.ring.state import differences
+from playground.systems.ring.recovery import differences
 
 
 def _ring(inquiry: Inquiry) -> str:

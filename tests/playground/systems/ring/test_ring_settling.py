@@ -8,7 +8,7 @@ from algorithms.ring.machine import RingMachine
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions
 from playground.session.session import Session
-from playground.systems.ring.state import RingSettling, why_not_calm
+from playground.systems.ring.recovery import RingSettling, why_not_calm
 
 SECOND = 1_000_000
 
