@@ -5,8 +5,13 @@ servers and clients (`RaftMachines`), describe its messages (`RaftMessaging`), r
 its runs (`RaftChecking`) and guide random fault injection (`RaftFaultModel`). What Raft shares with Multi-Paxos comes
 from `playground.systems.replicated.system`.
 
-A *machine* is a deterministic state machine that runs on a node, and a `Factory` creates one at each boot. `spec.rules`
-holds the behaviours that differ between editions of the production cluster. Times are microseconds.
+A *machine* is a deterministic state machine that runs on a node. A `Factory` creates one at each boot; here it is a
+`partial` of the machine's class. A `Spec` describes the whole cluster, and a `ServiceSpec` one service in it.
+`spec.rules` lists the behaviours of etcd that the cluster's *edition* imitates, so that old recordings still replay.
+The *settle phase* ends a run: all faults are healed, and the service must recover.
+
+A string such as "playground.systems.raft.capacity" names a module that is imported on first use. Times are
+microseconds.
 """
 
 from __future__ import annotations
@@ -81,12 +86,15 @@ if TYPE_CHECKING:
     from playground.session.plugin.running import Running
     from playground.session.spec import PresetSpec, ServiceSpec, Spec
 
+_BYTE_LIMIT_RANGE = Range(1_024, COUNT.most)
+"""The valid values of a setting that limits the bytes sent to a follower."""
+
 
 class _SavedLog(NamedTuple):
     """A summary of the log on one disk. Summaries are ordered by how up to date their logs are."""
 
-    end: tuple[int, int]
-    """The term and index of the last entry."""
+    last_term: int
+    last_index: int
     reconfigured_by: int
     """An index by which the log has its latest configuration; 0 if that is the initial configuration."""
 
@@ -95,7 +103,7 @@ def _summarize_log(saved: Saved, initial: Configuration) -> _SavedLog:
     """Summarize the snapshot and the log entries on a disk. `initial` is the cluster's first configuration."""
     snapshot = saved.cell("snapshot")
     log = saved.journal("log")
-    end = (0, 0)
+    end = (0, 0)  # The term and index of the last entry, which Raft compares in this order.
     reconfigured_by = 0
 
     if isinstance(snapshot, Snapshot):
@@ -110,7 +118,9 @@ def _summarize_log(saved: Saved, initial: Configuration) -> _SavedLog:
             end = max(end, (entry.term, index))
             if isinstance(entry.payload, Configuration):
                 reconfigured_by = max(reconfigured_by, index)
-    return _SavedLog(end, reconfigured_by)
+
+    last_term, last_index = end
+    return _SavedLog(last_term, last_index, reconfigured_by)
 
 
 def _has_later_client_deadline(service: ServiceSpec, spec: Spec) -> bool:
@@ -121,7 +131,15 @@ def _has_later_client_deadline(service: ServiceSpec, spec: Spec) -> bool:
 
 
 def _choose_tcp_server(service: ServiceSpec, spec: Spec) -> Callable[..., Machine]:
-    """Return the server class for a cluster with TCP."""
+    """Return the server class for a cluster with TCP.
+
+    Each class adds behaviours of etcd to `MemberMachine`:
+
+    - `ExpiringMachine` responds with an error when a request times out. Only a client that waits longer than the
+      server would see that error, so other clusters are spared its timers.
+    - `ReturningMachine` also lets the client repeat a write that timed out without ever having a leader.
+    - The `Strict` variants reject a membership change that endangers the quorum.
+    """
     rules = spec.rules
     expires_requests = rules.answers_expired and _has_later_client_deadline(service, spec)
     if rules.checks_reconfiguration:
@@ -132,14 +150,21 @@ def _choose_tcp_server(service: ServiceSpec, spec: Spec) -> Callable[..., Machin
 
 
 def _choose_round_robin_client(spec: Spec) -> Callable[..., Machine]:
-    """Return the class of a client that sends its requests to the servers in turn."""
+    """Return the class of a client that sends its requests to the servers in turn.
+
+    `OperatorsClient` is a `GrpcClient` that also keeps membership changes in their order.
+    """
     if not spec.has_tcp:
         return RoundRobinClient
     return OperatorsClient if spec.rules.changes_voters else GrpcClient
 
 
 class RaftMachines(LogMachines):
-    """Raft's settings, and the factories for its servers and clients."""
+    """Raft's settings, and the factories for its servers and clients.
+
+    `variables` are the settings that the dashboard's "what if" form offers, and `ranges` bound the numeric settings.
+    A factory comes from `server` or the inherited `client`, and then passes through `in_cluster`.
+    """
 
     settings = RaftSettings
     variables = (
@@ -154,8 +179,10 @@ class RaftMachines(LogMachines):
     )
     ranges = {
         **RANGES,
-        **dict.fromkeys(("max_in_flight", "learner_rounds"), SOME),
-        **dict.fromkeys(("max_batch_bytes", "max_in_flight_bytes"), Range(1_024, COUNT.most)),
+        "max_in_flight": SOME,  # At least 1.
+        "learner_rounds": SOME,
+        "max_batch_bytes": _BYTE_LIMIT_RANGE,
+        "max_in_flight_bytes": _BYTE_LIMIT_RANGE,
     }
 
     def server(self, name: str, nodes: tuple[str, ...], settings: RaftSettings) -> Factory:
@@ -171,7 +198,7 @@ class RaftMachines(LogMachines):
             return partial(_choose_tcp_server(service, spec), *factory.args)
 
         if factory.func is LogClient:
-            client_settings = factory.args[-1]
+            client_settings = factory.args[-1]  # The arguments are (name, nodes, settings).
             # A client can use the servers in turn only if they forward its requests to the leader.
             if client_settings.round_robin and getattr(service.settings, "forward_requests", False):
                 return partial(_choose_round_robin_client(spec), *factory.args)
@@ -191,7 +218,8 @@ class RaftMachines(LogMachines):
     def after_wipe(self, world: World, service: str, node: str) -> Factory:
         """Return the factory for a server whose disk was wiped.
 
-        The server gets the index up to which it must catch up to know the members, from the newest log on any disk.
+        A server cannot tell an empty disk from its first boot, and would assume the initial members. So it gets
+        `joins_at`: the index up to which it must catch up to know the members, from the newest log on any disk.
         """
         factory: Any = world.node(node).factories[service]
         disks = (world.node(name).disk.saved(service) for name in world.names)
@@ -200,13 +228,21 @@ class RaftMachines(LogMachines):
 
 
 class RaftMessaging(Messaging):
-    """Raft's message types, and how the event log describes them."""
+    """Raft's message types, and how the event log describes them. `sayings` names the module with their texts."""
 
     sayings = "playground.systems.raft.narration.messages"
     types = (
         *get_args(Message),
-        *(Connect, Connected, GoAway, RequestTimedOut, NotProposed, AnswerSent),
-        *(OpenStream, LinkHeartbeat, Disconnected, ConnectionReset),
+        Connect,
+        Connected,
+        GoAway,
+        RequestTimedOut,
+        NotProposed,
+        AnswerSent,
+        OpenStream,
+        LinkHeartbeat,
+        Disconnected,
+        ConnectionReset,
     )
     log = RaftLog
 
@@ -231,7 +267,11 @@ class RaftInspection(MembersInspection):
 
 
 class RaftChecking(LogChecking):
-    """The safety checks for Raft, and the rules for its recovery at the end of a run."""
+    """The safety checks for Raft, and the rules for its recovery at the end of a run.
+
+    `durability` names the checks that together show that no acknowledged write was lost. `weaknesses` lists what given
+    settings do not guarantee. `settling` runs the settle phase, and `watcher` is the only check on the dashboard.
+    """
 
     names = (*CHECKS, INVARIANTS)
     models = "playground.systems.raft.checks.models"
@@ -249,16 +289,17 @@ class RaftChecking(LogChecking):
         from playground.systems.raft.checks.invariants import RaftProtocolInvariants
 
         return (
-            AlwaysTrue(RaftInvariants(world, service.name)),
-            SameStore(service.name),
-            OneCopy(history),
-            RaftProtocolInvariants(world, service.name),
+            AlwaysTrue(RaftInvariants(world, service.name)),  # The properties of the Raft paper's Figure 3.
+            SameStore(service.name),  # Servers that have applied the same entries have the same store.
+            OneCopy(history),  # Linearizability.
+            RaftProtocolInvariants(world, service.name),  # The invariants of votes, commits and configurations.
         )
 
     def last_resort(self, session: Running, service: str) -> bool:
         """Intervene as an operator when the service has not recovered in time, and return whether anything was done.
 
-        If too many members cannot start, the others continue alone, as with etcd's --force-new-cluster.
+        If so many voters were wiped that the others cannot remove them, the others continue alone, as with etcd's
+        --force-new-cluster.
         """
         state = session.state(service)
         if isinstance(state, RaftState) and state.needs_force:
@@ -269,7 +310,8 @@ class RaftChecking(LogChecking):
     def repair_time(self, world: World, service: str) -> int:
         """Return the extra time that recovery may take because `fast_backup` is off.
 
-        A leader may then go back through its whole log, one entry per round trip.
+        A leader may then go back through its whole log, one entry per round trip. The estimate allows one heartbeat
+        interval for each entry of the longest log.
         """
         longest = 0
         for name in world.names:
@@ -284,7 +326,11 @@ class RaftChecking(LogChecking):
 class RaftFaultModel(LogFaultModel):
     """The settings that random testing may vary, and the faults that Raft is expected to survive.
 
-    Each inner tuple of the `variations` lists alternatives to the defaults, written as `--set` takes them.
+    In the three tables, each row lists alternatives of which a run draws at most one, written as `--set` takes them.
+    An empty string changes nothing, and repeating it makes the other alternatives rarer. `rare_variations` are drawn
+    less often. `small_variations` let a few dozen requests reach rare paths, such as snapshots.
+
+    `unfair_with` pairs a kind of fault with a setting under which Raft does not claim to survive it.
     """
 
     races = "playground.systems.raft.faults.races"
@@ -317,7 +363,7 @@ class RaftFaultModel(LogFaultModel):
     def election_timeout(self, settings: RaftSettings) -> int | None:
         """Return the longest election timeout, or None if these settings do not keep a healthy majority available.
 
-        Without the pre-vote and check-quorum extensions, one server that receives no messages can stop a majority
+        Without pre-vote, leader stickiness and check-quorum, one server that receives no messages can stop a majority
         (Howard and Abraham 2020). Without `fast_backup`, a leader needs a round trip for each entry that a follower is
         missing, and no timeout bounds that.
         """
@@ -330,7 +376,10 @@ class RaftFaultModel(LogFaultModel):
         return super().reaction_time(service) + int(client.request_timeout)
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
-        """Return an empty `Cure` if a majority survives any single fault, or None: no setting replaces a majority."""
+        """Return the changes with which the service survives the loss of any one zone or server; None if none helps.
+
+        No change is needed if a majority survives each such loss. Otherwise no setting can replace that majority.
+        """
         return Cure() if exposure.keeps_majority(exposure.members) else None
 
 
@@ -351,6 +400,7 @@ SYSTEM = store_on_a_log(
     replicas="playground.systems.raft.narration.one_key",
     typed_client="playground.systems.raft.typed_client",
     demo=Demo(
-        workload=DEMO, showing=Showing(place=2, workload=KvWorkload(keys=3, get=1, cas=0, append=0, start=250_000))
+        workload=DEMO,
+        showing=Showing(place=2, workload=KvWorkload(keys=3, get=1, cas=0, append=0, start=250_000)),
     ),
 )

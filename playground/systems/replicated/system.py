@@ -3,8 +3,10 @@
 Nothing here depends on the consensus algorithm. A system subclasses the parts that it needs to extend, and passes them
 to `store_on_a_log`, which fills in the rest. The parts' interfaces are documented in `playground.session.plugin`.
 
-A *voter* is a server that counts towards a majority. An `Ask` is a parsed client request of the command language. The
-*settle phase* ends a run: all faults are healed, and the service must recover.
+A *voter* is a server that counts towards a majority. Adding or removing a node never changes the voters, so
+`LogInspection` has notices that tell the user which `members` command would. A server's *view* (from `log_views`) is
+a read-only summary of its state, with the same fields for every algorithm. An `Ask` is a parsed client request of the
+command language. The *settle phase* ends a run: all faults are healed, and the service must recover.
 """
 
 from __future__ import annotations
@@ -60,14 +62,18 @@ VERBS = ("put", "get", "cas", "append", "transfer", "members", "endpoints", "shu
 """The commands that the clients understand."""
 
 RANGES: Ranges = {
-    **dict.fromkeys(("max_batch", "snapshot_chunk", "max_sessions"), SOME),
+    "max_batch": SOME,
+    "snapshot_chunk": SOME,
+    "max_sessions": SOME,
     "lease_drift_bound": TIME_OR_NONE,
 }
-"""The ranges of the settings common to all servers of replicated logs."""
-CLIENT_RANGES: Ranges = dict.fromkeys(("backoff_shortest", "backoff_longest"), TIME_OR_NONE)
+"""The ranges of the servers' common settings. `SOME` means at least 1, and `TIME_OR_NONE` a time that may be 0."""
+
+CLIENT_RANGES: Ranges = {"backoff_shortest": TIME_OR_NONE, "backoff_longest": TIME_OR_NONE}
 """The ranges of the clients' settings."""
+
 DEMO = KvWorkload(keys=3, start=500_000)
-"""The workload of the demo."""
+"""The workload of the demo, which starts after half a second of virtual time."""
 
 _UNNUMBERED = 0
 """The placeholder for the number of an administrative request, which the client assigns itself."""
@@ -76,7 +82,8 @@ _UNNUMBERED = 0
 def preset_entries(preset: PresetSpec) -> Iterator[tuple[int, int, ClientCommand | NoOp]]:
     """Yield the index, term and payload of each entry of a preset log.
 
-    Each command gets its own client session. Raises BadInput for a command that cannot be in a log.
+    A *preset* log is one that a scenario puts on a disk before the first boot. Each command is the first request of
+    its own client session. Raises BadInput for a command that cannot be in a log.
     """
     for index, term, command in preset.entries():
         if command is None:
@@ -110,29 +117,35 @@ class LogMachines(Machines):
             return
         if settings.stick_to not in (None, *nodes):
             name = settings.stick_to or ""
-            raise table.wrong("stick_to", no_such("node", name, nodes, nodes))
+            raise table.wrong("stick_to", no_such("node", name, words=nodes, known=nodes))
         if settings.backoff_longest < settings.backoff_shortest:
             raise table.wrong("backoff_longest", "the longest back-off cannot be below the shortest")
 
 
 class LogRequests(Requests):
-    """The translation of commands into requests for the client of a replicated log."""
+    """The translation of commands into requests for the client of a replicated log.
+
+    A session calls `refusal` first, then the inherited `resolve`, and then `request`, which expects plain node names.
+    """
 
     verbs = VERBS
-    tolerates_resizing = True
+    tolerates_resizing = True  # Nodes may be added or removed, although there are no verbs for that.
 
     def refusal(self, ask: Ask, service: str) -> str:
         """Return why the service can never execute this request, or an empty string if it can."""
         if reason := super().refusal(ask, service):
             return reason
-        if ask.reach != Reach():
+        has_quorum_options = ask.reach != Reach()
+        if has_quorum_options:
             return f"{service} has no --n, --r and --w: a majority of its voters takes part in everything"
         return ""
 
     def request(self, ask: Ask, session: Running) -> Record:
         """Return the record that the client machine receives for a resolved request.
 
-        A forced membership change goes directly to a surviving server, if there is one.
+        A forced membership change recovers from the loss of a quorum, so it bypasses the client (`AtServer`) and goes
+        to the `survivor`: the new voter with the newest log. There is none while a quorum remains anywhere, or unless
+        most of the new voters are running. The change then goes through the client as usual.
         """
         match ask.request:
             case Transfer(Named(target)):
@@ -155,7 +168,10 @@ class LogRequests(Requests):
 
 
 class LogInspection(Inspection):
-    """Read-only access to a replicated log's state. `title` is the algorithm's name as sentences show it."""
+    """Read-only access to a replicated log's state. `title` is the algorithm's name as sentences show it.
+
+    The inherited `state` is the system's `ServiceState` class, and `_member` returns one server's role and term.
+    """
 
     value = staticmethod(value)
 
@@ -228,7 +244,7 @@ def welcome(title: str, world: World, service: str, node: str) -> Welcome:
     This is not done automatically, because one more voter can enlarge the majority without tolerating another fault.
     """
     voters = _voters(world, service)
-    members = " ".join((*voters, node)) if voters else "NODES"
+    members = " ".join((*voters, node)) if voters else "NODES"  # A placeholder while no server is running.
     return Welcome(f'In {title}, {node} is not a voter until you type "{service}: members {members}".')
 
 
@@ -245,7 +261,9 @@ class LogChecking(Checking):
         world = session.world
         leaders = session.state(service).leaders
         kind = next(spec.kind for spec in session.spec.services if spec.name == service)
-        if not leaders or "endpoints" not in system_of(kind).requests.verbs:  # A plug-in may have its own verbs.
+        if not leaders:
+            return False
+        if "endpoints" not in system_of(kind).requests.verbs:  # A plug-in may have its own verbs.
             return False
 
         voters = log_views(world, service)[leaders[0].node].voters
@@ -269,7 +287,7 @@ class LogFaultModel(FaultModel):
         return LogFaults()
 
     def rare_faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
-        """Return the more drastic version of `faults`, for the profiles that draw rare variations."""
+        """Return the more drastic version of `faults`, which some profiles of random testing use instead."""
         return LogFaults(is_drastic=True)
 
     def has_recovered(self, world: World, service: str) -> bool:
@@ -280,7 +298,8 @@ class LogFaultModel(FaultModel):
             return False
 
         leader = views[leaders[0].node]
-        if len(leader.electorates) != 1:
+        is_changing_members = len(leader.electorates) != 1  # A joint configuration has two groups of voters.
+        if is_changing_members:
             return False
         return all(name in views and views[name].last_applied >= leader.commit_index for name in leader.voters)
 

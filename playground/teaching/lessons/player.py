@@ -11,8 +11,12 @@ The player is sans-IO. Its caller:
 - lets time pass only up to `wants_at`, and then calls `look`;
 - checks after each move whether `scene` has been replaced, and calls `close` at the end.
 
-After a command of the reader, time runs until the cluster has reacted. Commands outside a goal are *free play*: they
-are not recorded, and the lesson's own cluster is restored before the lesson continues.
+After a command of the reader, time runs until the cluster has reacted. A goal about a *race* is the exception: there
+the reader lets time pass by hand. Until the lesson is over, commands outside a goal are *free play*: they are not
+recorded, and the lesson's own cluster is restored before the lesson continues.
+
+Grading replays the moves on a new cluster and must arrive at the same marks. This is why a move is recorded before it
+takes effect, and only after everything that is due at that instant has happened (`catch_up`).
 """
 
 from __future__ import annotations
@@ -65,6 +69,19 @@ class LessonPlayer:
 
     It starts at the first page, or at the top of the page on which `attempt` was left. `opener` creates the session of
     each scene.
+
+    A page starts in the stage that `_first_stage` gives it. `turn_to` starts a page anew from any stage. Otherwise:
+
+        READING, ASKING  -- advance ------------->  RUNNING if the page has a run, or else the next page
+        RUNNING          -- the run ends -------->  the next page, or OVER after the last one
+        TRYING           -- the goal is reached ->  READING
+        TRYING, CODING   -- give_up ------------->  RUNNING the solution, and then READING
+        CODING           -- submit -------------->  RUNNING, and then READING if the code passes, or else CODING
+
+    Two flags qualify the stage. `is_in_free_play` suspends it from a command outside a goal until `restore`.
+    `is_explaining` is a pause in READING between a finished page and the next, until `advance`.
+
+    `replay.RecordPlayer` is a subclass that uses and overrides private members of this class.
     """
 
     def __init__(self, lesson: Lesson, attempt: Attempt | None = None, opener: Opener = Session) -> None:
@@ -111,11 +128,12 @@ class LessonPlayer:
         self.is_in_free_play = False
         """Whether the reader is in free play. The `stage` is then suspended until `restore`."""
         self._meddled = False
-        """Whether the reader has acted on this cluster."""
+        """Whether the reader's commands or code have acted on this cluster, so that it may differ from the lesson's."""
         self.scene = scene_at(lesson, self.number, opener=opener)
+        """The current cluster. Restoring it, restarting a page or submitting code replaces this object."""
 
         if self.attempt.moves:  # A resumed attempt restarts its page, and a replay must do the same.
-            self.attempt.moves.append(Move(self.number, self.attempt.until, "page", str(self.number)))
+            self.attempt.moves.append(Move(page=self.number, at=self.attempt.until, verb="page", text=str(self.number)))
         self._arrive()
         self._recall_answers()
 
@@ -274,7 +292,7 @@ class LessonPlayer:
 
         is_goal_finished = self.goal is not None and self.stage is Stage.READING
         if self.is_explaining or is_goal_finished:
-            self.scene.perform(self.page)
+            self.scene.perform(self.page)  # The new scene is at the top of the page, so repeat its run or solution.
         else:
             self._watch_goal()
         self.attempt.reach(self.scene.session.world)
@@ -324,7 +342,7 @@ class LessonPlayer:
         elif self._meddled or self.scene.now > self._arrived_at:
             self._restart(self.number)
         mark = self.attempt.mark(self.number)
-        mark.shown = not mark.reached
+        mark.shown = not mark.reached  # Seeing the solution forfeits the points, unless they were already earned.
         self.stage = Stage.RUNNING
         self.is_shown = True
         self.scene.start(goal.solution, goal.within)
@@ -386,12 +404,12 @@ class LessonPlayer:
         text = self._in_standard_spelling(text)
         session = self.scene.session
         command = bind(parse(text), self.scene.names)
-        if not self._is_outside_script():
+        if not self._would_be_free_play():
             self._check_goal_rules(command)
             self._note("command", text)
 
         execute = do or session.do
-        reaction = self._watch_reaction()
+        reaction = self._watch_reaction()  # Before the command, so that the watch sees its first effects.
         try:
             done = execute(command)
         except BadInput:
@@ -399,8 +417,8 @@ class LessonPlayer:
                 reaction.close()
             raise
 
-        self._record_interference(reaction)
-        session.run_until(self.scene.now)
+        self._record_reader_action(reaction)
+        session.run_until(self.scene.now)  # Process the events of this instant, without letting time pass.
         if self.wants_at is not None:
             self.scene.look()
             self._sync_with_scene()
@@ -418,13 +436,13 @@ class LessonPlayer:
         """Start a step that the reader typed, such as a `wait`. `at_once` is as in `command`. Raises BadInput."""
         self._prepare_for_input(at_once)
         step = self._parse_step(text)
-        if not self._is_outside_script():
+        if not self._would_be_free_play():
             self._require_open_goal()
             self._note("step", text)
 
         has_commands = any(commands_in(step))
         reaction = self._watch_reaction() if has_commands else None
-        self._record_interference(reaction)
+        self._record_reader_action(reaction)
         self.scene.start((Line(TYPED, step),))
         self._sync_with_scene()
 
@@ -458,7 +476,7 @@ class LessonPlayer:
         if self.is_reacting and not (at_once or self.has_manual_time):
             self.run_on()
 
-    def _is_outside_script(self) -> bool:
+    def _would_be_free_play(self) -> bool:
         """Return whether a command of the reader would be free play now."""
         if self.stage is Stage.TRYING:
             return self.is_in_free_play or self.is_before_goal
@@ -466,28 +484,31 @@ class LessonPlayer:
 
     def _watch_reaction(self) -> ReactionWatch | None:
         """Start watching how the cluster reacts to the next command; None if time should not pass automatically."""
-        if self._is_outside_script() or (self.stage is Stage.TRYING and not self.has_manual_time):
+        if self._would_be_free_play() or (self.stage is Stage.TRYING and not self.has_manual_time):
             return ReactionWatch(self.scene.session)
         return None
 
-    def _record_interference(self, reaction: ReactionWatch | None) -> None:
+    def _record_reader_action(self, reaction: ReactionWatch | None) -> None:
         """Record that the reader has acted on the cluster, and enter free play if that was outside a goal."""
         self._meddled = True
         self.scene.end_reaction()
         self.scene.reaction = reaction
-        if self._is_outside_script():
+        if self._would_be_free_play():
             self.is_in_free_play = True
             self.scene.abandon()
 
     def _require_open_goal(self) -> Goal:
-        """Return the goal that the reader is working on. Raises BadInput if there is none."""
-        self.catch_up()
+        """Bring the scene up to date, and return the goal that is then open. Raises BadInput if there is none."""
+        self.catch_up()  # The goal may be reached at this very instant.
         if not self.has_open_goal or self.goal is None:
             raise BadInput(self.say("no-goal"))
         return self.goal
 
     def _note(self, verb: Verb, text: str = "") -> None:
-        """Record a move in the attempt. Any move other than turning to a page or restoring first ends free play."""
+        """Bring the scene up to date, and record a move that is about to take effect.
+
+        This ends free play by replacing `scene`, unless the move itself will do so. Read `scene` only afterwards.
+        """
         self.catch_up()
         if self.is_in_free_play and verb not in ("page", "restore"):
             self.restore()
@@ -496,7 +517,8 @@ class LessonPlayer:
 
         # Time that has passed in free play is not part of the record.
         at = self.attempt.until if self.is_in_free_play else self.scene.now
-        self.attempt.note(Move(self.number, at, verb, text), self.scene.session.world, self.scene.setup.bug)
+        move = Move(page=self.number, at=at, verb=verb, text=text)
+        self.attempt.note(move, self.scene.session.world, self.scene.setup.bug)
 
     # ------------------------------------------------------------ passing time
 
@@ -528,7 +550,8 @@ class LessonPlayer:
         if self.is_in_free_play:
             return
         self.attempt.reach(self.scene.session.world)
-        if self.wants_at is not None:
+        is_scene_idle = self.wants_at is None
+        if not is_scene_idle:
             return
         if self.goal is not None:
             self._end_goal(self.goal)
@@ -539,6 +562,7 @@ class LessonPlayer:
         """Finish a try at the goal, and award its points if this is the first time that the reader has reached it."""
         mark = self.attempt.mark(self.number)
         is_finished = self.scene.is_reached or self.is_shown
+        # Only submitted code can end a try without success. Any other goal is watched until it is reached.
         self.stage = Stage.READING if is_finished else Stage.CODING
         if not self.is_shown:
             self._meddled = True
@@ -599,7 +623,7 @@ class LessonPlayer:
             self._pause_for_answers(decided)
         else:
             self._turn_page()
-            self.decided = decided
+            self.decided = decided  # Afterwards, because turning the page resets it.
 
     def _pauses_after(self, page: int) -> bool:
         """Return whether this page pauses to show its answers, because the next one replaces the diagram."""
@@ -673,8 +697,12 @@ def _first_stage(page: Page) -> Stage:
 
 
 def _changes_diagram(lesson: Lesson, number: int) -> bool:
-    """Return whether this page shows a different cluster, state or service from the end of the previous page."""
-    previous, page = lesson.pages[number - 1 : number + 1]
+    """Return whether this page shows a different cluster, state or service from the end of the previous page.
+
+    `number` must be at least 1.
+    """
+    previous = lesson.pages[number - 1]
+    page = lesson.pages[number]
     if page.setup is not None or page.preparation or page.focus.replicas is not None:
         return True
     has_several_services = len(lesson.setup_of(number).spec.services) > 1
@@ -686,6 +714,7 @@ def is_step(text: str) -> bool:
     try:
         step = parse_step(text)
     except BadInput:
+        # A mistyped step still counts, so that the reader gets the error message for steps.
         words = text.split()
         return bool(words) and words[0] in ("wait", "let")
     return not is_one_command(step)

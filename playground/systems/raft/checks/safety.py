@@ -4,17 +4,21 @@ A *turn* is one machine's handling of one event. `RaftInvariants` observes the t
 runs and on the dashboard, and compares each server with the `ServerState` recorded after its previous turn. The
 capitalized names in the docstrings, such as Log Matching, are the members of `results.Rule`.
 
+Servers may crash, lose their disks, or contain a planted bug. So votes and durability are read from the disks, and
+never from what a server believes. A server's *incarnation* (`node.life`) lasts from one boot to the next. A log is
+*compacted* up to its `base_index`: a snapshot has replaced those entries.
+
 Checking must be cheap. Most turns change neither term, role, commit index nor log, and are recognized by a few
 comparisons. For the others, each property is checked only for what is new, since it held before. Log Matching compares
-an appended entry and the term before it with those of all other logs at this index and term. Of the committed entries,
-only the newest is checked, because it implies those before it.
+an appended entry and the term before it with the first that was seen at this index and term. Durability and Leader
+Completeness are checked only for the newest committed entry, which by Log Matching implies those before it.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Sequence
-from operator import itemgetter
+from operator import attrgetter
 from typing import NamedTuple
 
 from algorithms import kv
@@ -36,7 +40,7 @@ MOST_VIOLATIONS = 100
 """The maximum number of recorded violations, because one violation causes many others."""
 
 SWEEP = 1_000
-"""The number of committed entries that must accumulate before the checker forgets the compacted ones."""
+"""The number of committed entries that the checker must be holding before it tries to forget the compacted ones."""
 
 _UNKNOWN_TERM = -1
 """The term recorded for a preceding entry that has been compacted away."""
@@ -50,10 +54,36 @@ class _Election(NamedTuple):
     at: int
 
 
-class ServerState:
-    """What the checker remembers of one server from its previous turn.
+class _Leader(NamedTuple):
+    """The server that first led a term, and its incarnation at that time."""
 
-    `state` is the server's live state. `remember` copies the fields that the next turn is compared with.
+    name: str
+    life: int
+
+
+class _Commit(NamedTuple):
+    """The position and term of a committed entry. Commits are ordered by position."""
+
+    log_index: int
+    entry_term: int
+
+
+class _TermRun(NamedTuple):
+    """Consecutive log entries of one term. The run ends where the next one starts."""
+
+    first_index: int
+    term: int
+
+
+_NO_COMMIT = _Commit(log_index=0, entry_term=0)
+"""The position before the first entry, which every log matches."""
+
+
+class ServerState:
+    """The *baseline* of one server: what the checker remembers from its previous turn.
+
+    `state` is the server's live state, so it already shows the turn that is being checked. The other fields lag behind:
+    `write` updates `runs` after each append, and `remember` updates the rest once the turn has been checked.
     """
 
     __slots__ = ("commit_index", "current_term", "last_index", "leases", "name", "role", "runs", "state")
@@ -63,25 +93,25 @@ class ServerState:
         self.state = state
         self.leases = state.settings.reads == "lease"
         """Whether the server serves reads under a leader lease."""
-        self.runs = [(state.log.base_index, state.log.base_term)]
-        """The log's terms, run-length encoded: the first index and the term of each run of entries."""
+        self.runs = [_TermRun(state.log.base_index, state.log.base_term)]
+        """The log's terms, run-length encoded. They still show the entries that the current turn has overwritten."""
         self.write(state.log.first_index, state.log.entries)
         self.remember()
 
     def write(self, index: int, entries: Sequence[object]) -> None:
         """Record that the log was replaced by `entries` from `index` on."""
         runs = self.runs
-        while runs and runs[-1][0] >= index:
+        while runs and runs[-1].first_index >= index:
             runs.pop()
         for entry in entries:
-            if type(entry) is Entry and (not runs or runs[-1][1] != entry.term):
-                runs.append((index, entry.term))
+            if type(entry) is Entry and (not runs or runs[-1].term != entry.term):
+                runs.append(_TermRun(index, entry.term))
             index += 1
 
     def term_at(self, index: int) -> int:
         """Return the recorded term at `index`, or 0 if it is unknown. `index` must not be past the end of the log."""
-        position = bisect_right(self.runs, index, key=itemgetter(0))
-        return self.runs[position - 1][1] if position else 0
+        position = bisect_right(self.runs, index, key=attrgetter("first_index"))
+        return self.runs[position - 1].term if position else 0
 
     def remember(self) -> None:
         """Copy the role, term and indexes from the live state, as the baseline for the next turn."""
@@ -97,6 +127,10 @@ class RaftInvariants:
 
     Attach it at any time with `world.add_observer(invariants.observe)`; earlier events are not checked. It belongs to
     one world and is not pickled with it.
+
+    Violations are appended to `violations` as they happen, with one exception. A server that is being removed may be
+    wiped before its removal is committed, so its lost entries wait in `_wiped_early`. They are dropped when the removal
+    commits, and reported if it is abandoned. Read `final_violations` at the end of a run to include the undecided ones.
     """
 
     def __init__(self, world: World, service: str = "raft") -> None:
@@ -108,27 +142,28 @@ class RaftInvariants:
         self._servers: dict[str, ServerState] = {}
 
         # Leaders
-        self._leaders: dict[int, tuple[str, int]] = {}
-        """By term: the leader's name and incarnation."""
+        self._leaders: dict[int, _Leader] = {}
+        """By term: its first leader."""
         self._newest_election = _Election(term=0, leader="", at=0)
+        """The observed election with the highest term. Term 0 means that there has been none."""
 
         # Logs and snapshots
         self._appended: dict[tuple[int, int], tuple[int, Entry]] = {}
         """By index and term: the term of the preceding entry and the entry itself, as first seen in any log."""
         self._snapshots: dict[int, Snapshot] = {}
         """By last included index: the first snapshot that a server saved."""
-        self._floor = 0
+        self._forgotten_below = 0
         """The index below which every member has compacted its log, and the checker has forgotten the entries."""
 
         # Commits
         self._committed: dict[int, Entry] = {}
         """By index: the entry that was first committed there."""
-        self._committed_in: dict[int, tuple[int, int]] = {}
-        """By term: the index and term of the last entry that was first committed in that term."""
+        self._committed_in: dict[int, _Commit] = {}
+        """By term: the last entry that was first committed in that term."""
         self._frontier = 0
         """The highest index that was ever committed."""
         self._configuration: Configuration | None = None
-        """The configuration that applies at `_frontier`."""
+        """The configuration that applies at `_frontier`; None until a commit has been observed."""
         self._durable: dict[str, int] = {}
         """By server: the index of the last committed entry that was found on its disk."""
         self._wiped_early: dict[str, Violation] = {}
@@ -138,7 +173,7 @@ class RaftInvariants:
             self._track(name)
 
     def _track(self, name: str) -> None:
-        """Start tracking the current incarnation of the node `name`, if it runs a Raft server."""
+        """Start tracking the current incarnation of the node `name`, if it runs a Raft server, and check its log."""
         machine = self.world.machine(name, self.service)
         if isinstance(machine, RaftMachine):
             state = machine.state
@@ -147,7 +182,7 @@ class RaftInvariants:
             self._check_matching(name, state, log.first_index, tuple(log.entries))
             self._check_base(name, state)
             if state.role == "leader":
-                self._leaders[state.current_term] = (name, self.world.node(name).life)
+                self._leaders[state.current_term] = _Leader(name, self.world.node(name).life)
 
     def observe(self, observation: Observation) -> None:
         """Check one turn of this service. All other observations are ignored."""
@@ -156,23 +191,23 @@ class RaftInvariants:
         if self._wiped_early:
             self._report_abandoned_removals()
         if type(observation.event) is Started:
-            self._track(observation.node)
+            self._track(observation.node)  # First, so that the restart is checked against the new incarnation's log.
             self._check_restart(observation.node)
             return
 
-        watched = self._servers.get(observation.node)
-        if watched is None:
+        baseline = self._servers.get(observation.node)
+        if baseline is None:
             return
-        state = watched.state
-        if watched.leases and type(observation.event) is Received:
+        state = baseline.state
+        if baseline.leases and type(observation.event) is Received:
             self._check_lease_read(observation, state)
 
         # The fast path: most turns change none of these fields and write nothing to disk.
         is_unchanged = (
-            state.commit_index == watched.commit_index
-            and state.role == watched.role
-            and state.current_term == watched.current_term
-            and state.log.last_index == watched.last_index
+            state.commit_index == baseline.commit_index
+            and state.role == baseline.role
+            and state.current_term == baseline.current_term
+            and state.log.last_index == baseline.last_index
         )
         if is_unchanged:
             for effect in observation.effects:
@@ -180,48 +215,50 @@ class RaftInvariants:
                     break
             else:
                 return
-        self._check_turn(observation, watched, state)
+        self._check_turn(observation, baseline, state)
 
-    def _check_turn(self, turn: Turn, watched: ServerState, state: State) -> None:
-        """Check what a turn changed. `watched` describes the server before the turn, and `state` after it."""
-        was_leader = watched.role == "leader" and watched.current_term == state.current_term
+    def _check_turn(self, turn: Turn, baseline: ServerState, state: State) -> None:
+        """Check what a turn changed. `baseline` describes the server before the turn, and `state` after it."""
+        was_leader = baseline.role == "leader" and baseline.current_term == state.current_term
         if state.role == "leader":
             if was_leader:
-                self._check_append_only(turn, watched, state)
+                self._check_append_only(turn, baseline, state)
             else:
                 self._check_election(turn.node, state)
 
         for effect in turn.effects:
             if type(effect) is Append:
-                if effect.index <= watched.last_index:
-                    self._overwrites(watched, state, effect.index)
-                watched.write(effect.index, effect.records)
+                # The check needs the old terms, which `baseline.write` discards.
+                if effect.index <= baseline.last_index:
+                    self._overwrites(baseline, state, effect.index)
+                baseline.write(effect.index, effect.records)
                 self._check_matching(turn.node, state, effect.index, effect.records)
             elif type(effect) is Save and isinstance(effect.value, Snapshot):
                 self._compare_snapshots(turn.node, effect.value)
 
-        if state.commit_index != watched.commit_index:
-            self._commit(watched, state)
-        watched.remember()
+        if state.commit_index != baseline.commit_index:
+            self._commit(baseline, state)
+        baseline.remember()  # Last, because every check above compares with the previous turn.
 
     def _report(self, rule: Rule, nodes: list[str], sentence: str, cause: str = "") -> None:
         """Record a violation of `rule` at the current time."""
         self._record(Violation(self.world.now, self.world.turns, rule, tuple(nodes), sentence, cause))
 
     def _record(self, violation: Violation) -> None:
+        """Keep the violation, unless `MOST_VIOLATIONS` have been recorded."""
         if len(self.violations) < MOST_VIOLATIONS:
             self.violations.append(violation)
 
     # ------------------------------------------------------------ leaders
 
     def _check_election(self, name: str, state: State) -> None:
-        """Check Elected By Majority, Election Safety and Leader Completeness for a new leader."""
+        """Record a new leader, and check Elected By Majority, Election Safety and Leader Completeness."""
         term = state.current_term
         self._newest_election = max(self._newest_election, _Election(term, name, self.world.now))
         self._check_votes(name, state)
 
         life = self.world.node(name).life
-        first_leader, first_life = self._leaders.setdefault(term, (name, life))
+        first_leader, first_life = self._leaders.setdefault(term, _Leader(name, life))
         if first_leader != name:
             sentence = f"{name} is elected in term {term}, and so was {first_leader}."
             self._report(Rule.ELECTION_SAFETY, [first_leader, name], sentence)
@@ -235,7 +272,7 @@ class RaftInvariants:
         """Check Leader Completeness: a leader's log has the last entry that was committed in an earlier term."""
         term = state.current_term
         earlier_commits = [last for commit_term, last in self._committed_in.items() if commit_term < term]
-        index, entry_term = max(earlier_commits, default=(0, 0))
+        index, entry_term = max(earlier_commits, default=_NO_COMMIT)
         log = state.log
         if index < log.base_index or log.term_at(index) == entry_term:
             return
@@ -252,7 +289,7 @@ class RaftInvariants:
         term = state.current_term
         configuration = state.configuration
         for voters in (configuration.voters, configuration.old_voters):
-            if not voters:
+            if not voters:  # Only a joint configuration has old voters, and it needs a majority of each half.
                 continue
             votes = votes_for(self.world, self.service, name, term, voters)
             if 2 * len(votes) <= len(voters):
@@ -283,24 +320,24 @@ class RaftInvariants:
         cause = f"{leader} was elected at {seconds:.3f} s, before the lease had ended by {turn.node}'s clock"
         self._report(Rule.LEASES_EXCLUSIVE, [turn.node, leader], sentence, cause)
 
-    def _check_append_only(self, turn: Turn, watched: ServerState, state: State) -> None:
+    def _check_append_only(self, turn: Turn, baseline: ServerState, state: State) -> None:
         """Check Leader Append-Only for a server that was already the leader before this turn."""
         first_changed = state.log.last_index + 1
         for effect in turn.effects:
             if type(effect) is Append and effect.index < first_changed:
                 first_changed = effect.index
 
-        if first_changed <= watched.last_index:
+        if first_changed <= baseline.last_index:
             sentence = (
-                f"{watched.name} leads term {state.current_term}, its log ended at {watched.last_index}, "
+                f"{baseline.name} leads term {state.current_term}, its log ended at {baseline.last_index}, "
                 f"and it writes or drops the entry {first_changed}."
             )
-            self._report(Rule.LEADER_APPEND_ONLY, [watched.name], sentence)
+            self._report(Rule.LEADER_APPEND_ONLY, [baseline.name], sentence)
 
     # ------------------------------------------------------------ logs
 
     def _check_matching(self, name: str, state: State, index: int, records: tuple[object, ...]) -> None:
-        """Check Log Matching for `records`, which the server has added to its log starting at `index`."""
+        """Check Log Matching for `records`, which the server has added from `index` on, and record the new ones."""
         log = state.log
         appended = self._appended
         previous_term = log.term_at(index - 1) if index > log.base_index else _UNKNOWN_TERM
@@ -336,7 +373,7 @@ class RaftInvariants:
 
     # ------------------------------------------------------------ committed entries
 
-    def _overwrites(self, watched: ServerState, state: State, first: int) -> None:
+    def _overwrites(self, baseline: ServerState, state: State, first: int) -> None:
         """Check Committed Is Kept for a log that is overwritten from the index `first` on.
 
         A commit binds only its own term and later ones. A server outside its majority may still follow a deposed
@@ -345,36 +382,37 @@ class RaftInvariants:
         log = state.log
         term = state.current_term
         binding_commits = (index for commit_term, (index, _) in self._committed_in.items() if commit_term <= term)
-        last = min(watched.last_index, max(binding_commits, default=0))
+        last = min(baseline.last_index, max(binding_commits, default=0))
 
         for index in range(max(first, log.first_index), last + 1):
             entry = self._committed.get(index)
             if entry is None:
                 continue
-            had_entry = watched.term_at(index) == entry.term
+            had_entry = baseline.term_at(index) == entry.term
             if had_entry and log.term_at(index) != entry.term:
                 leader = state.leader or "a leader"
-                self._record(self._build_loss(watched.name, state, index, entry, f"{leader} told it to truncate"))
+                self._record(self._build_loss(baseline.name, state, index, entry, f"{leader} told it to truncate"))
                 return
 
     def _check_restart(self, name: str) -> None:
         """Check Committed Is Kept for the log that a restarted server has read from its disk.
 
+        This consumes the server's entry in `_durable`, so one loss is not reported again at the next restart.
         A removed server is exempt: no quorum depends on it any more, and it is often wiped before it is added again.
         """
         index = self._durable.pop(name, 0)
         if self._configuration is not None and name not in members(self._configuration):
             return
 
-        watched = self._servers.get(name)
+        baseline = self._servers.get(name)
         entry = self._committed.get(index)
-        if watched is None or entry is None:
+        if baseline is None or entry is None:
             return
-        log = watched.state.log
+        log = baseline.state.log
         if index < log.first_index or log.term_at(index) == entry.term:
             return
 
-        violation = self._build_loss(name, watched.state, index, entry, "its disk has lost what it had synced")
+        violation = self._build_loss(name, baseline.state, index, entry, "its disk has lost what it had synced")
         if is_being_removed(self.world, self.service, name):
             self._wiped_early[name] = violation
         else:
@@ -408,10 +446,10 @@ class RaftInvariants:
         sentence = f"{name} held the committed entry {index} of term {entry.term}, but its log now {instead}."
         return Violation(self.world.now, self.world.turns, Rule.COMMITTED_IS_KEPT, (name,), sentence, cause)
 
-    def _commit(self, watched: ServerState, state: State) -> None:
-        """Check a change of a server's commit index: Commit Index Monotone, and then State Machine Safety."""
-        name = watched.name
-        old = watched.commit_index
+    def _commit(self, baseline: ServerState, state: State) -> None:
+        """Record a server's new commit index, and check Commit Index Monotone and State Machine Safety."""
+        name = baseline.name
+        old = baseline.commit_index
         new = state.commit_index
         if new < old:
             self._report(
@@ -422,7 +460,9 @@ class RaftInvariants:
         log = state.log
         committed = self._committed
         self._check_base(name, state)
-        first = max(old, log.base_index, self._floor - 1) + 1
+
+        # Compare the newly committed entries, except those that the server has compacted or the checker has forgotten.
+        first = max(old, log.base_index, self._forgotten_below - 1) + 1
         last = new if new < log.last_index else log.last_index
         for index in range(first, last + 1):
             entry = log.entries[index - log.base_index - 1]
@@ -435,17 +475,18 @@ class RaftInvariants:
         # `committed` does not show what is new: it is missing entries that were compacted in the turn of their commit.
         if last > self._frontier:
             self._frontier = last
-            self._check_first_commit(watched, state)
+            self._check_first_commit(baseline, state)
 
-    def _check_first_commit(self, watched: ServerState, state: State) -> None:
+    def _check_first_commit(self, baseline: ServerState, state: State) -> None:
         """Record and check a commit index that no server has reached before."""
         log = state.log
         index = state.commit_index
         old_configuration = self._configuration
         self._configuration = log.configuration_at(index)
-        self._committed_in[state.current_term] = (index, log.term_at(index))
+        self._committed_in[state.current_term] = _Commit(index, log.term_at(index))
 
-        self._check_durability(watched, state)
+        # In this order, because the check also adds servers of the previous configuration to `_durable`.
+        self._check_durability(baseline, state)
         if self._configuration is not old_configuration:
             self._release_removed(self._configuration)
 
@@ -456,7 +497,7 @@ class RaftInvariants:
             if successor.role == "leader":
                 self._check_completeness(election.leader, successor)
 
-        if self._frontier >= self._floor + SWEEP:
+        if self._frontier >= self._forgotten_below + SWEEP:
             self._forget_compacted()
 
     def _forget_compacted(self) -> None:
@@ -467,9 +508,9 @@ class RaftInvariants:
             servers = list(self._servers.values())
 
         floor = min(server.state.log.base_index for server in servers)
-        if floor <= self._floor:
+        if floor <= self._forgotten_below:
             return
-        self._floor = floor
+        self._forgotten_below = floor
         self._appended = {(index, term): known for (index, term), known in self._appended.items() if index >= floor}
         self._committed = {index: entry for index, entry in self._committed.items() if index >= floor}
         self._snapshots = {index: snapshot for index, snapshot in self._snapshots.items() if index >= floor}
@@ -491,15 +532,16 @@ class RaftInvariants:
         )
         self._report(Rule.STATE_MACHINE_SAFETY, [name, *others], sentence)
 
-    def _check_durability(self, watched: ServerState, state: State) -> None:
+    def _check_durability(self, baseline: ServerState, state: State) -> None:
         """Check Committed Is Durable: the newly committed entry is on the disks of a majority.
 
-        The majority may be that of the configuration before this turn or of the one after it.
+        The majority may be that of the configuration before this turn or of the one after it. The servers that have
+        the entry are recorded in `_durable`, so that `_check_restart` notices if they lose it.
         """
         log = state.log
         index = state.commit_index
         term = log.term_at(index)
-        old_configuration = log.configuration_at(max(watched.last_index, log.base_index))
+        old_configuration = log.configuration_at(max(baseline.last_index, log.base_index))
         names = members(old_configuration)
         if old_configuration is not log.configuration:
             names = tuple(dict.fromkeys(names + members(log.configuration)))
@@ -508,16 +550,17 @@ class RaftInvariants:
         for name in durable_on:
             self._durable[name] = index
 
+        # `lacking` returns the voters without the entry, but only if the others are not a majority.
         missing_on = lacking(old_configuration, durable_on)
         if missing_on and old_configuration != log.configuration:
             missing_on = lacking(log.configuration, durable_on)
         if missing_on:
-            others = [name for name in missing_on if name != watched.name]
+            others = [name for name in missing_on if name != baseline.name]
             sentence = (
-                f"{watched.name} commits the entry {index} of term {term}, "
+                f"{baseline.name} commits the entry {index} of term {term}, "
                 f"but it is not durable on {', '.join(missing_on)}."
             )
-            self._report(Rule.COMMITTED_IS_DURABLE, [watched.name, *others], sentence)
+            self._report(Rule.COMMITTED_IS_DURABLE, [baseline.name, *others], sentence)
 
     def _compare_snapshots(self, name: str, snapshot: Snapshot) -> None:
         """Check State Machine Safety for snapshots: the same applied entries must give the same store (section 7)."""

@@ -3,7 +3,12 @@
 A *turn* is one machine's handling of one event, together with its effects, such as messages and disk writes.
 `RingChecker` records what clients saw and what disks hold in a shared `Evidence`, and collects the verdicts of the
 checks listed in `GUARANTEES`. A *cell* is a named value on a disk: a key's replica, a hint, or the *ring table*, which
-lists the members in one epoch.
+lists the members in one epoch. A *hint* is a write that a node keeps for an unreachable replica, and a *tombstone* is
+the version that a delete writes. In the `Evidence`, the `ledger` has the clients' requests, the `holdings` have the
+cells of all disks, and the `tables` have the ring tables.
+
+Disks are normally followed write by write. A crash, a power loss or a wipe can change a disk without a write, and a
+fault is observed *before* it takes effect. Such a disk is therefore noted as *damaged*, and reread at the next call.
 
 Observing must be cheap. Most turns contain neither a write nor a client request, and are recognized by their effects.
 """
@@ -11,6 +16,7 @@ Observing must be cheap. Most turns contain neither a write nor a client request
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from typing import NamedTuple
 
 from algorithms.machine import Asked, Erase, Received, Record, Save, Send, Started, TimerFired
 from algorithms.ring.expulsion import newly_expelled
@@ -73,14 +79,23 @@ LOOK = 100_000
 """The minimum virtual time between two comparisons of the replicas (us)."""
 
 
+class _DamagedDisk(NamedTuple):
+    """A disk that may have lost data. `description` names the fault, for use in a finding."""
+
+    node: str
+    description: str
+
+
 class RingChecker:
     """An observer that runs all the checks of one ring.
 
     Attach it at any time with `world.add_observer(checker.observe)`; earlier acknowledgements are not checked. It
     belongs to one world and is not pickled with it.
 
-    With `live`, memory is bounded: the checker forgets old requests and only counts stale reads. Only the checks of
-    ring tables, quorums and durable copies then have a verdict.
+    Besides `observe`, call `look` periodically, which compares the replicas. `results` may be called at any time.
+
+    `live` is for the dashboard, and bounds memory: the checker forgets old requests, and only counts stale reads, in
+    `evidence.harm`. The dashboard uses only the verdicts on ring tables, quorums and durable copies.
     """
 
     names = NAMES
@@ -91,25 +106,35 @@ class RingChecker:
         self._live = live
         self.evidence = Evidence(world, service, settings, clients)
         self.revivals = Revivals(self.evidence)
+        """Traces how replaced versions came back, to explain the findings of `reads`."""
         self.reads = Reads(self.evidence, self.revivals)
+        """Checks for stale reads and for deleted or replaced values that reappear."""
         self.monotonic = MonotonicReads(self.evidence)
+        """Compares each read with the same client's previous read of the key."""
         self.quorums = Quorums(self.evidence)
+        """Counts the replicas behind each success, without trusting the coordinator's count."""
         self.durable = DurableCopies(self.evidence)
+        """Checks that each acknowledged write remains on some disk."""
         self.convergence = Convergence(self.evidence)
+        """Times how long replicas differ while there are no faults."""
         self.moved = LeastMoved(self.evidence)
+        """Compares the bytes that a membership change moves with the minimum."""
         self.failures = Failures(self.evidence)
-        self._looked_at = 0
+        """Checks that a request that was reported as failed had no effect."""
+
+        self._compared_at = 0
+        """When `look` last compared the replicas (us)."""
         self._is_healed = False
         """Whether all faults have been healed, and nothing but restarts has followed."""
-        self._damage: list[tuple[str, str]] = []
-        """The nodes whose disks must be reread once the current fault has taken effect, each with a description."""
+        self._damage: list[_DamagedDisk] = []
+        """The disks that must be reread once the current fault has taken effect."""
 
         for name, node in world.nodes.items():
             self.evidence.holdings.reread(name, node.disk)
         if world.now <= 0:  # Later, writes that were not observed may have replaced the preloaded values.
             self._record_preloaded(settings)
         self._poll_all_tables()
-        self.convergence.all_is_well()
+        self.convergence.all_is_well()  # Start the time limit for convergence.
 
     def _record_preloaded(self, settings: RingSettings) -> None:
         """Record each preloaded value as an acknowledged write."""
@@ -133,12 +158,12 @@ class RingChecker:
                 self._server(observation)
             return
 
-        self.evidence.amnesia.observe(observation)
+        self.evidence.amnesia.observe(observation)  # Tracks whether any disk may have lost synced writes.
         if isinstance(observation, Injected):
             self._fault(observation.fault)
         elif isinstance(observation, Crashed) and observation.node not in self.evidence.clients:
             self.moved.ends(observation.node)
-            self._damage.append((observation.node, f"{observation.node} crashed ({observation.reason})"))
+            self._damage.append(_DamagedDisk(observation.node, f"{observation.node} crashed ({observation.reason})"))
 
     def _on_client_turn(self, turn: Turn) -> None:
         """Process a client's turn: the response or command that it received, and the requests that it sent."""
@@ -164,7 +189,7 @@ class RingChecker:
     def _on_response(self, at: int, source: str, response: RingResponse) -> None:
         """Process a response that a client received from the coordinator `source`. Only the first success counts."""
         ledger = self.evidence.ledger
-        pending = ledger.ended(response)
+        pending = ledger.ended(response)  # Completes the request; None for a failure or a duplicate.
         if pending is None:
             return
 
@@ -181,7 +206,7 @@ class RingChecker:
     def _on_acknowledgement(self, written: Written) -> None:
         """Process a write whose acknowledgement has reached its client."""
         self.durable.acknowledged(written)
-        if self.evidence.last_write_wins:
+        if self.evidence.last_write_wins:  # A replica may already have dropped the write for a concurrent one.
             for node, held in self.evidence.at_home(written.key).items():
                 watch_for_drops(self.evidence, node, written.key, held)
 
@@ -227,6 +252,7 @@ class RingChecker:
         node = turn.node
         is_replica = cell == f"key/{key}"
 
+        # `moved.stores` measures the old copies, so it must precede `holdings.put`.
         if is_replica and held is not None:
             self.moved.stores(node, key, held)
         before = evidence.holdings.put(node, cell, key, held)
@@ -234,7 +260,7 @@ class RingChecker:
         self.durable.stored(key, held)
         if before is not None and before != held:
             self.durable.changed(node, cell, key, before, held)
-            if held is None and isinstance(turn.event, TimerFired) and turn.event.name == TOMBSTONE_TIMER:
+            if held is None and _is_tombstone_collection(turn):
                 self._record_collection(turn, key, before)
 
         if held is not None:
@@ -258,7 +284,7 @@ class RingChecker:
     def _record_table(self, node: str, ring: Ring) -> None:
         """Record that `node` has this ring table, and notify the checks if it is the newest so far."""
         tables = self.evidence.tables
-        previous = tables.newest
+        previous = tables.newest  # Read first, because `saw` may replace it.
         self.failures.table(ring)
         is_newest = tables.saw(node, ring, self.evidence.world.now)
         if not is_newest:
@@ -275,28 +301,32 @@ class RingChecker:
 
     def _fault(self, fault: Fault) -> None:
         """Process a fault that is about to take effect, and note any disk that must be reread afterwards."""
-        if lifts_capacity(fault):
+        if lifts_capacity(fault):  # Removing a node's capacity limit does no harm, and needs no healing.
             return
         self._track_healing(fault)
 
         evidence = self.evidence
-        if not isinstance(fault, Kill | PowerLoss | Restart | StopService | WipeDisk) or fault.node in evidence.clients:
+        if not isinstance(fault, Kill | PowerLoss | Restart | StopService | WipeDisk):
             return
+        if fault.node in evidence.clients:
+            return
+
         name = fault.node
         node = evidence.world.node(name)
         disk = node.disk
-        if node.up:
+        if node.up:  # The process ends, and takes its count of received bytes with it.
             self.moved.ends(name)
         if isinstance(fault, WipeDisk) or (isinstance(fault, PowerLoss) and disk.lying):
+            # A lying disk reports syncs that it has not done. The node must fetch its lost data again.
             self.moved.forgot(name)
 
         now = evidence.world.now
         if isinstance(fault, WipeDisk):
-            self._damage.append((name, f"{name} was wiped at {moment(now)}"))
+            self._damage.append(_DamagedDisk(name, f"{name} was wiped at {moment(now)}"))
         elif isinstance(fault, PowerLoss):
-            self._damage.append((name, f"{name} lost power at {moment(now)}"))
+            self._damage.append(_DamagedDisk(name, f"{name} lost power at {moment(now)}"))
         elif disk.full:  # The writes that did not fit on the disk are lost with the process.
-            self._damage.append((name, f"{name} stopped with a full disk at {moment(now)}"))
+            self._damage.append(_DamagedDisk(name, f"{name} stopped with a full disk at {moment(now)}"))
 
     def _track_healing(self, fault: Fault) -> None:
         """Record whether the cluster is free of faults after `fault`. The fault `Calm` heals all others."""
@@ -325,8 +355,8 @@ class RingChecker:
         """Compare the replicas and the nodes' ring tables, at most once per `LOOK` interval."""
         if self._damage:
             self._reread_damaged_disks()
-        if world.now >= self._looked_at + LOOK:
-            self._looked_at = world.now
+        if world.now >= self._compared_at + LOOK:
+            self._compared_at = world.now
             self._poll_all_tables()
             self.convergence.look()
 
@@ -342,12 +372,15 @@ class RingChecker:
 
     @property
     def stale_reads(self) -> int:
-        """The number of reads that missed an acknowledged write, whether or not their quorum allowed that."""
+        """The number of reads that missed an acknowledged write, even if their quorum allowed that; 0 if `live`."""
         return self.reads.stale
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
-        """Return the current verdicts of all checks, in the order of `names`."""
-        self._looked_at = -LOOK  # Force a comparison, however recent the last one was.
+        """Compare the replicas once more, and return the verdicts of all checks in the order of `names`.
+
+        `expired` is part of the `Checker` interface. It is ignored, because these checks do not search.
+        """
+        self._compared_at = -LOOK  # Force a comparison, however recent the last one was.
         self.look(world)
 
         results = (
@@ -365,3 +398,8 @@ class RingChecker:
             self.reads.strict_reads(),
         )
         return with_guarantees(results, GUARANTEES)
+
+
+def _is_tombstone_collection(turn: Turn) -> bool:
+    """Return whether the server is handling the timer on which it collects old tombstones."""
+    return isinstance(turn.event, TimerFired) and turn.event.name == TOMBSTONE_TIMER

@@ -5,9 +5,13 @@ replacement (Dynamo 4.5). A read that only misses the write is a *stale read*. I
 returns something that an acknowledged write or delete had replaced, and either the result's clock includes that write
 or the store has forgotten it. `RingChecker` passes every successful read to `Reads`.
 
-A *dot* identifies one write, and a vector clock *knows* the dots that it includes. A read's *frontier* is the set of
-latest acknowledged writes to its key when the read started. A key's *home nodes* are its N replicas. The *settle
-phase* ends a run: all faults are healed, and the ring must recover.
+A *dot* identifies one write, and a vector clock *knows* the dots that it includes. A read returns `Versions`: a clock,
+and the concurrent values, its *siblings*. They *cover* a write if they contain it or a replacement, or if it is old
+enough to have been deleted without a trace. `Written` is the record of one write, and a read's *frontier* is the set
+of latest acknowledged writes to its key when the read started.
+
+A key's *home nodes* are its N replicas. With a *sloppy quorum*, other nodes may substitute for them, and keep the write
+as a *hint*. The *settle phase* ends a run: all faults are healed, and the ring must recover.
 """
 
 from __future__ import annotations
@@ -22,11 +26,11 @@ from algorithms.ring.versions import Version, Versions
 from playground.checks.findings import Findings
 from playground.checks.harm import StaleRead
 from playground.checks.verdict import CheckResult
+from playground.systems.ring.checks import sentences
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import PendingRequest, Written, overlap
 from playground.systems.ring.checks.revivals import Revivals
-from playground.systems.ring.checks.sentences import as_hint, found, moment, names, value, values, version
 from playground.systems.ring.workload import unpadded
 
 PROBE_KEY = "settled"
@@ -38,36 +42,41 @@ STRICT_READS = "strict-reads"
 
 
 class Reads:
-    """The checks `fresh-reads`, `strict-reads` and `no-resurrection`, with their findings so far."""
+    """The checks `fresh-reads`, `strict-reads` and `no-resurrection`, with their findings so far.
+
+    A checked run calls `check_read` for each read, and then asks for the three verdicts. The dashboard calls
+    `count_if_stale` instead, which adds no findings, and counts in `evidence.harm`.
+    """
 
     def __init__(self, evidence: Evidence, revivals: Revivals) -> None:
         self.evidence = evidence
         self.revivals = revivals
         self.found = Findings(evidence.world)
+        """The violations of all three checks."""
         self.count = 0
         """The number of reads that were checked."""
         self._has_guaranteed_read = False
         """Whether any read had to see a client's write, because their quorums overlap."""
         self.stale = 0
-        """The number of reads that missed an acknowledged write, whether or not their quorum allowed that."""
+        """The number of checked reads that missed an acknowledged write, whether or not their quorum allowed that."""
 
     def check_read(
         self, asking: PendingRequest, source: str, response: RingResponse, at: int, answered: tuple[str, ...] = ()
     ) -> None:
-        """Check a completed read against the writes that were acknowledged when it started.
+        """Check a completed read against its frontier, and mark each of those writes as read or as missed.
 
-        `source` is the coordinator, `at` is when the client received the response (us), and `answered` lists the
-        replicas that had responded to the coordinator.
+        `asking` is the read and `source` is its coordinator. `at` is when the client received the response (us), and
+        `answered` lists the replicas that had responded to the coordinator.
         """
         self.count += 1
         versions = response.versions
-        missed = []
+        missed = []  # Only the writes that the quorums guarantee; `is_stale` also counts the others.
         is_stale = False
         for written in asking.frontier:
             is_guaranteed = asking.is_guaranteed(written)
             if is_guaranteed:
                 written.guaranteed = True
-                if written.client != LOADER:
+                if written.client != LOADER:  # `LOADER` is the author of the preloaded values.
                     self._has_guaranteed_read = True
 
             if self.evidence.covered(written, versions.siblings):
@@ -77,11 +86,12 @@ class Reads:
                 is_stale = True
                 if is_guaranteed:
                     missed.append(written)
-                self._check_for_loss(asking, source, versions, at, written)
+                self._mark_if_dropped(asking, source, versions, at, written)
             self._check_for_resurrection(asking, source, versions, at, written)
 
         # The settle phase repeats its own read until the ring has recovered. A sloppy quorum may be stale first.
-        if asking.key == PROBE_KEY and self.evidence.calm_since is not None and self.evidence.settings.sloppy_quorum:
+        is_settle_probe = asking.key == PROBE_KEY and self.evidence.calm_since is not None
+        if is_settle_probe and self.evidence.settings.sloppy_quorum:
             return
         # A delete counts as covered once its tombstone is gone, but the value that it replaced is still an old one.
         if is_stale or any(self._misses(versions, written) for written in asking.frontier):
@@ -106,7 +116,8 @@ class Reads:
             first = writes[0]
             sentence = _describe_stale_read(read, coordinator, versions, first)
             cause = self._explain_miss(first, coordinator, responders)
-            self.found.add(check, sentence, (read.client, coordinator), cause, at, missed=values(first.version))
+            nodes = (read.client, coordinator)
+            self.found.add(check, sentence, nodes, cause, at, missed=sentences.values(first.version))
 
     def count_if_stale(self, asking: PendingRequest, versions: Versions) -> None:
         """Count a stale read for the dashboard, whether or not its quorum guarantees a fresh result.
@@ -156,7 +167,7 @@ class Reads:
 
     def _may_miss(self, read: PendingRequest, versions: Versions, written: Written) -> bool:
         """Return whether the quorums allow a read to miss this write. No quorum allows a resurrection."""
-        if _has_replaced_version(versions, written) and self._is_a_resurrection(versions, written):
+        if _has_replaced_version(versions, written) and self._is_resurrection(versions, written):
             return False
         return self.evidence.settings.sloppy_quorum or not read.is_guaranteed(written)
 
@@ -170,6 +181,7 @@ class Reads:
         settings = evidence.settings
         if settings.sloppy_quorum or evidence.last_write_wins or settings.membership == "gossip":
             return False
+        # A disk may have lost synced writes, or the ring has had fewer than N members.
         if evidence.amnesia.happened or evidence.tables.was_small:
             return False
 
@@ -178,7 +190,7 @@ class Reads:
         # Moving a key preserves only the store's W copies of a write, however many the write had.
         return has_default_n and has_strong_quorums and overlap(read.r, settings.w, settings.n)
 
-    def _check_for_loss(
+    def _mark_if_dropped(
         self, read: PendingRequest, coordinator: str, versions: Versions, at: int, written: Written
     ) -> None:
         """Mark a write that the result does not cover as dropped, if the result's clock knows it.
@@ -190,7 +202,7 @@ class Reads:
         if evidence.last_write_wins or evidence.amnesia.happened:
             return
         if knows(versions.clock, written.dot) and not written.dropped:
-            description = f"the read of {read.client} through {coordinator} at {moment(at)}"
+            description = f"the read of {read.client} through {coordinator} at {sentences.moment(at)}"
             written.dropped = f"{description} shows it as replaced, though no write had replaced it"
 
     def _explain_miss(self, written: Written, coordinator: str, responders: tuple[str, ...]) -> str:
@@ -198,32 +210,32 @@ class Reads:
         holders = self._list_holders(written)
         if not holders:
             return "no node had the write"
-        stored = f"the write was stored on {names(holders)}"
+        stored = f"the write was stored on {sentences.names(holders)}"
         if not responders:
             return f"{stored}, but the read did not find it"
 
         homes = self.evidence.tables.homes_for(coordinator, written.key, written.n)
+        reached = sentences.names(responders)
         if set(responders).isdisjoint(homes):
-            return f"{stored}. The read counted responses from {names(responders)}, substituting for the key's replicas"
-        return f"{stored}, but the read reached only {names(responders)}, which did not have the write"
+            return f"{stored}. The read counted responses from {reached}, substituting for the key's replicas"
+        return f"{stored}, but the read reached only {reached}, which did not have the write"
 
     def _list_holders(self, written: Written) -> list[str]:
         """Return a label for each copy of a write, such as `n1` or `n4 (as a hint for n3)`."""
         all_cells = self.evidence.holdings.cells_of(written.key)
         cells = [(node, cell) for node, cell, held in all_cells if knows(held.clock, written.dot)]
-        replicas = {node for node, cell in cells if not as_hint(cell)}
+        replicas = {node for node, cell in cells if not sentences.as_hint(cell)}
 
         holders = []
         for node, cell in cells:
-            hint_suffix = as_hint(cell)
+            hint_suffix = sentences.as_hint(cell)
             if hint_suffix:
-                target = cell.split("/")[1]
+                target = cell.split("/")[1]  # A hint's cell is named hint/TARGET/KEY.
                 if target in replicas:
                     continue  # A hint has all versions of its key, so this one exists because of a later write.
             holders.append(f"{node}{hint_suffix}")
 
-        # Shorter node names come first, so that n2 precedes n10.
-        return sorted(holders, key=lambda holder: (len(holder.split()[0]), holder))
+        return sorted(holders, key=_natural_order)
 
     # ------------------------------------------------------------ resurrections
 
@@ -232,14 +244,13 @@ class Reads:
     ) -> None:
         """Add a finding for each version in the result that has come back after `written` replaced it."""
         for sibling in versions.siblings:
-            is_replaced = sibling.dot != written.dot and knows(written.clock, sibling.dot)
-            if is_replaced and self._is_a_resurrection(versions, written):
+            if _replaces(written, sibling) and self._is_resurrection(versions, written):
                 sentence = f"{read.client} read {_describe_replaced(sibling, written)}"
                 nodes = (read.client, coordinator)
                 cause = self.revivals.cause(sibling.dot, written)
-                self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=values(written.version))
+                self.found.add(NO_RESURRECTION, sentence, nodes, cause, at, missed=sentences.values(written.version))
 
-    def _is_a_resurrection(self, versions: Versions, replacement: Written) -> bool:
+    def _is_resurrection(self, versions: Versions, replacement: Written) -> bool:
         """Return whether a replaced version in this result counts as resurrected.
 
         If the replacement is still stored and the read only missed it, the read is merely stale.
@@ -264,7 +275,7 @@ class Reads:
         return self.found.result(STRICT_READS, pass_text)
 
     def no_resurrection(self) -> CheckResult:
-        """Return the verdict of `no-resurrection`. A version that was never read counts if home nodes have it now."""
+        """Return the verdict of `no-resurrection`. If no read has violated it, the stored versions are checked."""
         findings = self.found if self.found.count(NO_RESURRECTION) else self._find_stored_resurrections()
         replaced_count = 0
         for writes in self.evidence.ledger.writes.values():
@@ -278,12 +289,11 @@ class Reads:
         for key, frontier in evidence.ledger.frontier.items():
             stored = evidence.held(key)
             for written, sibling in product(frontier, stored):
-                is_replaced = sibling.dot != written.dot and knows(written.clock, sibling.dot)
-                if not is_replaced or self._is_only_hinted(written):
+                if not _replaces(written, sibling) or self._is_only_hinted(written):
                     continue
                 holders = [node for node, held in evidence.at_home(key).items() if sibling in held.siblings]
                 verb = "hold" if len(holders) > 1 else "holds"
-                sentence = f"{names(holders)} {verb} {_describe_replaced(sibling, written)}"
+                sentence = f"{sentences.names(holders)} {verb} {_describe_replaced(sibling, written)}"
                 findings.add(NO_RESURRECTION, sentence, tuple(holders), self.revivals.cause(sibling.dot, written))
         return findings
 
@@ -299,14 +309,25 @@ class Reads:
         return is_hinted and not is_at_home and not written.forgotten
 
 
+def _replaces(written: Written, sibling: Version) -> bool:
+    """Return whether the write replaces this version. A write's clock also knows its own dot, which does not count."""
+    return sibling.dot != written.dot and knows(written.clock, sibling.dot)
+
+
 def _has_replaced_version(versions: Versions, written: Written) -> bool:
     """Return whether `versions` include one that `written` replaced."""
-    return any(sibling.dot != written.dot and knows(written.clock, sibling.dot) for sibling in versions.siblings)
+    return any(_replaces(written, sibling) for sibling in versions.siblings)
+
+
+def _natural_order(label: str) -> tuple[int, str]:
+    """Return a sort key for a label that starts with a node's name, such that n2 precedes n10."""
+    node = label.split()[0]
+    return len(node), label
 
 
 def _format_value(sibling: Version) -> str:
     """Format a version's value without its padding, and without quotes if it is one word."""
-    text = value(unpadded(sibling.value))
+    text = sentences.value(unpadded(sibling.value))
     word = text.strip('"')
     return word if word.isalnum() else text
 
@@ -315,14 +336,15 @@ def _describe_stale_read(read: PendingRequest, coordinator: str, versions: Versi
     """Describe a read that returned `versions` and missed the acknowledged write `written`."""
     assert written.acked_at is not None, "a read must only see what was acknowledged"
     if written.version.deleted:
-        write = version(written.key, written.version)
+        write = sentences.version(written.key, written.version)
     else:
-        write = f"a write of the value {found((written.version,))} to the key {written.key}"
+        write = f"a write of the value {sentences.found((written.version,))} to the key {written.key}"
 
     is_empty = all(sibling.deleted for sibling in versions.siblings)
-    result = "found no value" if is_empty else f"got {found(versions.siblings)}"
+    result = "found no value" if is_empty else f"got {sentences.found(versions.siblings)}"
+    acknowledged_at = sentences.moment(written.acked_at)
     return (
-        f"{write} was acknowledged at {moment(written.acked_at)}. Later, {read.client} read {read.key} through "
+        f"{write} was acknowledged at {acknowledged_at}. Later, {read.client} read {read.key} through "
         f"{coordinator} and {result}. {_describe_quorums(read, written)}"
     )
 
@@ -338,6 +360,6 @@ def _describe_quorums(read: PendingRequest, written: Written) -> str:
 def _describe_replaced(sibling: Version, written: Written) -> str:
     """Describe a version, and the acknowledged write that had replaced it."""
     assert written.acked_at is not None, "only an acknowledged write replaces for good"
-    old = version(written.key, sibling)
-    new = version(written.key, written.version)
-    return f"{old}, although {new} had replaced it (acknowledged at {moment(written.acked_at)})"
+    old = sentences.version(written.key, sibling)
+    new = sentences.version(written.key, written.version)
+    return f"{old}, although {new} had replaced it (acknowledged at {sentences.moment(written.acked_at)})"

@@ -6,7 +6,15 @@ and writes have in common, and `WriteTracer` and `ReadTracer` add the rest.
 
 The *coordinator* is the server that receives the request and contacts the key's replicas. It starts a numbered
 *operation* for each attempt. A *hint* is a write that a node keeps for an unreachable replica, and a *stand-in* is a
-fallback node that takes such a replica's place. Dictionaries whose values are None serve as ordered sets.
+fallback node that takes such a replica's place. *Read repair* sends the newest versions to a replica that returned
+older ones. Dictionaries whose values are None serve as ordered sets.
+
+Each sentence is a *step*, at which the dashboard stops time, so repetitions must be avoided. The trail's methods are:
+
+- `tell(text, *nodes)` adds a step about these nodes;
+- `tell_once(subject, text, *nodes)` adds it only the first time for that subject, which `has_told` looks up;
+- `tell_write` adds a step for a disk write, or reports that the disk has rejected it;
+- `machine(node)` returns the node's state machine, or None while it is down.
 """
 
 from __future__ import annotations
@@ -49,6 +57,8 @@ _MOST_LISTED = 5
 """The number of nodes that a sentence names before it abbreviates the list."""
 _SUPERSEDED = "loses"
 """The subject under which the trail remembers that another version has won over the write."""
+_RESPONDED = "answers"
+"""Together with a coordinator's name, the subject under which the trail remembers its successful response."""
 
 
 class _OperationId(NamedTuple):
@@ -56,6 +66,10 @@ class _OperationId(NamedTuple):
 
     coordinator: str
     number: int
+
+
+_NO_OPERATION = _OperationId(coordinator="", number=0)
+"""The placeholder until a coordinator has started the first operation."""
 
 
 class _Reply(NamedTuple):
@@ -80,7 +94,20 @@ def _format_version(version: Version) -> str:
 
 
 class RingTracer(Tracer):
-    """The part of tracing that reads and writes share: the client's attempts, and the search for the replicas."""
+    """The part of tracing that reads and writes share: the client's attempts, and the search for the replicas.
+
+    The request passes through these states, all driven by `take`:
+
+    1. The client sends it, which sets `_request`.
+    2. A coordinator starts an operation, which sets `_operation` and `_quorum`. Each retry starts another one.
+    3. Replicas respond, and the subclass adds them to `_responders`.
+    4. The coordinator responds, which on success sets `_has_succeeded`. Late responses and repairs may still follow.
+
+    Several operations can be in progress, but only one is narrated at a time: the one that was last started or resumed.
+
+    The dashboard reads these attributes of `Tracer`: `key`, `label` (the request's text on a message in flight),
+    `is_write`, and the key's `position` and `replicas`, which are unset until state 2.
+    """
 
     noun = ""
     """What sentences call the request: "read" or "write"."""
@@ -93,12 +120,12 @@ class RingTracer(Tracer):
         self._sent_at = 0
         """When the client first sent the request (us)."""
 
-        self._operation = _OperationId("", 0)
-        """The operation that is being narrated. Its coordinator is empty until the first one starts."""
+        self._operation = _NO_OPERATION
+        """The operation that is being narrated."""
         self._quorum = 0
         """The number of responses that the coordinator needs: R or W."""
         self._responders: dict[str, None] = {}
-        """The nodes that have responded to the narrated operation."""
+        """The nodes that have responded to it. This is an entry of `_responders_by_operation`, and not a copy."""
         self._has_succeeded = False
         """Whether a coordinator has reported success since the latest operation started."""
 
@@ -108,6 +135,7 @@ class RingTracer(Tracer):
         """By operation: the nodes contacted at first, and then those contacted after each timeout."""
 
     def _state(self, node: str) -> State:
+        """Return the internal state of the server on `node`, which must be running."""
         state: State = self.trail.machine(node).state
         return state
 
@@ -122,6 +150,7 @@ class RingTracer(Tracer):
         if turn.node == self.trail.client:
             self._on_client_turn(turn)
         elif isinstance(self.trail.machine(turn.node), RingMachine):
+            # These two choose the narrated operation, so they must precede everything that counts responses to it.
             self._track_operation(turn.node)
             self._resume_operation(turn)
             self._on_server_turn(turn)
@@ -130,7 +159,7 @@ class RingTracer(Tracer):
                     self._narrate_response(turn.node, response)
 
     def _on_client_turn(self, turn: Turn) -> None:
-        """Narrate the client's first attempt and its retries."""
+        """Record the request when the client first sends it, and narrate that attempt and its retries."""
         client = turn.node
         for target, message in sends(turn, Record):
             is_first_attempt = self._request is None and type(turn.event) is Asked
@@ -257,7 +286,8 @@ class RingTracer(Tracer):
             hash_step = f"{node} hashes {key} into bucket {bucket} of {len(ring.bounds)}."
             walk_step = f"Bucket {bucket}{rule} leads to {replicas}."
         else:
-            hash_step = f"{node} hashes {key} to a point {self.position / TOP:.0%} of the way round the ring."
+            fraction_of_ring = self.position / TOP
+            hash_step = f"{node} hashes {key} to a point {fraction_of_ring:.0%} of the way round the ring."
             walk_step = f"Walking clockwise from there, it meets {replicas}."
         self.trail.tell_once("hashed", hash_step, node)
         self.trail.tell_once(("walked", owners), walk_step, *owners)
@@ -298,21 +328,26 @@ class RingTracer(Tracer):
         raise NotImplementedError
 
     def _format_progress(self) -> str:
-        """Return a suffix such as " That is 1 of W=2.", or an empty string if such a count would mislead.
+        """Return a suffix such as " That is 1 of W=2.", or an empty string if such a count would mislead."""
+        if not self._do_all_responses_count():
+            return ""
+        return f" That is {len(self._responders)} of {self._quorum_label}."
 
-        Not every response counts: a key that is moving needs a quorum of its old replicas and one of its new ones.
+    def _do_all_responses_count(self) -> bool:
+        """Return whether the number of responses shows the progress towards the quorum.
+
+        It does not while the key is moving, which needs a quorum of its old replicas and one of its new ones. Nor does
+        it once the coordinator has needed more responses than the quorum.
         """
         state = self._state(self._operation.coordinator)
-        gaining_nodes = set(state.coming_list(self.key, len(self.replicas))) - set(self.replicas)
-        if gaining_nodes:
-            return ""
+        next_replicas = state.coming_list(self.key, len(self.replicas))
+        if set(next_replicas) - set(self.replicas):
+            return False
 
         least_needed = len(self._responders)
         if self._is_waiting():
             least_needed += 1
-        if least_needed > self._quorum:
-            return ""
-        return f" That is {len(self._responders)} of {self._quorum_label}."
+        return least_needed <= self._quorum
 
     def _format_pending(self) -> str:
         """Return a suffix that names the nodes of the last round that have not responded; empty if all have."""
@@ -367,7 +402,7 @@ class WriteTracer(RingTracer):
 
     def _on_server_turn(self, turn: Turn) -> None:
         """Narrate changes to the server's storage and hints, and any confirmation that it receives as coordinator."""
-        self._track_storage(turn)
+        self._track_storage(turn)  # First, because the sentences about hints depend on `_holders`.
         self._track_hints(turn)
 
         reply = self._find_reply(turn)
@@ -452,6 +487,7 @@ class WriteTracer(RingTracer):
             self._hints.pop(node, None)
 
     def _describe_hint(self, node: str, target: str) -> str:
+        """Describe the hint that `node` has just created for the replica `target`."""
         if not self.trail.can_write(node):
             return f"{node} should keep a hint for {target}, but cannot store it on disk."
         if target in self.holders():
@@ -464,7 +500,7 @@ class WriteTracer(RingTracer):
         text = (
             f"{responders_have} confirmed it: W={self._quorum} is reached, so {node} answers{self._format_pending()}."
         )
-        self.trail.tell_once(("answers", node), text, node, *self._responders, tone="good")
+        self.trail.tell_once((_RESPONDED, node), text, node, *self._responders, tone="good")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         """Return the label for a message that carries the write to a node without it, or that acknowledges it."""
@@ -500,6 +536,7 @@ class WriteTracer(RingTracer):
         return "no node has it"
 
     def _carries_write(self, message: Record) -> bool:
+        """Return whether the message asks a server to store the write, or a version that has superseded it."""
         return isinstance(message, Store) and message.key == self.key and self._is_covered_by(message.versions)
 
     def _still_has_write(self, node: str) -> bool:
@@ -551,9 +588,9 @@ class WriteTracer(RingTracer):
             return Remark(node, "replica")
 
         if node == self._operation.coordinator and self._is_waiting():
-            needed = f" of {self._quorum}" if self._format_progress() else ""
+            needed = f" of {self._quorum}" if self._do_all_responses_count() else ""
             return Remark(node, f"{len(self._responders)}{needed} confirmed", "waiting")
-        if self.trail.has_told(("answers", node)):
+        if self.trail.has_told((_RESPONDED, node)):
             return Remark(node, "has answered")
         return None
 
@@ -591,7 +628,7 @@ class ReadTracer(RingTracer):
         self._initial_versions = {name: self._stored_versions(name) for name in trail.world.names}
         """By node: its versions of the key before the read started, for recognizing a stale result."""
         self._repairing: dict[str, None] = {}
-        """The replicas to which a read repair is in flight."""
+        """The replicas to which a read repair was sent, until they receive it."""
 
     def _stored_versions(self, node: str) -> Versions:
         """Return the key's versions on the node's disk, merged with its hints if the node is running."""
@@ -606,6 +643,7 @@ class ReadTracer(RingTracer):
     def _on_server_turn(self, turn: Turn) -> None:
         """Narrate a replica that declines to respond, a reply that the coordinator receives, and any read repair."""
         event = turn.event
+        # Without a target, `carried` matches the coordinator's requests, but not the replicas' replies.
         if type(event) is Received and cites(turn, FORMER_OWNER) and self.carried(event.source, "", event.message):
             text = f"{turn.node} does not answer: a former owner of the key may have writes that it lacks."
             self.trail.tell_once(text, text, turn.node, tone="waiting")
@@ -635,7 +673,7 @@ class ReadTracer(RingTracer):
                 )
 
     def _narrate_repair(self, turn: Turn, source: str, message: Record) -> None:
-        """Narrate that a replica applies the read repair, if `message` is that repair."""
+        """If `message` is the read repair, remove the replica from `_repairing` and narrate that it applies it."""
         if isinstance(message, Store) and (source, message.operation) == self._operation:
             del self._repairing[turn.node]
             held = content_of(self._state(turn.node).storage.get(self.key))
@@ -651,9 +689,11 @@ class ReadTracer(RingTracer):
         else:
             action = "finds versions of which none is the newest"
         text = f"{node} {action}, and answers {values_of(result)}{self._format_pending()}."
-        self.trail.tell_once(("answers", node), text, node)
+        self.trail.tell_once((_RESPONDED, node), text, node)
+        self._narrate_staleness(node, result)
 
-        # The result is stale if merging it with what a node had before the read changes its values.
+    def _narrate_staleness(self, node: str, result: Versions) -> None:
+        """Point out a stale result: one whose values change if it is merged with what a node had before the read."""
         last_write_wins = self._state(node).last_write_wins
         newer_nodes = []
         for name, versions in self._initial_versions.items():
@@ -711,7 +751,9 @@ class RingFollowing(Following):
             return WriteTracer(trail, trail.command)
         if isinstance(trail.command, AddNode | RemoveNode | SetWeight):
             return RingReaction(trail)
-        return ReadTracer(trail, trail.command) if isinstance(trail.command, Read) else None
+        if isinstance(trail.command, Read):
+            return ReadTracer(trail, trail.command)
+        return None
 
     def reaction(self, trail: Trail) -> Reaction:
         """Return the tracer that narrates how the ring reacts to a fault."""

@@ -10,11 +10,8 @@ one of the rules in `cues`. It compares the `RingState` with what it has already
 - network partitions (*splits*), whose sides consider each other dead;
 - deleted values that come back, because a node has dropped their *tombstone*.
 
-A node that goes missing passes through three lists. It is `_suspected` from the first probe that it fails, and `_dead`
-once that has been reported. If others keep hints for it, it is also `_hinted`. It leaves the lists when it is back and
-has its hints. A partition is reported as a whole instead, from `_report_split` to `_report_reunion`.
-
-The plan of the current membership change is kept in `timeline.memory`, where the ring diagram finds it too.
+The *ring* is the newest table of members. Its `coming` members are those after a change in progress, and `everyone`
+includes both. A *watcher* is the node that suspects another one or declares it dead.
 """
 
 from __future__ import annotations
@@ -60,12 +57,35 @@ _MOST_LISTED = 5
 
 
 class RingNarrator(Narrator):
-    """The ring's narrator, which reports suspicions, hints, moving key ranges and resurrected values, each once."""
+    """The ring's narrator, which reports suspicions, hints, moving key ranges and resurrected values, each once.
+
+    The fields record what has been reported, and not what is true. They follow two life cycles:
+
+    - A missing node enters `_suspected` when any member suspects it, and moves to `_dead` when its death is reported.
+      If others keep hints for it, it is also in `_hinted`. It leaves these lists when it is back and has its hints.
+    - A partition is reported as a whole. While `_sides` is set, no single deaths or returns are reported.
+      `_are_sides_declared_dead` becomes true in `_report_split`, and `_report_reunion` resets both fields.
+
+    From `Narrator` come `world`, `service`, `settings`, and:
+
+    - `say(text, nodes, health)`, which adds a line. `is_outcome` marks a line that ends an episode.
+    - `servers`, which knows the truth about processes and links, whatever the nodes believe.
+    - `timeline`, in whose `memory` this class keeps the plan of a membership change, for `RingState` and the diagram.
+
+    Time slows down for the messages in `episodes`. For those in `details`, it does so only in an enlarged tile.
+    """
 
     cues = (
-        rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.HINTS_EXPIRED, rules.EPOCH,
-        rules.TOMBSTONE, rules.STARTING, rules.SHUT_DOWN,
-    )  # fmt: skip
+        rules.SUSPECTED,
+        rules.DEAD,
+        rules.ALIVE,
+        rules.HINTS_DELIVERED,
+        rules.HINTS_EXPIRED,
+        rules.EPOCH,
+        rules.TOMBSTONE,
+        rules.STARTING,
+        rules.SHUT_DOWN,
+    )
     episodes: ClassVar = dict.fromkeys((Accept, Accepted), "rebalance")
     details = (Accept, Accepted, RingIs, Compare, Differ, FetchKeys, KeysFetched)
 
@@ -92,7 +112,7 @@ class RingNarrator(Narrator):
         """The nodes that have been reported dead, until they are back."""
         self._sides: list[list[str]] = []
         """The sides of a partition, until they have reconnected."""
-        self._is_estranged = False
+        self._are_sides_declared_dead = False
         """Whether those sides have declared each other dead."""
 
         # Hints
@@ -100,9 +120,9 @@ class RingNarrator(Narrator):
         """The nodes that have missed writes, until they have them."""
         self._known_hints: Counter[tuple[str, str]] = Counter()
         """By holder and target: the hint count when the holder last ran, so that a restart does not report it again."""
-        self._has_delivered = False
+        self._has_replayed_hints = False
         """Whether hints have been replayed since new hints, or the end of a partition, were last reported."""
-        self._dropped_hints: list[str] = []
+        self._reported_for_expiry: list[str] = []
         """The nodes that were reported for dropping expired hints. It is reset once `_hinted` is empty."""
 
         # Deleted values
@@ -151,8 +171,10 @@ class RingNarrator(Narrator):
         self._report_new_ring(state, turn)
         self._report_disputed_members(state)
 
+        # The order matters: `_report_suspicion` reads the previous call's `_hinted`, which `_report_hints` updates.
+        # The reports on partitions, deaths and returns then need both `_suspected` and `_hinted` up to date.
         if turn is not None and cites(turn, rules.HINTS_DELIVERED):
-            self._has_delivered = True
+            self._has_replayed_hints = True
         self._report_suspicion(state, turn)
         self._report_hints(state)
         self._report_expired_hints(turn)
@@ -173,6 +195,7 @@ class RingNarrator(Narrator):
         """Report a newer ring: it removes nodes by force, or it begins, cancels or completes a change of members."""
         before = self._ring
         ring = state.ring
+        # With gossip, two rings can have the same epoch. The proposer's name then breaks the tie.
         if (ring.epoch, ring.proposer) <= (before.epoch, before.proposer):
             return
         actors = (turn.node,) if turn is not None else ()
@@ -185,7 +208,9 @@ class RingNarrator(Narrator):
             self.timeline.memory = None
 
         if ring.coming:
-            self._is_replanned = bool(before.coming) and (before.members == ring.members or bool(expelled))
+            # If the members have changed without force, the previous change has ended, and this is a separate one.
+            is_interrupted = before.members == ring.members or bool(expelled)
+            self._is_replanned = bool(before.coming) and is_interrupted
             self._report_change_begun(state, actors)
         elif before.coming and ring.members == before.members:
             text = "The membership change is rolled back, and the keys stay where they were."
@@ -208,9 +233,10 @@ class RingNarrator(Narrator):
     def _report_change_done(self, state: RingState, before: Ring, plan: Change, actors: tuple[str, ...]) -> None:
         """Report the new size of the store, and how many copies it took, compared with placement by hash mod n."""
         ring = state.ring
-        moved, _ = state.copies
+        moved, _ = state.copies  # This reads `timeline.memory`, which may be cleared below.
         moved_by_modulo = plan.movement.by_modulo
-        self._is_replanned |= plan.after != ring.members
+        if plan.after != ring.members:
+            self._is_replanned = True
         if self._is_replanned or moved < plan.movement.moved:
             # The plan's numbers do not describe what has happened, so neither the diagram nor this line may use them.
             self.timeline.memory = None
@@ -288,7 +314,7 @@ class RingNarrator(Narrator):
             # A suspicion that the watcher has only heard of gets no line, nor does one from an outdated probe.
             is_own_probe = turn is not None and type(turn.event) is TimerFired and turn.node == watcher
             is_silent = not self.servers.talk(watcher, name) or self.servers.are_hindered((watcher, name))
-            is_first = not self._suspected and not self._is_estranged
+            is_first = not self._suspected and not self._are_sides_declared_dead
             if is_own_probe and is_silent and is_first:
                 text = f"{watcher} gets no response from {name} and suspects that it has failed."
                 self.say(text, (watcher, name), Health.DEGRADED)
@@ -318,7 +344,7 @@ class RingNarrator(Narrator):
         """Report the nodes that have got their hints, and the dead ones that all members consider alive again."""
         awaiting_hints = state.targets(state.hints)
         caught_up = [name for name in self._hinted if name in state.present and name not in awaiting_hints]
-        if caught_up and self._has_delivered:
+        if caught_up and self._has_replayed_hints:
             text = f"The running nodes have replayed their hints to {listed(caught_up)}."
             self.say(text, caught_up, is_outcome=True)
             self._dead = [name for name in self._dead if name not in caught_up]
@@ -344,9 +370,9 @@ class RingNarrator(Narrator):
         """Report when the sides of a partition have declared each other dead."""
         have_sides_changed = self._sides != state.sides
         self._sides = state.sides
-        if self._is_estranged or not state.sides_consider_each_other_dead:
+        if self._are_sides_declared_dead or not state.sides_consider_each_other_dead:
             return
-        self._is_estranged = True
+        self._are_sides_declared_dead = True
         if have_sides_changed:
             # A kill may have removed the last node that still trusted the other side. Nobody has learned anything new.
             return
@@ -359,28 +385,28 @@ class RingNarrator(Narrator):
 
     def _report_reunion(self, state: RingState) -> None:
         """Report the end of a partition once its sides have recovered, and then forget the partition."""
-        running = state.sides[0] if state.sides else []
+        running = state.sides[0] if state.sides else []  # The ring is no longer split, so this is its only side.
         surviving_sides = [side for side in self._sides if not set(side).isdisjoint(running)]
-        if len(surviving_sides) > 1:
+        if len(surviving_sides) > 1:  # Otherwise nothing has reconnected: the other sides have stopped or left.
             is_doubted = any(name in state.suspected or name in state.dead for name in running)
             # Gossip can go round a cut link through a third node, but hints cannot. So every link must be back.
             if state.deliverable_hints or is_doubted or self.servers.cuts(running):
                 return
-            if self._is_estranged or self._has_delivered:
+            if self._are_sides_declared_dead or self._has_replayed_hints:
                 self.say(self._describe_reunion(state, running), running, is_outcome=True)
 
         self._dead = [name for name in state.dead if name not in running]
         self._hinted = state.targets(state.hints - state.deliverable_hints)
         self._suspected = [name for name in self._suspected if name not in self._dead]
         self._sides = []
-        self._is_estranged = False
-        self._has_delivered = False
+        self._are_sides_declared_dead = False
+        self._has_replayed_hints = False
 
     def _describe_reunion(self, state: RingState, running: list[str]) -> str:
         """Describe the end of a partition. `running` lists the nodes that have reconnected."""
         if state.missing:
             return f"{listed(running, _MOST_LISTED)} have reconnected."
-        if self._has_delivered:
+        if self._has_replayed_hints:
             return "The partition has healed, and the hints have been replayed."
         return "The partition has healed."
 
@@ -390,7 +416,7 @@ class RingNarrator(Narrator):
         """Report the first node that keeps hints which it cannot deliver, and record their targets."""
         members = state.ring.everyone
         undeliverable = state.hints - state.deliverable_hints
-        stuck = []
+        stuck = []  # The (holder, target) pairs whose hints must wait for the target.
         for holder, target in undeliverable:
             has_full_disk = bool(self.servers.full((holder,)))
             if target in members and not has_full_disk:
@@ -401,10 +427,10 @@ class RingNarrator(Narrator):
             # The line names only this holder's own targets, because other holders may miss other nodes.
             first_holder = state.holders(grown)[0]
             targets = state.targets((holder, target) for holder, target in stuck if holder == first_holder)
-            cannot_reach = self.servers.gap(first_holder, *targets)
+            cannot_reach = self.servers.gap(first_holder, *targets)  # Such as "n1 cannot reach n3".
             text = f"{cannot_reach} and saves writes for later (hinted handoff)."
             self.say(text, (first_holder, *targets), Health.DEGRADED)
-            self._has_delivered = False
+            self._has_replayed_hints = False
 
         self._remember_hints(state)
         hinted = {*self._hinted, *(target for _, target in stuck)}
@@ -420,12 +446,12 @@ class RingNarrator(Narrator):
 
     def _report_expired_hints(self, turn: Turn | None) -> None:
         """Report that a node drops old hints. Otherwise those that it replays later would seem to be all."""
-        if turn is not None and cites(turn, rules.HINTS_EXPIRED) and turn.node not in self._dropped_hints:
-            self._dropped_hints.append(turn.node)
+        if turn is not None and cites(turn, rules.HINTS_EXPIRED) and turn.node not in self._reported_for_expiry:
+            self._reported_for_expiry.append(turn.node)
             text = f"{turn.node} drops hints that have expired according to its clock."
             self.say(text, (turn.node,), Health.DEGRADED)
         if not self._hinted:
-            self._dropped_hints = []
+            self._reported_for_expiry = []
 
     # ------------------------------------------------------------ deleted values
 
@@ -440,7 +466,7 @@ class RingNarrator(Narrator):
                 text = f"A deleted value of {visible(key)} is back: {name} had dropped its tombstone."
                 self.say(text, (name,), Health.DEGRADED, is_outcome=True)
                 self._stop_watching(key)
-                return
+                return  # The loop still iterates over the old records, which may have this key again.
 
     def _note_dropped_tombstones(self, state: RingState, name: str) -> None:
         """Record the tombstones that a node has dropped. Only the last `MAX_KEYS` records are kept."""
@@ -481,12 +507,16 @@ def _holds_deleted(state: RingState, name: str, key: str, clock: VectorClock) ->
 
 def _changing_nodes(ring: Ring) -> list[str]:
     """Return the nodes that are about to join, to leave, or to get another weight."""
-    differing = set(ring.members) ^ set(ring.coming)
+    # A member's weight is part of its value, so a reweighted node is among those that are in only one of the sets.
+    differing = set(ring.members).symmetric_difference(ring.coming)
     return sorted({member.name for member in differing})
 
 
 def _describe_change(ring: Ring, is_modulo: bool) -> str:
-    """Describe the change of members that a ring has begun. With hash mod n there is no ring to join or leave."""
+    """Describe the change of members that a ring has begun.
+
+    `is_modulo` means that the store places keys by hash mod n, so the text must not mention a ring.
+    """
     coming = [member.name for member in ring.coming]
     joining = [name for name in coming if name not in ring.names]
     leaving = [name for name in ring.names if name not in coming]
