@@ -81,11 +81,11 @@ MEMBERS = {
     "playground.status.servers:Servers": "way_back=recovery_commands short_cuts=cut_links_headline",
     "playground.status.state:ServiceState": "stoppages=unavailabilities stoppage_of=unavailability_of",
     "playground.status.timeline:Timeline": "patience=slow_threshold",
-    "playground.systems.broker.checks.groups:Seeks": "sought=record_seek",
+    "playground.systems.broker.checks.seeks:Seeks": "sought=record_seek",
     "playground.systems.broker.faults.kinds:BrokerFaults": "deeds=actions",
     "playground.systems.broker.faults.sequences:FaultsWithSequences": "deeds=actions",
-    "playground.systems.broker.narration.report:BrokerLedger": "doubled=count_duplicates",
-    "playground.systems.broker.narration.request_walkthrough:Readers": "hindrance=why_blocked",
+    "playground.systems.broker.narration.ledger:BrokerLedger": "doubled=count_duplicates",
+    "playground.systems.broker.narration.record_readers:Readers": "hindrance=why_blocked",
     "playground.systems.broker.state.groups:GroupState": (
         "hindrance=why_blocked is_telling=is_sending_assignments called=display_name"
     ),

@@ -5,7 +5,9 @@ descriptions and the state of the network, this module derives who leads, who co
 down, and the `Status` that the dashboard shows.
 
 One server *reaches* another if both are running and messages pass in both directions. A leader *works* if it reaches a
-quorum. *Term* also stands for a ballot or an epoch.
+quorum. *Term* also stands for a ballot or an epoch. A *voter* counts in quorums, a *learner* replicates the log without
+a vote, and an *outsider* is a server that is neither. A *clause* is a piece of a sentence, which the caller completes.
+Times are simulated microseconds.
 """
 
 from __future__ import annotations
@@ -27,7 +29,10 @@ from playground.status.values import HEADLINE, Health, Offer, Status
 from playground.status.words import lasting, they
 
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
-"""Groups of servers, each with the number of votes required from it. A membership change has two groups."""
+"""Groups of servers, each with the number of votes required from it, as in `((("n1", "n2", "n3"), 2),)`.
+
+During a joint membership change there are two groups, the new one first, and both must reach their number.
+"""
 
 # The values of `Voter.role`.
 FOLLOWER = "follower"
@@ -69,11 +74,14 @@ class Voter(NamedTuple):
     @property
     def voters(self) -> tuple[str, ...]:
         """The servers that have a vote, according to this server."""
-        return self.to_win[0][0] if len(self.to_win) == 1 else _names_in(self.to_win)
+        if len(self.to_win) == 1:
+            group, _ = self.to_win[0]
+            return group
+        return _names_in(self.to_win)
 
     @property
     def to_work(self) -> Quorums:
-        """The larger of the quorums `to_win` and `to_commit`, which can differ in Flexible Paxos."""
+        """Whichever of `to_win` and `to_commit` requires more votes. They can differ in Flexible Paxos."""
         return max(self.to_win, self.to_commit, key=lambda quorums: [needed for _, needed in quorums])
 
 
@@ -85,6 +93,10 @@ class _Turnout(NamedTuple):
     needed: int
 
 
+_NO_TURNOUT = _Turnout(present=0, total=0, needed=1)
+"""Takes the place of a group if no quorum is known."""
+
+
 def _names_in(quorums: Quorums) -> tuple[str, ...]:
     """Return the servers of all groups, in order and without duplicates."""
     names: list[str] = []
@@ -94,7 +106,7 @@ def _names_in(quorums: Quorums) -> tuple[str, ...]:
 
 
 def quorum_margin(quorums: Quorums, present: Sequence[str]) -> int:
-    """Return how many of the `present` servers could fail without losing the quorum; negative if there is none."""
+    """Return how many of the `present` servers could fail without losing the quorum; negative if it is lost."""
     margins = []
     for group, needed in quorums:
         available = sum(name in present for name in group)
@@ -107,6 +119,14 @@ class ElectionState(ServiceState):
 
     The service is down while no leader reaches a quorum, and degraded while a voter is missing or lagging. Subclasses
     implement `voter`, and set the class variables to their algorithm's names.
+
+    Values are cached, so a state is valid only until the simulation advances. It inherits these attributes:
+
+    - `members`: the servers that are running or paused, by name.
+    - `leaders`: all servers that believe they lead, newest first. `leader` names the newest that works, or is empty.
+    - `servers`: which nodes really run and reach each other, with clauses about those that do not.
+    - `timeline`: the history. Its `seat.last` is the latest leader that worked, and `seat.since` is when `leader` last
+      changed. Its `slow_threshold` is the time after which a request counts as slow.
     """
 
     has_leaders = True
@@ -163,7 +183,8 @@ class ElectionState(ServiceState):
         If all servers are down, these are the last quorums that the timeline recorded.
         """
         servers = [self._voter_of(self.leader)] if self.leader else self.everyone.values()
-        for server in sorted(servers, key=lambda server: (-server.committed, -(server.stored or 0))):
+        newest_first = sorted(servers, key=lambda server: (-server.committed, -(server.stored or 0)))
+        for server in newest_first:
             if server.to_win:
                 return server.to_win
         return self.timeline.memory or ()
@@ -175,9 +196,11 @@ class ElectionState(ServiceState):
 
     @property
     def voters(self) -> tuple[str, ...]:
+        """The servers in any group of the `quorums`, including those that are down."""
         return _names_in(self.quorums)
 
     def has_quorum(self, names: Collection[str]) -> bool:
+        """Return whether the running servers among `names` are enough to win an election, ignoring cut links."""
         return quorum_margin(self.quorums, [name for name in names if self.servers.runs(name)]) >= 0
 
     @property
@@ -269,14 +292,20 @@ class ElectionState(ServiceState):
 
     @classmethod
     def inputs(cls, machine: Any) -> object:
-        """Return the cache key for `why_down`: a server's role, term and `mark`, or None for any other machine."""
+        """Return the cache key for `why_down`; None for a machine that is not a server.
+
+        The key has the server's role, its term, and its `mark`, which changes whenever leadership can have changed.
+        """
         member = cls.member(machine)
         if member is None:
             return None
         return member.role, member.term, cls.mark(machine)
 
     def why_down(self, is_read: bool) -> Mapping[str, Cause]:
-        """Return why the service cannot serve reads (or writes), under the key `WHOLE`; empty if it can."""
+        """Return why the service cannot serve reads (or writes); empty if it can.
+
+        The service is not sharded, so the only key is `WHOLE`, which stands for all of its data.
+        """
         if self.full_disk_clause and not (is_read and self.leader):
             full = (Missing(name, NO_SPACE) for name in self.servers.full(self.voters))
             return {WHOLE: Cause(Reason.NO_ROOM, (*full, *self._missing_voters))}
@@ -294,12 +323,13 @@ class ElectionState(ServiceState):
 
     @property
     def _missing_voters(self) -> tuple[Missing, ...]:
+        """The voters that do not run or are cut off from the best-connected voter, each with the reason."""
         missing = self.electorate.missing(self.voters)
         present = [name for name in self.voters if name not in missing]
         return missing_among(self.electorate, missing, present)
 
     def unavailability_of(self, work: Work, cause: str) -> Unavailability:
-        """Return an `Unavailability` that is missing a majority, or nothing if an election can end it."""
+        """Describe an outage and what it is missing: a majority, or `NOTHING` if an election can end it."""
         if self.eligible and not self.full_disk_clause:
             return Unavailability(work, MissingResource.NOTHING, cause)
 
@@ -308,6 +338,8 @@ class ElectionState(ServiceState):
             quorum_sizes += [size for _, size in server.to_win]
         needed = max(quorum_sizes, default=len(self.voters) // 2 + 1)
         return Unavailability(work, MissingResource.MAJORITY, cause, replicas=len(self.voters), needed=needed)
+
+    # ------------------------------------------------------------ while a leader works
 
     def _status_with_leader(self) -> Status:
         """Return the status while a leader works. Of several problems, only the first one below is reported."""
@@ -324,7 +356,7 @@ class ElectionState(ServiceState):
         if len(leader.to_win) > 1:
             health = Health.DEGRADED if missing else Health.OK
             sentence = f"{self._leader_clause} and is changing the membership."
-            return Status(health, "changing members", sentence, "change of members")
+            return Status(health, "changing members", sentence, episode="change of members")
         if missing:
             return self._status_with_missing_voters(missing, present)
 
@@ -348,11 +380,12 @@ class ElectionState(ServiceState):
     def _repair_status(self, names: Sequence[str], problem: str, missing: Sequence[str]) -> Status:
         """Return the status while the reachable voters `names` have a `problem`, such as "behind"."""
         clause = f"{they(names, 'is', 'are')} {problem}"
-        headline = clause if len(clause) <= HEADLINE else f"{len(names)} are {problem}"
+        fits_headline = len(clause) <= HEADLINE
+        headline = clause if fits_headline else f"{len(names)} are {problem}"
         sentence = f"{self._leader_clause}; {clause}"
         if len(missing) == len(names) == 1:
             sentence += f"; {self.electorate.absence(missing)}"
-        return Status(Health.DEGRADED, headline, f"{sentence}.", "repair")
+        return Status(Health.DEGRADED, headline, f"{sentence}.", episode="repair")
 
     def _status_with_missing_voters(self, missing: Sequence[str], present: Sequence[str]) -> Status:
         """Return the status while the leader reaches a quorum, but not the `missing` voters."""
@@ -364,7 +397,7 @@ class ElectionState(ServiceState):
 
     @property
     def outsiders(self) -> list[str]:
-        """The servers that are not voters, learners or observers, according to the leader."""
+        """The servers that are not voters, learners or observers, according to the leader. Requires a `leader`."""
         leader = self.everyone[self.leader]
         included = (self.leader, *leader.voters, *leader.learners)
         return [name for name, member in self.members.items() if name not in included and member.role != "observing"]
@@ -377,11 +410,14 @@ class ElectionState(ServiceState):
         return [name for name in self.outsiders if name not in self.everyone[name].voters]
 
     def vote_offer(self) -> Offer | None:
-        """Return a prompt for the key that makes the only outsider a voter; None unless that server awaits a vote."""
+        """Return a prompt for the key that makes the only outsider a voter; None unless that server awaits a vote.
+
+        The dashboard fills the placeholders `{press}` and `{key}` with the key's name. Requires a `leader`.
+        """
         match self.outsiders:
             case [name] if name in self.awaiting_vote:
                 sentence = f"{self._leader_clause}. To let {name} vote, {{press}}."
-                return Offer("voter", sentence, (f"select {name}, {{key}}: give it a vote",))
+                return Offer(action="voter", sentence=sentence, shorter=(f"select {name}, {{key}}: give it a vote",))
             case _:
                 return None
 
@@ -401,19 +437,21 @@ class ElectionState(ServiceState):
             return f"{self._leader_clause} and can reach all {len(present)} {self.voters_noun}."
         return f"{self._leader_clause} alone."
 
+    # ------------------------------------------------------------ while no leader works
+
     def _election_status(self) -> Status:
         """Return the status while no leader works, but one could be elected."""
         due, first_to_expire = self.servers.first_timer(self.timer, self.eligible)
         if name := self.leading_candidate():
             candidate = self.everyone[name]
             stage = "pre-vote" if candidate.role == ASKING else f"{self.term_noun} {candidate.aim}"
-            return Status(Health.DOWN, f"election, {stage}", self.campaign(name), "election", due=due)
+            return Status(Health.DOWN, f"election, {stage}", self.campaign(name), episode="election", due=due)
 
         old_leader = self.timeline.seat.last
         acts_as_leader = old_leader in self.members and self.members[old_leader].leads
         if acts_as_leader and first_to_expire and self.servers.hears(first_to_expire, old_leader):
             sentence = f"{old_leader} is still leader but has no working {self.quorum_noun}."
-            return Status(Health.DOWN, "leader is cut off", sentence, "election")
+            return Status(Health.DOWN, "leader is cut off", sentence, episode="election")
 
         is_lost = old_leader in self.voters and old_leader not in self.eligible
         headline = "no leader"
@@ -429,7 +467,7 @@ class ElectionState(ServiceState):
         remaining = max(0, due - self.world.now)
         if first_to_expire and remaining <= FAR_OFF:
             sentence += f"; {first_to_expire} times out in {lasting(remaining)}"
-        return Status(Health.DOWN, headline, f"{sentence}.", "election", due=due)
+        return Status(Health.DOWN, headline, f"{sentence}.", episode="election", due=due)
 
     def leading_candidate(self) -> str:
         """Return the eligible candidate that is furthest in its campaign; empty if there is none."""
@@ -438,14 +476,16 @@ class ElectionState(ServiceState):
         for name, server in self.everyone.items():
             if server.role not in stages or name not in self.eligible:
                 continue
-            if server.role == CANDIDATE and not server.votes and not server.choice:
+            has_no_support = not server.votes and not server.choice
+            if server.role == CANDIDATE and has_no_support:
                 continue
+            # A later stage ranks higher, then a newer term, and then more votes.
             ranks[name] = (stages.index(server.role), server.aim, server.votes)
         return max(ranks, key=ranks.__getitem__, default="")
 
     def is_split(self, term: int, name: str) -> bool:
         """Return whether the voters that `name` reaches have split their votes in `term` so that no one can win."""
-        choices = {}
+        choices = {}  # None for a voter that has no recorded vote in `term`, and so counts for every candidate.
         for voter in self.reached(name):
             server = self.everyone[voter]
             choices[voter] = server.choice if server.term == term else None
@@ -502,6 +542,7 @@ class ElectionState(ServiceState):
         if not any(map(self.servers.runs, self.members)):
             return Cause(Reason.NO_SERVER, subject="server")
 
+        # `self.quorums` covers only elections. A server that agrees with it also knows the quorum for commits.
         up_to_date = (server for server in self.everyone.values() if server.to_win == self.quorums)
         reference = next(up_to_date, None)
         quorums = self.quorums if reference is None else reference.to_work
@@ -510,7 +551,7 @@ class ElectionState(ServiceState):
             present = len(group) - len(self.servers.missing(group))
             turnouts.append(_Turnout(present, len(group), needed))
 
-        worst = min(turnouts, key=lambda turnout: turnout.present - turnout.needed, default=_Turnout(0, 0, 1))
+        worst = min(turnouts, key=lambda turnout: turnout.present - turnout.needed, default=_NO_TURNOUT)
         if worst.present >= worst.needed:  # Servers disagree on the members, or the old ones are cut off from the new.
             return Cause(Reason.MEMBERS_DIFFER, subject=self.voters_noun)
 

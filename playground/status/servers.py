@@ -6,7 +6,9 @@ format them as a *clause* that the caller builds into a sentence (`gap`, `absenc
 (`short_absence`).
 
 A server *runs* if its process is up and not paused. Two nodes can *talk* if both run and messages pass in both
-directions. A server's *trouble* is the reason why it is missing, such as "down" or "cut off" (partitioned).
+directions. A server is *missing* if it does not run or cannot talk to the others, and its *trouble* is the reason, such
+as "down" or "cut off" (partitioned). Links can be cut in one direction only: a *listener* *hears* a *speaker* if
+messages pass from the speaker to the listener.
 """
 
 from __future__ import annotations
@@ -23,13 +25,20 @@ from playground.status.values import HEADLINE
 from playground.status.words import listed, they
 
 SMALL = 32
-"""The largest cluster in which every link is examined. In larger ones that would take too long at each sample."""
+"""The largest cluster in which every link is examined. The cost is quadratic, and is paid at each sample."""
 _MAX_NAMES = 3
 """The number of nodes after which a clause about unavailable nodes may shorten its list."""
+_MAX_SUBJECT_LENGTH = len("n1 and n2")
+"""The longest list of names in a headline, in characters. A longer one is replaced by a count."""
 
+# Troubles. They are displayed as they are, and also compared.
 CUT_OFF = "cut off"
+"""The server runs, so only the network can be why it is missing."""
 PARTLY_CUT_OFF = "partly cut off"
+"""The server is cut off, but can still talk to some of the others."""
 SPLIT = "network is split"
+"""The servers that are cut off are not a minority, so neither side is called the missing one."""
+_PAUSED = "paused"
 
 
 def degradation(node: Node) -> str:
@@ -43,6 +52,7 @@ def degradation(node: Node) -> str:
 
 def is_slow(node: Node) -> bool:
     """Return whether a fault has lowered the node's capacity or raised its processing time per message."""
+    # `NO_LIMIT` is 0, which means unlimited and not the lowest capacity.
     if node.work and any(NO_LIMIT < queue.capacity < queue.usual_capacity for queue in node.work.values()):
         return True
     return node.service_time > node.usual_service_time
@@ -59,6 +69,7 @@ class UnavailableNodes(NamedTuple):
     trouble: str
     nodes: tuple[str, ...] = ()
     cut_off_from: tuple[str, ...] = ()
+    """The other running servers, if the `nodes` are cut off and the others are not a majority."""
 
     @property
     def clause(self) -> str:
@@ -86,7 +97,11 @@ class LinkGap(NamedTuple):
 
 
 class Servers:
-    """A live, read-only view of the servers of `service`, which are its machines on all nodes except `clients`."""
+    """A live, read-only view of the servers of `service`, which are its machines on all nodes except `clients`.
+
+    Nothing is cached, so one instance stays valid throughout a run. Iterating yields the servers' `names`. Queries
+    about particular nodes, such as `runs` and `talk`, accept clients too.
+    """
 
     def __init__(self, world: World, service: str, clients: Sequence[str]) -> None:
         self.world = world
@@ -94,6 +109,7 @@ class Servers:
         self.clients = clients
 
     def __contains__(self, name: object) -> bool:
+        """Return whether `name` is not a client. Unlike iteration, this does not check that the node has a server."""
         return name not in self.clients
 
     def __iter__(self) -> Iterator[str]:
@@ -107,6 +123,8 @@ class Servers:
         """The names of all servers, including those that are down."""
         nodes = self.world.nodes
         return [name for name, node in nodes.items() if name not in self.clients and self.service in node.factories]
+
+    # ------------------------------------------------------------ who runs, and who can talk
 
     def runs(self, name: str) -> bool:
         """Return whether the service's process on this node is up and not paused."""
@@ -166,13 +184,19 @@ class Servers:
         return sorted(sides, key=len, reverse=True)
 
     def missing(self, among: Sequence[str]) -> list[str]:
-        """Return the nodes of `among` that do not run, or that cannot talk to the best-connected node."""
+        """Return the nodes of `among` that do not run, or that cannot talk to the best-connected node.
+
+        With more than `SMALL` running nodes this is an approximation: a node that the best one so far reaches is not
+        tried itself.
+        """
         running = [name for name in among if self.runs(name)]
         most_reached: list[str] = []
         for name in running:
             if len(running) > SMALL and name in most_reached:
                 continue
-            most_reached = max(most_reached, self.reached(name, running), key=len)
+            reached = self.reached(name, running)
+            if len(reached) > len(most_reached):
+                most_reached = reached
             if len(most_reached) == len(running):
                 break
         return [name for name in among if name not in most_reached]
@@ -200,6 +224,8 @@ class Servers:
         if not cuts:
             return ""
         listener, speaker = cuts[0]
+
+        # Widen the link to all nodes that cannot hear its speaker, and to all that its listener cannot hear.
         deaf = [name for name in among if self.runs(name) and not self.hears(name, speaker)]
         unheard = [name for name in among if self.runs(name) and not self.hears(listener, name)]
 
@@ -227,6 +253,8 @@ class Servers:
         """
         return "a link is cut" if len(self.cuts(among)) == 1 else "links are cut"
 
+    # ------------------------------------------------------------ disks, slowness and timers
+
     def full(self, among: Iterable[str]) -> list[str]:
         """Return the running nodes of `among` whose disks are full."""
         return [name for name in among if self.runs(name) and self.world.node(name).disk.full]
@@ -253,14 +281,19 @@ class Servers:
                 expiries.append((pending.due, name))
         return min(expiries, default=(0, ""))
 
+    # ------------------------------------------------------------ describing missing servers
+
     def trouble(self, name: str) -> str:
-        """Return why a missing server is missing: `down`, `stopped` (its host is up), `paused` or `cut off`."""
+        """Return why a missing server is missing: `down`, `stopped` (its host is up), `paused` or `cut off`.
+
+        The caller must know that the server is missing: the result is `cut off` for every server that runs.
+        """
         node = self.world.nodes.get(name)
         if node is None or not node.up:
             return "down"
         if self.service not in node.machines:
             return "stopped"
-        return "paused" if node.paused else CUT_OFF
+        return _PAUSED if node.paused else CUT_OFF
 
     def absence(self, names: Sequence[str]) -> str:
         """Describe missing servers: `n3 is down`, or `n3 and n5 are out of reach` if the causes differ.
@@ -271,7 +304,7 @@ class Servers:
         return self.absence_of(names).clause
 
     def absence_of(self, names: Sequence[str]) -> UnavailableNodes:
-        """Return the facts of `absence` as a record."""
+        """Return the missing servers with their common trouble, for callers that need more than the clause."""
         trouble = self._common_trouble(names, "out of reach")
         others = self._others_unless_majority(names) if trouble in (CUT_OFF, PARTLY_CUT_OFF) else []
         return UnavailableNodes(trouble, tuple(names), tuple(others))
@@ -295,12 +328,16 @@ class Servers:
 
     def recovery_commands(self, names: Sequence[str]) -> str:
         """Return the commands that bring missing servers back, such as `restart n2 n3` or `resume n2 and heal`."""
-        paused = [name for name in names if self.trouble(name) == "paused"]
+        paused = [name for name in names if self.trouble(name) == _PAUSED]
         cut_off = [name for name in names if self.trouble(name) == CUT_OFF]
         full = [name for name in self.full(names) if name not in cut_off]  # A full disk can make a broker missing.
         down = [name for name in names if name not in (*paused, *cut_off, *full)]
 
-        templates = ("restart {}", down), ("resume {}", paused), ("disk {} ok", full)
+        templates = (
+            ("restart {}", down),
+            ("resume {}", paused),
+            ("disk {} ok", full),
+        )
         commands = [template.format(" ".join(nodes)) for template, nodes in templates if nodes]
         if cut_off:
             commands.append("heal")
@@ -308,7 +345,7 @@ class Servers:
 
     def short_absence(self, names: Sequence[str]) -> str:
         """Return a headline for missing servers, such as `n3 down`, `2 nodes cut off` or `network is split`."""
-        if self._others_unless_majority(names):
+        if self._others_unless_majority(names):  # No side is the cluster, so the headline is about the network.
             if len(self.sides(self.names)) > 1:
                 return SPLIT
             return self.cut_links_headline(list(filter(self.runs, self.names)))
@@ -316,18 +353,22 @@ class Servers:
         trouble = self._common_trouble(names, "missing")
         subject = listed(names)
         headline = f"{subject} {trouble}"
-        if len(subject) <= len("n1 and n2") and len(headline) <= HEADLINE:
+        if len(subject) <= _MAX_SUBJECT_LENGTH and len(headline) <= HEADLINE:
             return headline
         return f"{counted(len(names), 'node')} {trouble}"
 
     def is_split(self, names: Sequence[str]) -> bool:
         """Return whether the network is partitioned, and these missing servers all run and are not a minority."""
-        return (
-            all(map(self.runs, names)) and bool(self._others_unless_majority(names)) and len(self.sides(self.names)) > 1
-        )
+        if not all(map(self.runs, names)) or not self._others_unless_majority(names):
+            return False
+        return len(self.sides(self.names)) > 1
 
     def _others_unless_majority(self, names: Sequence[str]) -> list[str]:
-        """Return the running servers outside `names`; empty if they are a majority of all running servers."""
+        """Return the other running servers, provided that they make up at most half of all that run; else nothing.
+
+        A majority counts as the cluster, so "n3 is cut off" is clear by itself. Without one, the text must name the
+        other side too.
+        """
         running = list(filter(self.runs, self.names))
         others = [name for name in running if name not in names]
         return others if 2 * len(others) <= len(running) else []

@@ -6,7 +6,8 @@ service's `Timeline` creates the states, and keeps the history that they need.
 
 A *shard* is a part of the data that can fail independently, such as a partition of a topic. An *unavailability* is
 work that the servers cannot do for any client. A *clause* is a piece of a sentence, which the caller completes. A
-*turn* is one machine's handling of one event.
+*machine* is the state machine of one server or client, its *view* is a read-only summary of it, and a *turn* is its
+handling of one event. A *plug-in* is a system defined outside this project. Times are simulated microseconds.
 """
 
 from __future__ import annotations
@@ -34,17 +35,21 @@ class Past(Protocol):
     """The part of a `Timeline` that a state may read. It is a protocol because `timeline` imports this module."""
 
     servers: Servers
+    """Which of the service's nodes really run and reach each other."""
     spec: Any
+    """The service's `ServiceSpec`, with the settings of its servers and clients."""
     slow_threshold: int
+    """The time after which a request counts as slow (us)."""
     seat: Seat
     """The history of the service's leadership."""
     shards: dict[Any, Seat]
     """The history of each shard's leadership."""
     elected: list[Any]
+    """The first `Leadership` of each term."""
     memory: Any
-    """The value of `ServiceState.memory` in an earlier state."""
+    """The latest recorded value of `ServiceState.memory`; None at first."""
     behind: tuple[str, ...]
-    """The value of `ServiceState.behind` in an earlier state."""
+    """The value of `ServiceState.behind` at the latest sample."""
 
     @property
     def elections(self) -> int:
@@ -70,6 +75,7 @@ class Member(NamedTuple):
     progress: int = 0
     """The server's commit index, or another number that grows as it learns of commits."""
     leads: bool = False
+    """Whether the server believes it is the leader. It may have been deposed without knowing it."""
 
 
 class Leader(NamedTuple):
@@ -92,15 +98,23 @@ class Heading(NamedTuple):
 class ServiceState:
     """The members, leaders, progress and health of a service at one moment.
 
-    The defaults fit any system whose machines have a `role` field in their views.
+    A state never changes the simulation. It caches some values on first use, so it is valid only until the simulation
+    advances; create a new one after that. It reads history from `timeline`. Class methods need no state, for callers
+    that have only a machine or a world.
 
-    A state is read-only, computes each value on first use, and is valid until the simulation advances. It reads
-    history from `timeline`.
+    The defaults fit any system whose machines have a `role` field in their views. A subclass overrides:
+
+    - `member`, if its views do not give the role and the term;
+    - `has_leaders`, `as_leader` and `voters`, if it elects a leader (`ElectionState` does this for quorum systems);
+    - `shard_noun`, `shards` and `shards_of`, if its data is sharded;
+    - `why_down`, if it can be down while a server runs, and then also `inputs`, so that the result can be cached;
+    - `status` and `unsettled`, for problems other than missing servers and cut links.
     """
 
     title: ClassVar[str] = ""
     """The display name of a service that is named after its system, such as "Raft" or "the ring"."""
     term_noun: ClassVar[str] = "term"
+    """The system's word for a term, such as "epoch"."""
     has_leaders: ClassVar[bool] = False
     """Whether a member can lead. Only then does the timeline follow the service's turns."""
     has_shards: ClassVar[bool] = False
@@ -108,7 +122,7 @@ class ServiceState:
     lists_leaders: ClassVar[bool] = False
     """Whether a report lists the service's leaders. Other systems list them in their own section."""
     blocking: ClassVar[tuple[str, ...]] = ()
-    """The history names of operations that may block indefinitely in a healthy service, such as taking a lock."""
+    """The operations, by their names in a history, that may block indefinitely in a healthy service, such as a lock."""
     background: ClassVar[tuple[str, ...]] = ()
     """Operations that do not count as requests when a client starts them itself, such as a consumer's polls."""
     shard_noun: ClassVar[str] = ""
@@ -147,7 +161,10 @@ class ServiceState:
 
     @classmethod
     def mark(cls, machine: Any) -> object:
-        """Return a value that changes whenever a server's turn can change who leads. It is taken after every turn."""
+        """Return a key that changes whenever a server's turn can change who leads. It is compared after every turn.
+
+        By default it is None for a machine that is not a server, False for one that does not lead, and else the term.
+        """
         member = cls.member(machine)
         if member is None:
             return None
@@ -157,7 +174,10 @@ class ServiceState:
 
     @classmethod
     def is_served(cls, outcome: str, reason: str) -> bool:
-        """Return whether a request got a valid response, given its `outcome` in a history and any failure `reason`."""
+        """Return whether a request got a valid response, given its `outcome` in a history and any failure `reason`.
+
+        A rejection that the service is meant to give, such as one of the `refusals`, is a valid response.
+        """
         if outcome == "fail":
             return reason.startswith(cls.refusals)
         return outcome in ("ok", "refused")
@@ -244,7 +264,7 @@ class ServiceState:
 
     @classmethod
     def shards_of(cls, timeline: Past, client: str, request_id: int, command: Record) -> tuple[str, ...]:
-        """Return the `shards` needed by a request that the client has just started."""
+        """Return the `shards` needed by a request that the client has just started; none by default."""
         return ()
 
     @property
@@ -272,7 +292,8 @@ class ServiceState:
     def held_up(cls, timeline: Past, contacts: Mapping[str, str], down: Collection[str]) -> Mapping[str, Cause]:
         """Return the shards that are not `down`, but whose writes wait for a cause visible only in the clients.
 
-        This is called at every periodic diagnosis of the servers, so it must be cheap.
+        `contacts` is the value of the property of that name. This is called at every periodic diagnosis of the servers,
+        so it must be cheap.
         """
         return {}
 
@@ -290,7 +311,7 @@ class ServiceState:
 
     @cached_property
     def causes(self) -> Mapping[bool, Mapping[str, Cause]]:
-        """The shards that are down, with their causes: for reads under the key True, and for writes under False."""
+        """The shards that are down with their causes, keyed by `is_read`: True for reads, and False for writes."""
         return {is_read: self._causes_for(is_read) for is_read in (False, True)}
 
     def _causes_for(self, is_read: bool) -> Mapping[str, Cause]:
@@ -305,7 +326,8 @@ class ServiceState:
         """Return a cheap key for caching the results of `why_down` and `unavailabilities`.
 
         The key must change whenever this machine's turn can change those results. The metrics reuse them until a fault
-        occurs or a key changes. If a subclass overrides either method but not this one, nothing is cached.
+        occurs or a key changes. This default disables caching if the service has leaders or overrides either method.
+        Otherwise its key is always None, because only a fault can change the default results.
         """
         has_overrides = (
             cls.why_down is not ServiceState.why_down or cls.unavailabilities is not ServiceState.unavailabilities
@@ -322,14 +344,15 @@ class ServiceState:
         return {}
 
     def unavailabilities(self) -> list[Unavailability]:
-        """Return the work that the servers cannot do for any client. By default, that of the `down_shards`.
+        """Return the work that the servers cannot do for any client. By default, it is derived from `causes`.
 
         A shard that is down for both writes and reads is listed only under writes.
         """
         unavailabilities = []
         listed: set[str] = set()
         for work in (Work.WRITES, Work.READS):
-            down = self.causes[work is Work.READS]
+            is_read = work is Work.READS
+            down = self.causes[is_read]
             shards = tuple(shard for shard in self._expand_whole(down) if shard not in listed)
             if not shards:
                 continue
@@ -349,7 +372,7 @@ class ServiceState:
         return shards
 
     def unavailability_of(self, work: Work, cause: str) -> Unavailability:
-        """Return an `Unavailability` that names the resource that the `down_shards` are missing for this work."""
+        """Describe an outage of this work, with the resource that it is missing. `cause` is a clause."""
         return Unavailability(work, MissingResource.REPLICAS, cause)
 
     def servers_of(self, shard: str) -> list[str]:
@@ -379,7 +402,7 @@ class ServiceState:
         machine = self.world.nodes[client].machines.get(self.service)
         if machine is None:
             return ()
-        unwrapped = getattr(machine, "client", machine)
+        unwrapped = getattr(machine, "client", machine)  # A workload wraps its client.
         return self.tries_of(unwrapped)
 
     @classmethod
@@ -399,7 +422,7 @@ class ServiceState:
 
     @cached_property
     def client_timeout(self) -> str:
-        """The name of the setting for how long a client waits for an unresponsive server."""
+        """The name of the setting for how long a client waits for an unresponsive server, prefixed with `client.`."""
         return "client.try_timeout"
 
     def timeout_of(self, client: str) -> int:
@@ -417,8 +440,8 @@ class ServiceState:
 
     @property
     def progress(self) -> Mapping[Any, int]:
-        """How much is committed, by shard, or under "" for the whole service. The timeline keeps recent values."""
-        return {"": max((member.progress for member in self.members.values()), default=0)}
+        """How much is committed, by shard, or under `WHOLE` if there are none. The timeline keeps recent values."""
+        return {WHOLE: max((member.progress for member in self.members.values()), default=0)}
 
     @property
     def behind(self) -> tuple[str, ...]:

@@ -3,8 +3,13 @@
 Checks, faults, reports and the dashboard use these functions to inspect the simulated world without sending messages.
 
 An *image* is one broker's copy of the cluster metadata. Brokers can have different images, and the newest one on a
-running broker is taken as the truth. A *coordinator* is the broker that manages a group or a transactional id. A
-*gateway* is the node through which real Kafka clients connect to the simulation.
+broker that is up is taken as the truth. A *coordinator* is the broker that manages a group or a transactional id. A
+*gateway* is the node through which real Kafka clients connect to the simulation. A *separate controller* manages the
+metadata and stores no partitions.
+
+Most queries take the simulator (`world`) and the service's name. A node is *up* if it has a machine of the service,
+even if it is paused or partitioned. A node that is down has no state in memory, but the `saved_*` functions can read
+its disk. The states, images and replicas in the results are not copies, so callers must not modify them.
 """
 
 from __future__ import annotations
@@ -30,9 +35,13 @@ from nodes.world import World
 from playground.checks import calls
 
 T = TypeVar("T")
+"""What a coordinator manages: a group or a transaction."""
 
 Log = tuple[TopicPartition, int]
 """A partition and its topic's id, because a later topic may have the same name."""
+
+
+# ---------------------------------------------------------------- machines
 
 
 def brokers(world: World, service: str) -> dict[str, State]:
@@ -75,8 +84,11 @@ def client_of(world: World, name: str, service: str) -> BrokerClient | None:
 
 
 def broker_services(world: World) -> tuple[str, ...]:
-    """Return the names of the services that have at least one running broker."""
+    """Return the names of the services that have at least one broker that is up."""
     return calls.services_with(world, BrokerMachine)
+
+
+# ---------------------------------------------------------------- metadata and replicas
 
 
 def newest_image(world: World, service: str) -> Image | None:
@@ -102,7 +114,7 @@ def changed_partitions(before: Image, after: Image) -> list[tuple[PartitionRecor
 
 
 def has_restarted(state: State, image: Image) -> bool:
-    """Return whether the broker has restarted since the registration that this image holds."""
+    """Return whether the broker has restarted since its registration in `image`, which must have one."""
     return state.incarnation != image.brokers[state.name].incarnation
 
 
@@ -155,7 +167,7 @@ def saved_start(world: World, service: str, name: str, partition: TopicPartition
 
 
 def has_diverging_follower(world: World, service: str) -> bool:
-    """Return whether a running follower knows its leader's epoch, but still has to truncate its log."""
+    """Return whether some follower is in its leader's epoch, but still has to truncate its log to match it."""
     states = brokers(world, service)
     for state in states.values():
         if state.is_shut_down:
@@ -164,11 +176,16 @@ def has_diverging_follower(world: World, service: str) -> bool:
             if replica.leader not in states:
                 continue
             leader = states[replica.leader].leading(replica.partition)
-            if leader is None or (leader.topic_id, leader.leader_epoch) != (replica.topic_id, replica.leader_epoch):
-                continue
-            if leader.log.diverging(replica.log.epochs.latest, replica.log.end_offset) is not None:
+            if leader is not None and _diverges_from(leader, replica):
                 return True
     return False
+
+
+def _diverges_from(leader: Replica, follower: Replica) -> bool:
+    """Return whether the follower's log diverges from the leader's; False if their topic ids or epochs differ."""
+    if (leader.topic_id, leader.leader_epoch) != (follower.topic_id, follower.leader_epoch):
+        return False
+    return leader.log.diverging(follower.log.epochs.latest, follower.log.end_offset) is not None
 
 
 def cleanup_policies(world: World, service: str) -> dict[str, str]:
@@ -179,18 +196,25 @@ def cleanup_policies(world: World, service: str) -> dict[str, str]:
     return {topic: str(state.topic_setting(topic, "cleanup_policy")) for topic in state.image.topics}
 
 
+# ---------------------------------------------------------------- controllers
+
+
 def controllers(world: World, service: str) -> tuple[str, ...]:
     """Return the nodes that consider themselves the active controller, newest epoch first."""
+    # `active.epoch` is 0 on a node that is not the active controller.
     epochs = {name: state.active.epoch for name, state in brokers(world, service).items() if state.active.epoch}
     return tuple(sorted(epochs, key=lambda name: -epochs[name]))
 
 
 def separate_controllers(world: World, service: str) -> tuple[str, ...]:
     """Return the controllers that are not also brokers, including those that are down; empty if no server is up."""
-    state = next(iter(brokers(world, service).values()), None)
+    state = next(iter(brokers(world, service).values()), None)  # Only the configuration is read.
     if state is None or not state.settings.separate_controllers:
         return ()
     return state.settings.voters(state.nodes)
+
+
+# ---------------------------------------------------------------- groups and transactions
 
 
 def _at_newest_coordinators(
@@ -261,7 +285,7 @@ class HangingTransaction(NamedTuple):
     transactional_id: str
     """Empty if no coordinator knows the producer."""
     state: str
-    """The state of the transactional id at its coordinator."""
+    """The state of the transactional id at its coordinator; empty if no coordinator knows the producer."""
 
     def __str__(self) -> str:
         who = f"producer {self.producer_id}, epoch {self.producer_epoch}"
@@ -269,7 +293,10 @@ class HangingTransaction(NamedTuple):
 
 
 def hanging_transactions(world: World, service: str) -> tuple[HangingTransaction, ...]:
-    """Return the open transactions that no coordinator will end (KIP-664); none while a coordinator is unavailable."""
+    """Return the transactions that are open in a partition's log, but not at their coordinator (KIP-664).
+
+    The result is empty while a coordinator is unavailable, because its transactions would all seem to be hanging.
+    """
     image = newest_image(world, service)
     if image is None:
         return ()
@@ -277,6 +304,7 @@ def hanging_transactions(world: World, service: str) -> tuple[HangingTransaction
         return ()
 
     coordinated = transactions(world, service).values()
+    # `Transaction.now` is the state that the coordinator has committed to its log.
     by_producer = {transaction.now.producer_id: transaction.now for transaction, _ in coordinated}
     stuck = []
     for record in image.partitions.values():
@@ -306,6 +334,9 @@ def hanging_transactions(world: World, service: str) -> tuple[HangingTransaction
     return tuple(stuck)
 
 
+# ---------------------------------------------------------------- topics and messages
+
+
 def topics(world: World, service: str) -> tuple[str, ...]:
     """Return the names of all topics except the internal ones; empty if no broker is up."""
     image = newest_image(world, service)
@@ -315,5 +346,5 @@ def topics(world: World, service: str) -> tuple[str, ...]:
 
 
 def carried(message: Record) -> Record:
-    """Return the Raft message inside a `MetadataQuorum` envelope, or any other message unchanged."""
+    """Return a message's payload: the Raft message inside a `MetadataQuorum` envelope, or else the message itself."""
     return message.message if isinstance(message, MetadataQuorum) else message

@@ -10,7 +10,9 @@ plug-in interface. Their base classes in `playground.session.plugin` document th
 - `BrokerChecking` creates the correctness checks.
 - `BrokerFaultModel` defines the faults and the *variations* of settings that random testing draws from.
 
-Attributes that hold a dotted path name a module that is imported only when it is needed.
+The parts are stateless, because a cluster may run several broker services. `name = staticmethod(function)` implements
+a part's method with a function or a class from a sibling module. Attributes that hold a dotted path name a module that
+is imported only when it is needed. A *factory* creates a node's state machine at each boot.
 """
 
 from __future__ import annotations
@@ -65,7 +67,8 @@ from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.language.welcome import farewell, welcome
 from playground.systems.broker.lookup import brokers, carried, controllers, groups, has_diverging_follower, newest_image
 from playground.systems.broker.narration.event_log import BrokerLog
-from playground.systems.broker.narration.report import BrokerLedger, recovery_in, section_of
+from playground.systems.broker.narration.ledger import BrokerLedger
+from playground.systems.broker.narration.report import recovery_in, section_of
 from playground.systems.broker.narration.what_happened.narrator import BrokerNarrator
 from playground.systems.broker.production import PRODUCTION
 from playground.systems.broker.safer_settings import caveats, cure
@@ -112,11 +115,11 @@ class BrokerMachines(Machines):
     ranges = RANGES
     client_settings = BrokerClientSettings
     client_ranges = CLIENT_RANGES
-    variables = VARIABLES
-    shorthands = SHORTHANDS
-    spelt_out = staticmethod(spelt_out)
+    variables = VARIABLES  # The settings that the dashboard's "what if" form offers.
+    shorthands = SHORTHANDS  # Names that stand for several settings.
+    spelt_out = staticmethod(spelt_out)  # Expands the shorthands.
     validate = staticmethod(check)
-    implied = staticmethod(implied)
+    implied = staticmethod(implied)  # Derives the settings that must change along with others.
 
     def server(self, name: str, nodes: tuple[str, ...], settings: BrokerSettings) -> Factory:
         """Return a factory for a broker. A node that is not in `nodes` registers as a broker when it boots."""
@@ -154,12 +157,12 @@ class BrokerRequests(Requests):
     """Validates the user's commands, and turns them into requests to a broker client."""
 
     verbs = VERBS
-    tolerates_resizing = True
-    reading = BrokerTranslator()
-    refusal = staticmethod(refusal)
-    resolve = staticmethod(resolve)
-    request = staticmethod(request)
-    answer = staticmethod(answer)
+    tolerates_resizing = True  # Nodes can be added and removed; see `welcome` and `farewell` in `BrokerInspection`.
+    reading = BrokerTranslator()  # Translates requests into the operations of a history.
+    refusal = staticmethod(refusal)  # Explains why a command can never work on a broker.
+    resolve = staticmethod(resolve)  # Fills in omitted arguments.
+    request = staticmethod(request)  # Builds the command for the client's state machine.
+    answer = staticmethod(answer)  # Extracts the value of `answer()` in scripts from a result.
 
 
 class BrokerMessaging(Messaging):
@@ -168,7 +171,7 @@ class BrokerMessaging(Messaging):
     sayings = "playground.systems.broker.narration.messages"
     types = MESSAGES
     log = BrokerLog
-    payload = staticmethod(carried)
+    payload = staticmethod(carried)  # Unwraps the controllers' Raft messages.
 
     def term_of(self, message: Record) -> int | None:
         """Return the term of a controller's `AppendEntries`; None for other messages."""
@@ -181,20 +184,20 @@ class BrokerInspection(Inspection):
     """Reads the state of a broker service. The selector `leader` means the active controller."""
 
     stand_ins = {"leader": controllers}
-    selectors = PLACES
+    selectors = PLACES  # The functions with which scripts name a node. `select` resolves them.
     recovery = ("rebalances", "reassignments")
     recovery_in = staticmethod(recovery_in)
     state = BrokerState
     narrator = BrokerNarrator
-    holders = staticmethod(BrokerHolders)
+    holders = staticmethod(BrokerHolders)  # Reads which node stores what.
     select = staticmethod(place)
-    welcome = staticmethod(welcome)
-    farewell = staticmethod(farewell)
+    welcome = staticmethod(welcome)  # Describes how the service takes in a new node.
+    farewell = staticmethod(farewell)  # Describes how it does without a removed node.
     consumers = staticmethod(consumers)
-    ledger = staticmethod(BrokerLedger)
-    backlog = staticmethod(GroupBacklog)
-    deliveries = staticmethod(GroupDeliveries)
-    section = staticmethod(section_of)
+    ledger = staticmethod(BrokerLedger)  # Records the history that reports need.
+    backlog = staticmethod(GroupBacklog)  # Tracks the records that wait for consumers.
+    deliveries = staticmethod(GroupDeliveries)  # Finds the records that a group misses or gets twice.
+    section = staticmethod(section_of)  # Builds the service's section of a report.
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         """Return one line for each broker and separate controller that is up."""
@@ -245,11 +248,11 @@ class BrokerChecking(Checking):
 
     names = (*checks.NAMES, INVARIANTS)
     planted_bugs = "playground.systems.broker.checks.planted_bugs"
-    watcher = staticmethod(BrokerWatcher)
-    weaknesses = staticmethod(weaknesses)
-    settling = staticmethod(BrokerSettling)
-    repair_time = staticmethod(repair_time)
-    backlog = staticmethod(replica_lags)
+    watcher = staticmethod(BrokerWatcher)  # Checks invariants live, for the dashboard.
+    weaknesses = staticmethod(weaknesses)  # Lists what the configuration does not guarantee.
+    settling = staticmethod(BrokerSettling)  # Waits for recovery after the last fault.
+    repair_time = staticmethod(repair_time)  # Extends that wait according to the damage.
+    backlog = staticmethod(replica_lags)  # The wait also continues while these lags shrink.
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
@@ -280,6 +283,9 @@ class BrokerChecking(Checking):
 OFTEN_CLEANED = "log_retention_check_interval=200ms"
 EAGER_CLEANING = f"segment_bytes=128 {OFTEN_CLEANED}"
 
+_SINGLE_INTERNAL_PARTITIONS = "offsets_topic_num_partitions=1 transaction_topic_num_partitions=1"
+"""Settings under which all groups share one coordinator, and all transactions share one."""
+
 
 def _longest_failover(service: ServiceSpec) -> int:
     """Return the longest controller election timeout plus the broker session timeout (us)."""
@@ -290,14 +296,20 @@ def _longest_failover(service: ServiceSpec) -> int:
 class BrokerFaultModel(FaultModel):
     """The faults that brokers must survive, their recovery times, and the settings that random testing varies.
 
-    Each tuple in the variations lists alternatives, of which a run draws at most one. Repeating an alternative makes it
-    more likely, and an empty string keeps the scenario's value.
+    Each row of a table of variations lists alternatives, of which a run draws at most one. An alternative has one or
+    more `name=value` settings, with the prefix `client.` for those of clients. Repeating an alternative makes it more
+    likely, and an empty string keeps the scenario's value.
+
+    - `variations` and `rare_variations` are drawn only if the scenario sets nothing in the row. The default is always
+      one more alternative, and a rare row keeps it in three of four runs.
+    - `small_variations` override the scenario in runs with a light load, so that a few dozen requests reach states that
+      otherwise need many.
     """
 
     variations = (
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),
-        ("offsets_topic_num_partitions=1 transaction_topic_num_partitions=1",) * 3,
+        (_SINGLE_INTERNAL_PARTITIONS,) * 3,  # In three of four runs.
         ("replica_fetch_max_bytes=256",),
         ("segment_bytes=512",),
         ("eligible_leader_replicas_enable=true",),
@@ -327,18 +339,19 @@ class BrokerFaultModel(FaultModel):
         *group_variations.RARE,
     )
     small_variations = (
-        ("offsets_topic_num_partitions=1 transaction_topic_num_partitions=1",),
+        (_SINGLE_INTERNAL_PARTITIONS,),
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),
-        # Without these, two of five turns are idle polls and heartbeats.
+        # Without these, two of five events are idle polls and heartbeats. Each applies in three of four runs.
         ("", *["controller_heartbeat_interval=90ms"] * 3),
         ("", *["client.fetch_max_wait=400ms"] * 3),
         *group_variations.SMALL,
     )
     survives_full_power_loss = False  # Like Kafka, it relies on replication and not on syncs.
+    # The workload's `drills` inject faults of their own, so they are drawn only if the scenario permits these kinds.
     workload_faults = (("drills", SEQUENCE_KINDS),)
     races = "playground.systems.broker.faults.races"
-    commit_requests = (OffsetCommitRequest, EndTxnRequest)
+    commit_requests = (OffsetCommitRequest, EndTxnRequest)  # Random testing can kill a consumer at these messages.
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> FaultsWithSequences:
         """Return the broker-specific faults for a scenario whose steps make the requests `asked`."""
@@ -354,12 +367,16 @@ class BrokerFaultModel(FaultModel):
 
         A new controller restarts every broker's session, and a client may then still wait for an unresponsive broker.
         """
+        # `service.client` has the default client settings, and `service.special` the clients that override them.
         clients: list[Any] = [service.client, *(client.settings for client in service.special)]
         request_timeout: int = max(client.request_timeout for client in clients)
         return 2 * _longest_failover(service) + request_timeout
 
     def adjustment_time(self, service: ServiceSpec, is_announced: bool) -> int:
-        """Return how long after a broker's loss a timeout can still change what the others can do (us)."""
+        """Return how long the service may need to adjust to the loss of a broker (us).
+
+        If the loss `is_announced`, no timeout has to expire.
+        """
         return 0 if is_announced else _longest_failover(service)
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
@@ -383,11 +400,15 @@ class BrokerFaultModel(FaultModel):
         return not has_diverging_follower(world, service)
 
     def workload_variations(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
-        """Yield changes to the workload that exercise more of the system, in the syntax of `--set`."""
+        """Yield changes to the workload that exercise more of the system, in the syntax of `--set`.
+
+        `transactors` are the clients that run only transactions. `aborted` is the percentage of transactions that
+        abort, and `drills` that of broker faults that come with a short sequence of further faults and requests.
+        """
         table = f"workload.{service}"
         plain_clients = [client for client in workload.clients or clients if client not in workload.transactors]
         if workload.transactors and len(plain_clients) > 1:
-            rival = plain_clients[-1]
+            rival = plain_clients[-1]  # It becomes one more transactor, with a transactional id of its own.
             transactors = write_list((*workload.transactors, rival))
             yield f"{table}.transactors={transactors} {service}.client.{rival}.transactional_id=rival"
         if workload.transactors or workload.transact:
@@ -425,6 +446,7 @@ SYSTEM = System(
     adapter="playground.extras.protocols.kafka.adapter",
     real_timings=REAL_TIMINGS,
     production=PRODUCTION,
+    # Former defaults, with which the recordings of earlier releases replay unchanged.
     settings_before={"0.5.0": {"flush_on_roll": False}, "0.8.0": {"stripe_replicas": False}},
     client_settings_before={"0.8.0": {"close_on_shutdown": False}},
     client_libraries=("aiokafka", "kafka"),

@@ -10,7 +10,10 @@ plug-in interface. Their base classes in `playground.session.plugin` document th
 - `KeeperChecking` creates the correctness checks.
 - `KeeperFaultModel` defines the faults, extra requests and *variations* of settings that random testing draws from.
 
-Attributes that hold a dotted path name a module that is imported only when it is needed.
+The parts are stateless, because a cluster may run several keepers. `name = staticmethod(function)` implements a part's
+method with a function or a class from a sibling module. Attributes that hold a dotted path name a module that is
+imported only when it is needed. A *factory* creates a node's state machine at each boot. A *recipe* is a protocol that
+clients build from znodes, such as a lock or a queue.
 """
 
 from __future__ import annotations
@@ -97,7 +100,7 @@ GLOSSARY = {
 
 
 DEMO = KeeperWorkload(keys=2, get=5, delete=0, create=1, set=3, ephemeral=30, watched=20, careful=True, start=1_000_000)
-"""The workload of the demo cluster."""
+"""The workload of the demo cluster. Operations have relative weights; `ephemeral` and `watched` are percentages."""
 
 READ_ONLY = "read_only_mode=true client.can_be_read_only=true"
 """The settings that enable read-only mode on both servers and clients."""
@@ -138,7 +141,7 @@ class KeeperMachines(Machines):
     ranges = RANGES
     client_settings = KeeperClientSettings
     client_ranges = CLIENT_RANGES
-    variables = (VOTERS,)
+    variables = (VOTERS,)  # The settings that the dashboard's "what if" form offers.
     validate = staticmethod(check)
 
     def server(self, name: str, nodes: tuple[str, ...], settings: KeeperSettings) -> Factory:
@@ -152,7 +155,8 @@ class KeeperMachines(Machines):
     def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
         """Return a factory for the machines that model ZooKeeper over TCP if the cluster uses them, else `factory`.
 
-        Those machines cannot draw random numbers, so their random parameters are drawn here.
+        `factory` is the `partial` from `server` or `client`, whose first three arguments are reused here, so their
+        order must match. The machines cannot draw random numbers, so their random parameters are drawn here.
         """
         if not spec.rules.has_zookeeper or not isinstance(factory, partial):
             return factory
@@ -169,10 +173,10 @@ class KeeperMachines(Machines):
 class KeeperRequests(Requests):
     """Validates the user's commands, and turns them into requests to a keeper client."""
 
-    reading = KeeperTranslator()
-    refusal = staticmethod(refusal)
-    resolve = staticmethod(resolve)
-    request = staticmethod(request)
+    reading = KeeperTranslator()  # Translates requests into the operations of a history.
+    refusal = staticmethod(refusal)  # Explains why a command can never work on a keeper.
+    resolve = staticmethod(resolve)  # Fills in omitted arguments.
+    request = staticmethod(request)  # Builds the command for the client's state machine.
 
 
 class KeeperMessaging(Messaging):
@@ -181,7 +185,7 @@ class KeeperMessaging(Messaging):
     sayings = "playground.systems.keeper.narration.messages"
     types = MESSAGES
     log = KeeperLog
-    payload = staticmethod(carried)
+    payload = staticmethod(carried)  # Unwraps a message from its envelopes.
 
     def term_of(self, message: Record) -> int | None:
         """Return the epoch in a leader's `NewLeader`; None for other messages."""
@@ -196,12 +200,12 @@ class KeeperInspection(Inspection):
 
     role_aliases = ("leader", "follower")
     roles = (*role_aliases, *FORMS.roles)
-    selectors = PLACES
+    selectors = PLACES  # The functions with which scripts name a node. `select` resolves them.
     state = KeeperState
     narrator = KeeperNarrator
-    holders = staticmethod(KeeperHolders)
+    holders = staticmethod(KeeperHolders)  # Reads which node stores what.
     select = staticmethod(place)
-    section = staticmethod(section_of)
+    section = staticmethod(section_of)  # Builds the service's section of a report.
 
     def term(self, world: World, service: str, node: str) -> int | None:
         """Return None, although Zab has epochs.
@@ -222,7 +226,7 @@ class KeeperInspection(Inspection):
         """Return the znode paths that the console offers for the placeholder `PATH`; nothing for other placeholders."""
         if what != "PATH":
             return ()
-        state = lookup.furthest(world, service)
+        state = lookup.furthest(world, service)  # The most up-to-date server.
         if state is None:
             return ()
         return (znode.path for znode in state.tree.walk())
@@ -237,10 +241,10 @@ class KeeperChecking(Checking):
 
     names = (*checks.NAMES, INVARIANTS)
     models = "playground.systems.keeper.checks.models"
-    durability = checks.NAMES
+    durability = checks.NAMES  # Together, these checks show that no acknowledged write was lost.
     planted_bugs = "playground.systems.keeper.checks.planted_bugs"
-    watcher = staticmethod(KeeperWatcher)
-    settling = staticmethod(KeeperSettling)
+    watcher = staticmethod(KeeperWatcher)  # Checks invariants live, for the dashboard.
+    settling = staticmethod(KeeperSettling)  # Waits for recovery after the last fault.
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
@@ -252,8 +256,14 @@ class KeeperChecking(Checking):
 class KeeperFaultModel(FaultModel):
     """The faults that a keeper must survive, and the settings and requests that random testing varies.
 
-    Each tuple in the variations lists alternatives, of which a run draws at most one. Repeating an alternative makes it
-    more likely, and an empty string keeps the scenario's value.
+    Each row of a table of variations lists alternatives, of which a run draws at most one. An alternative has one or
+    more `name=value` settings, with the prefix `client.` for those of clients. Repeating an alternative makes it more
+    likely, and an empty string keeps the scenario's value.
+
+    - `variations` and `rare_variations` are drawn only if the scenario sets nothing in the row. The default is always
+      one more alternative, and a rare row keeps it in three of four runs.
+    - `small_variations` override the scenario in runs with a light load, so that a few dozen requests reach states that
+      otherwise need many.
     """
 
     variations = (
@@ -264,7 +274,7 @@ class KeeperFaultModel(FaultModel):
     )
     rare_variations = (
         ("max_in_flight=2",),
-        ("initial_zxid=4294967200",),
+        ("initial_zxid=4294967200",),  # Just below 2**32, so that the leader soon runs out of zxids and resigns.
         (READ_ONLY,),
         ("client.request_timeout=500ms",),
         ("client.lock_wait=300ms",),
@@ -282,6 +292,7 @@ class KeeperFaultModel(FaultModel):
         ("", "container_interval=10ms"),
         ("", "", READ_ONLY),
     )
+    # Requests that no workload makes. `{service}` stands for the service's name.
     extra_requests = (
         '{service}: create /hidden --acl "world:anyone:cdw" then {service}: delete /hidden after 200ms',
         "{service}: lock /long --timeout 1s then {service}: unlock /long after 3s",
@@ -305,7 +316,7 @@ class KeeperFaultModel(FaultModel):
         return settings.sync_limit * settings.tick_time
 
     def cure(self, service: ServiceSpec, exposure: Exposure) -> Cure | None:
-        """Return an empty `Cure` if a majority of the voters survives the loss of any one failure domain.
+        """Return an empty `Cure` (no changes needed) if a majority survives the loss of any one failure domain.
 
         Otherwise return None, because no setting makes up for a lost majority.
         """
@@ -314,7 +325,12 @@ class KeeperFaultModel(FaultModel):
         return Cure() if exposure.keeps_majority(voters) else None
 
     def workload_variations(self, service: str, workload: KeeperWorkload, clients: tuple[str, ...]) -> Iterator[str]:
-        """Yield changes to the workload that exercise more of the system, in the syntax of `--set`."""
+        """Yield changes to the workload that exercise more of the system, in the syntax of `--set`.
+
+        `lockers` are the clients that only take the lock. `unusual` is the weight of operations with ACLs, containers,
+        TTLs, persistent watches and changes of servers, and `logins` are clients that make only those, and log in.
+        `recipes` is the weight of steps through all recipes.
+        """
         table = f"workload.{service}"
         non_lockers = [client for client in workload.clients or clients if client not in workload.lockers]
         if workload.lockers and len(non_lockers) > 1:
@@ -326,15 +342,16 @@ class KeeperFaultModel(FaultModel):
         # Start later, so that the scenario's setup steps finish before clients change servers and close sessions.
         late_start = f"{table}.start={write_duration(workload.start + SECOND)}"
         total_weight = sum(getattr(workload, operation) for operation in workload.MIX)
-        logins = write_list(non_lockers[1:2] if len(non_lockers) > 3 else ())
+        # One client logs in, provided that at least three others still run the usual mix.
+        logins = write_list([non_lockers[1]] if len(non_lockers) > 3 else [])
         yield f"{late_start} {table}.unusual={2 * total_weight} {table}.logins={logins}"
 
         # The steps of these recipes must not overlap, which rules out two request loops per client.
         if workload.lock or workload.elect or workload.queue or workload.join:
             return
         two_loops = f"{late_start} {table}.kind=closed {table}.concurrency=2"
-        for think_time, factor in (("250ms", 2), ("120ms", 8)):
-            yield f"{two_loops} {table}.think={think_time} {table}.recipes={factor * total_weight}"
+        for think_time, recipes_per_other_request in (("250ms", 2), ("120ms", 8)):
+            yield f"{two_loops} {table}.think={think_time} {table}.recipes={recipes_per_other_request * total_weight}"
 
     def has_recovered(self, world: World, service: str) -> bool:
         """Return whether every server that is up serves clients, and all have the same leader."""
@@ -366,6 +383,7 @@ SYSTEM = System(
     typed_client="playground.systems.keeper.typed_client",
     demo=Demo(
         workload=DEMO,
+        # How the keeper appears when no scenario is named. Services are listed in the order of `place`.
         showing=Showing(place=5, workload=replace(DEMO, rate=3, start=200_000), client={"connect_on_demand": True}),
     ),
     adapter="playground.extras.protocols.zookeeper.gateway",

@@ -5,8 +5,10 @@ plug-in interface: creating servers, describing messages, reading state, checkin
 random tests. What all key-value stores on a replicated log share comes from `playground.systems.replicated`, and the
 base classes in `playground.session.plugin` document the attributes.
 
-A *slot* is a position in the log. A *configuration* is a set of acceptors: one that is chosen in slot i takes effect
-in slot i + `alpha`. Attributes that hold a dotted path name a module that is imported only when it is needed.
+A *slot* is a position in the log. A *configuration* is a set of acceptors: one that is chosen in slot i takes effect in
+slot i + `alpha`. An *acceptor* is a server that votes. A *ballot* is a round number with the name of its proposer, and
+corresponds to a term in Raft. The parts are stateless, because a cluster may run several Paxos services. Attributes
+that hold a dotted path name a module that is imported only when it is needed.
 """
 
 from __future__ import annotations
@@ -61,7 +63,10 @@ if TYPE_CHECKING:
 
 
 def _last_slot_of_old_acceptors(saved: Saved, alpha: int) -> int:
-    """Return the last slot on one disk that belongs to a configuration that was later replaced; 0 if there is none."""
+    """Return the last slot on one disk that belongs to a configuration that was later replaced; 0 if there is none.
+
+    A disk has the accepted proposals in its journal "log", and possibly a snapshot of the slots before them.
+    """
     snapshot = saved.cell("snapshot")
     log = saved.journal("log")
     records = log.records if log is not None else ()
@@ -73,7 +78,10 @@ def _last_slot_of_old_acceptors(saved: Saved, alpha: int) -> int:
     if isinstance(snapshot, Snapshot):
         end_slots += [configuration.slot - 1 for configuration in snapshot.configurations]
         last_saved_slot = max(last_saved_slot, snapshot.last_included_slot)
-    return min(max(end_slots, default=0), last_saved_slot)
+
+    # A configuration can end up to `alpha` slots after the change, which may be beyond what this disk has.
+    last_old_slot = max(end_slots, default=0)
+    return min(last_old_slot, last_saved_slot)
 
 
 class PaxosMachines(LogMachines):
@@ -83,6 +91,7 @@ class PaxosMachines(LogMachines):
     ranges = {
         **RANGES,
         "alpha": Range(1, 1_000),
+        # A quorum size of 0 means a majority.
         "phase_1_quorum": Range(0, NODES.most),
         "phase_2_quorum": Range(0, NODES.most),
     }
@@ -92,7 +101,10 @@ class PaxosMachines(LogMachines):
         return partial(PaxosMachine, name, Configuration(tuple(sorted(nodes))), settings)
 
     def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
-        """Raise an error from `table.wrong` for invalid election timeouts, or unsafe quorums that were not allowed."""
+        """Raise an error for invalid election timeouts, or for unsafe or unreachable quorums that were not allowed.
+
+        This is called for both server and client settings. `table` is the user's input, in which errors are located.
+        """
         super().validate(table, settings, nodes)
         if not isinstance(settings, PaxosSettings):
             return
@@ -107,20 +119,22 @@ class PaxosMachines(LogMachines):
     def preset(self, preset: PresetSpec) -> tuple[Save, Append]:
         """Return the disk writes that give an acceptor the preset's entries, as accepted proposals, before it boots.
 
-        Each term becomes the round of a ballot whose proposer, "preset", is not in the cluster.
+        A preset is a log with which a scenario starts a server. The term of each entry becomes the round of a ballot
+        whose proposer, "preset", is not in the cluster.
         """
         proposals = tuple(Proposal(slot, Ballot(term, "preset"), value) for slot, term, value in preset_entries(preset))
         acceptor = AcceptorState(Ballot(preset.current_term, "preset"))
-        return Save("acceptor", acceptor), Append("log", 1, proposals)
+        return Save("acceptor", acceptor), Append("log", index=1, records=proposals)
 
     def after_wipe(self, world: World, service: str, node: str) -> Factory:
         """Return the factory for a server whose disk was wiped.
 
-        The server no longer knows the current acceptors. `joins_at` is the slot up to which it must learn the log to
-        know them, according to the other servers' disks.
+        The server no longer knows the current acceptors, so its promise could complete a quorum of a configuration that
+        has been replaced. To prevent that, it makes no promise until it or the proposer has learned the log up to
+        `joins_at`: the last slot of a replaced configuration on any disk.
         """
         factory: Any = world.node(node).factories[service]
-        alpha = factory().state.settings.alpha
+        alpha = factory().state.settings.alpha  # The machine is built only to read its settings.
         disks = (world.node(name).disk.saved(service) for name in world.names)
         joins_at = max(_last_slot_of_old_acceptors(saved, alpha) for saved in disks)
         return partial(factory, joins_at=joins_at)
@@ -144,8 +158,8 @@ class PaxosInspection(LogInspection):
     roles = ("leader", "follower", "preparing", "outsider")
     state = PaxosState
     narrator = PaxosNarrator
-    holders = staticmethod(LogHolders)
-    section = staticmethod(section_of)
+    holders = staticmethod(LogHolders)  # Reads which node stores what.
+    section = staticmethod(section_of)  # Builds the service's section of a report.
 
     def status(self, world: World, service: str) -> tuple[str, ...]:
         """Return one line for each server that is up, with its role, promised ballot and last chosen slot."""
@@ -165,9 +179,9 @@ class PaxosChecking(LogChecking):
     """Creates the correctness checks of a Paxos service."""
 
     names = (*NAMES, SAME_STORE, LINEARIZABLE, INVARIANTS)
-    durability = NAMES
+    durability = NAMES  # Together, the safety checks show that no acknowledged write was lost.
     planted_bugs = "playground.systems.paxos.checks.planted_bugs"
-    watcher = staticmethod(PaxosWatcher)
+    watcher = staticmethod(PaxosWatcher)  # Checks invariants live, for the dashboard.
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
@@ -179,7 +193,7 @@ class PaxosChecking(LogChecking):
         return (
             PaxosChecker(world, service.name),
             SameStore(service.name),
-            OneCopy(history),
+            OneCopy(history),  # Linearizability.
             PaxosInvariants(world, service.name),
         )
 
@@ -187,8 +201,14 @@ class PaxosChecking(LogChecking):
 class PaxosFaultModel(LogFaultModel):
     """The settings that random testing varies for Paxos, and the conditions under which it must stay available.
 
-    Each tuple in the variations lists alternatives, of which a run draws at most one. Repeating an alternative makes it
-    more likely, and an empty string keeps the scenario's value.
+    Each row of a table of variations lists alternatives, of which a run draws at most one. An alternative has one or
+    more `name=value` settings, with the prefix `client.` for those of clients. Repeating an alternative makes it more
+    likely, and an empty string keeps the scenario's value.
+
+    - `variations` and `rare_variations` are drawn only if the scenario sets nothing in the row. The default is always
+      one more alternative, and a rare row keeps it in three of four runs.
+    - `small_variations` override the scenario in runs with a light load, so that a few dozen requests reach states that
+      otherwise need many.
     """
 
     races = "playground.systems.paxos.faults.races"
@@ -237,5 +257,9 @@ SYSTEM = store_on_a_log(
     fault_model=PaxosFaultModel(),
     capacity="playground.systems.paxos.capacity",
     following="playground.systems.paxos.narration.request_walkthrough",
-    demo=Demo(workload=DEMO, showing=Showing(place=4, workload=KvWorkload(keys=3, append=0, rate=3, start=200_000))),
+    demo=Demo(
+        workload=DEMO,
+        # How Paxos appears when no scenario is named. Services are listed in the order of `place`.
+        showing=Showing(place=4, workload=KvWorkload(keys=3, append=0, rate=3, start=200_000)),
+    ),
 )

@@ -5,8 +5,8 @@ compares the replicas' logs and the consumer groups. At the end, `results` compa
 polls with the leaders' logs, and returns one verdict per check.
 
 A *turn* is one machine's handling of one event. A *finding* is one violation of a check, and its *excuse* is a fault
-outside the system's guarantees, such as a power loss, that explains it. The checker only reads the world, and is not
-pickled with it.
+outside the system's guarantees, such as a power loss, that explains it. A *real* client is an external Kafka client,
+whose traffic a *gateway* node relays. The checker only reads the world (the simulator), and is not pickled with it.
 """
 
 from __future__ import annotations
@@ -42,6 +42,8 @@ NAMES = (*log_anomalies.NAMES, *_CONTINUOUS_CHECKS, HANGING, processing.PROCESSE
 """The checks, in the order in which a report lists them."""
 LOOK = 100_000
 """The minimum virtual time between two comparisons of logs and groups (us)."""
+_NEVER_COMPARED = -LOOK
+"""A time of the last comparison that makes the next one due at any virtual time."""
 GUARANTEES = {
     **log_anomalies.GUARANTEES,
     **groups.GUARANTEES,
@@ -55,7 +57,11 @@ GUARANTEES = {
 
 
 class BrokerChecker:
-    """All checks of one broker service. Attach it with `world.add_observer(checker.observe)`."""
+    """All checks of one broker service.
+
+    Attach it with `world.add_observer(checker.observe)` before the clients start, because its history has only the
+    requests that it has observed. Then call `look` periodically, and `results` whenever verdicts are needed.
+    """
 
     names = NAMES
 
@@ -65,14 +71,22 @@ class BrokerChecker:
         self._clients = clients
         self._nodes = world.nodes
         self.findings = Findings(world)
+        """The violations that the continuous checks below have found so far."""
         self.collector = Collector(world, service, clients)
+        """Records the clients' history of sends and polls."""
         self.replication = Replication(world, service, self.findings)
+        """Checks epochs, high watermarks and the agreement of replicas, and records elections and power losses."""
         self.groups = GroupRules(world, service, clients, self.replication, self.findings)
+        """Checks the ownership of partitions, committed offsets, and reads above the high watermark."""
         self.joiners = Joiners(world, service, self.findings)
+        """Checks that only followers that have caught up join the in-sync replicas."""
         self.real = RealConsumers(service, clients)
+        """Infers the positions of real consumers from their fetches."""
         self.readers = Readers(world, service, self.findings, self.real)
+        """Checks that consumers make progress."""
         self._written = WrittenValues()
-        self._last_compared_at = -LOOK
+        """Records which produced values a broker has appended."""
+        self._last_compared_at = _NEVER_COMPARED
 
     def observe(self, observation: Observation) -> None:
         """Pass an observation to the checks that need it: a node event, a client's turn or a broker's turn."""
@@ -92,11 +106,12 @@ class BrokerChecker:
                 self._written.produced(observation, message)
             machine = self._nodes[observation.node].machines.get(self._service)
             if isinstance(machine, BrokerMachine):
+                # Replication goes first: it records the elections with which `groups` explains a lower offset.
                 self.replication.turn(observation, machine.state)
                 self.groups.broker_turn(observation, machine.state)
 
     def look(self, world: World) -> None:
-        """Compare logs and groups, unless that was done within the last `LOOK` microseconds."""
+        """Run the periodic checks and record their findings, unless they ran within the last `LOOK` microseconds."""
         if world.now >= self._last_compared_at + LOOK:
             self._last_compared_at = world.now
             self.replication.look()
@@ -105,17 +120,22 @@ class BrokerChecker:
             self.readers.look()
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
-        """Return each check's verdict so far, in the order of `NAMES`. No check here uses the deadline `expired`."""
-        self._last_compared_at = -LOOK  # Force a final comparison.
+        """Run the periodic checks once more, and return each check's verdict so far, in the order of `NAMES`.
+
+        `expired` is the deadline in the interface of all checkers. No check here uses it.
+        """
+        self._last_compared_at = _NEVER_COMPARED
         self.look(world)
 
         # Compare what the clients sent and polled with what the leaders' logs hold.
         reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
+        # A record above the high watermark is neither lost nor readable yet, so its outcome counts as unknown.
         history = reader.with_uncommitted(self.collector.history)
         logs = reader.logs(history)
-        known_gaps = reader.known(self.real.reached, self._written.never)
+        # Retention, compaction and topic deletion remove records on purpose, which must not count as losses.
+        known_gaps = reader.known(reached=self.real.reached, never_written=self._written.never)
         full_history = with_cleaned(history, logs, known_gaps)
-        anomalies = record_names.find(full_history, logs, known_gaps, self.collector.retried)
+        anomalies = record_names.find(full_history, logs, known_gaps, retried=self.collector.retried)
         self._add_skipped_batches(world, anomalies)
         processed_once = self.collector.processing.result(logs, known_gaps, self._settings, self.replication.why_lost)
 
@@ -126,15 +146,21 @@ class BrokerChecker:
                 summary += f"; {len(history):,} sends and polls"
             results.append(anomalies.result(name, summary))
         results += [self.findings.result(name, GUARANTEES[name]) for name in _CONTINUOUS_CHECKS]
-        return with_guarantees((*results, self._check_hanging_transactions(world, reader), processed_once), GUARANTEES)
+        results.append(self._check_hanging_transactions(world, reader))
+        results.append(processed_once)
+        return with_guarantees(results, GUARANTEES)
 
     def _add_skipped_batches(self, world: World, findings: Findings) -> None:
-        """Add a lost write for each real producer whose first batch in a log was not the first that it sent."""
+        """Add a lost write for each real producer whose first batch in a log was not the first that it sent.
+
+        A leader accepts any sequence number from an unknown producer, so a second batch can overtake the first
+        (KAFKA-14359).
+        """
         for client in self._clients:
             gateway = world.machine(client, self._service)
             if isinstance(gateway, WithFirstBatches):
                 for batch in gateway.first_batches:
-                    findings.add(log_anomalies.LOST_WRITE, str(batch), (client,), CAUSE, batch.at)
+                    findings.add(log_anomalies.LOST_WRITE, str(batch), nodes=(client,), cause=CAUSE, at=batch.at)
 
     def _check_hanging_transactions(self, world: World, reader: LastReader) -> CheckResult:
         """Return a verdict with one finding for each open transaction that no coordinator will end."""
@@ -146,5 +172,5 @@ class BrokerChecker:
                 cause = f"its coordinator has {name} in state {transaction.state}, without this partition"
             sentence = f"{transaction}; consumers of committed records are stuck there"
             excuse = reader.excuse_for_hanging(transaction)
-            findings.add(HANGING, sentence, (transaction.leader,), cause, excuse=excuse)
+            findings.add(HANGING, sentence, nodes=(transaction.leader,), cause=cause, excuse=excuse)
         return findings.result(HANGING, GUARANTEES[HANGING])

@@ -3,17 +3,23 @@
 `GroupRules` verifies that every partition has exactly one owner in a stable group, that committed offsets never move
 backwards, that offsets are committed only on request or by auto commit, and that no consumer reads above the high
 watermark. `BrokerChecker` passes it each *turn* (one machine's handling of one event) to check polls and commits, and
-calls `look` ten times per virtual second to check ownership.
+calls `look` at most ten times per virtual second to check ownership.
 
-An offset may move backwards after a seek, which `Seeks` tracks. A *real* consumer is an external Kafka client, whose
-state cannot be inspected. An *orphan* is a partition without an owner. Times are simulated microseconds, unaffected
-by the nodes' clock errors.
+A committed offset may legitimately move backwards after a seek or an offset reset (which `Seeks` tracks), after it was
+deleted or has expired, or after a new leader truncated the partition. Any other such move is a *finding*. A finding has
+an *excuse* if a fault outside the system's guarantees, such as a power loss, explains it.
+
+A *real* consumer is an external Kafka client, whose state cannot be inspected. An *orphan* is a partition without an
+owner. A `Log` is a partition with its topic's id, because a later topic may have the same name. A *generation* numbers
+a group's assignments. `Group.consumer` is set for the consumer protocol (KIP-848), and None for the classic protocol.
+Times are simulated microseconds, unaffected by the nodes' clock errors.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import partial
+from typing import NamedTuple
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client_settings import BrokerClientSettings
@@ -44,53 +50,7 @@ from playground.checks.findings import Findings
 from playground.systems.broker import lookup
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.retained import Log
-
-Place = tuple[str, TopicPartition]
-"""A group's name and a partition."""
-
-
-class Seeks:
-    """The consumers' seeks, each of which permits a committed offset to move backwards once.
-
-    The move must be from an offset committed before the seek, to the seek's target or beyond. A seek need not cause
-    such a move, because the member may read further before it commits.
-    """
-
-    def __init__(self) -> None:
-        self._unused: dict[Place, list[range]] = {}
-        """For each seek, oldest first: the range within which the committed offset may move backwards."""
-        self._highest: dict[Place, int] = {}
-        """The highest offset in any commit request, which may still be in flight."""
-
-    def requested(self, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> None:
-        """Record the offsets of a commit request."""
-        for entry in request.offsets:
-            where = request.group, entry.partition
-            self._highest[where] = max(self.highest(where), entry.offset)
-
-    def highest(self, where: Place) -> int:
-        """Return the highest offset that the group has requested to commit; 0 if there is none."""
-        return self._highest.get(where, 0)
-
-    def record_seek(self, where: Place, offset: int, committed: int) -> None:
-        """Record a seek to `offset` by a group whose committed offset is `committed`."""
-        highest = max(offset, committed, self.highest(where))
-        self._unused.setdefault(where, []).append(range(offset, highest + 1))
-
-    def reset(self, where: Place, offset: int) -> None:
-        """Extend the unused seeks down to `offset`, where a member resumes if its target is outside the log."""
-        if where in self._unused:
-            self._unused[where] = [range(min(span.start, offset), span.stop) for span in self._unused[where]]
-
-    def use(self, where: Place, before: int, after: int) -> bool:
-        """Use up the oldest seek that permits a move from `before` back to `after`. Return whether there was one."""
-        unused = self._unused.get(where, [])
-        for span in unused:
-            if before in span and after in span:
-                unused.remove(span)
-                return True
-        return False
-
+from playground.systems.broker.checks.seeks import Seeks
 
 REAL_METADATA_AGE = 300 * SECOND
 """Kafka's default metadata.max.age.ms, within which a real consumer learns of a new partition."""
@@ -110,8 +70,25 @@ GUARANTEES = {
 }
 
 
+class _KnownOffset(NamedTuple):
+    """A group's committed offset in one log, and the time since which the checker has known it."""
+
+    offset: int
+    since: int
+
+
+_NO_OFFSET = _KnownOffset(offset=0, since=0)
+
+
 class GroupRules:
-    """Checks the consumers and groups of one service, and adds each violation to `findings`."""
+    """Checks the consumers and groups of one service, and adds each violation to `findings`.
+
+    An offset passes through three stages. It is *requested* when a commit is sent (`_seeks`), *committed* when the
+    coordinator has it and its log is fully replicated (`_offsets`), and *confirmed* when a client gets the response
+    (`_confirmed`). Only confirmed offsets must survive a restart, so `_offsets` falls back to them when a node boots.
+
+    `replication` must see each turn of a broker first, because its high watermarks and elections are read here.
+    """
 
     def __init__(
         self, world: World, service: str, clients: tuple[str, ...], replication: Replication, findings: Findings
@@ -121,27 +98,33 @@ class GroupRules:
         self._findings = findings
         self._clients = dict.fromkeys(clients)
         self._replication = replication
+
+        # Ownership.
         self._owners: dict[tuple[str, int, TopicPartition], tuple[str, str]] = {}
         """By group, generation and partition: the first client seen to own it, and that client's member identity."""
         self._orphaned_since: dict[tuple[str, int, TopicPartition], int] = {}
-        """By group, generation and partition: the time since which it has had no owner."""
-        self._offsets: dict[tuple[str, Log], tuple[int, int]] = {}
-        """By group and log: the committed offset, and the time since which it has been known."""
+        """By group, generation and partition: the time since which it has had no owner, or `REPORTED`."""
+
+        # Committed offsets.
+        self._offsets: dict[tuple[str, Log], _KnownOffset] = {}
+        """By group and log: the committed offset that the coordinator's is compared with."""
         self._last_compared: dict[str, list[CommittedOffset]] = {}
         """By group: its offsets when they were last compared with `_offsets`. Few turns change either."""
         self._backward_commits: dict[tuple[str, Log], str] = {}
         """A sentence about the last member that tried to commit a lower offset than the group has."""
-        self._confirmed: dict[tuple[str, Log], tuple[int, int]] = {}
+        self._confirmed: dict[tuple[str, Log], _KnownOffset] = {}
         """By group and log: the highest offset whose commit was confirmed to a member, and when."""
+        self._epochs: dict[TopicPartition, int] = {}
+        """The newest leader epoch of each partition of the offsets topic, to recognize a deposed coordinator."""
         self._commits_for: dict[str, str] = {}
         """By client: the group of its last commit. It may have left that group when the response arrives."""
+
+        # Reasons for an offset to move backwards.
         self._seeks = Seeks()
         self._before_log_start: set[tuple[str, TopicPartition]] = set()
         """Each client and partition for which a fetch reported a log start above the group's committed offset."""
         self._last_requested: dict[tuple[str, TopicPartition], int] = {}
         """By group and partition: the offset in the last commit request of a real consumer."""
-        self._epochs: dict[TopicPartition, int] = {}
-        """The newest leader epoch of each partition of the offsets topic."""
 
     def observe(self, observation: Observation) -> None:
         """Check the turn of a client or a broker, or note that a node has booted."""
@@ -165,8 +148,14 @@ class GroupRules:
                 self._note_request(turn.event)
             self._check_coordinator(state)
 
+    # ------------------------------------------------------------ seeks, commit requests and results
+
     def _client_turn(self, turn: Turn) -> None:
-        """Record a client's seeks and commit requests, and check its results."""
+        """Record a client's seeks and commit requests, and check its results.
+
+        `Asked` is a command from the application, `Answer` its result, and `Invoke` a command that the client starts
+        by itself.
+        """
         if type(turn.event) is Asked and type(seek := turn.event.command) is Seek:
             group, committed = self._group_and_offset_of(turn.node, seek.partition)
             self._seeks.record_seek((group, seek.partition), seek.offset, committed)
@@ -214,11 +203,11 @@ class GroupRules:
         """Return the client's group, and that group's committed offset in the partition (0 if it has none)."""
         machine = lookup.client_of(self._world, client, self._service)
         group = machine.consumer.group if machine is not None else ""
-        offsets = (
-            offset
-            for (name, (committed_in, _)), (offset, _) in self._offsets.items()
-            if name == group and committed_in == partition
-        )
+        offsets = []  # There are several if the topic was recreated.
+        for (name, log), known in self._offsets.items():
+            committed_in, _ = log
+            if name == group and committed_in == partition:
+                offsets.append(known.offset)
         return group, max(offsets, default=0)
 
     def _check_unrequested_commit(self, client: str, group: str) -> None:
@@ -242,7 +231,7 @@ class GroupRules:
         if type(request) is OffsetCommitRequest:
             for entry in request.offsets:
                 key = request.group, (entry.partition, entry.topic_id)
-                committed, _ = self._offsets.get(key, (0, 0))
+                committed = self._offsets.get(key, _NO_OFFSET).offset
                 if entry.offset < committed:
                     self._backward_commits[key] = (
                         f"{event.source} committed {entry.offset} as a member of generation {request.generation}"
@@ -258,7 +247,10 @@ class GroupRules:
                 self._confirmed.pop((group, log), None)
 
     def _infer_seeks(self, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> None:
-        """Treat a real consumer's lower commit as a seek, which cannot be observed, unless the consumer is a zombie."""
+        """Treat a real consumer's lower commit as a seek, which cannot be observed, unless the consumer is a zombie.
+
+        A zombie is a member that commits for partitions that may have been reassigned since its generation.
+        """
         external = [offset for offset in request.offsets if isinstance(offset, ExternalOffset)]
         if not external:
             return
@@ -273,7 +265,7 @@ class GroupRules:
         for entry in external:
             key = (request.group, entry.partition)
             log = (entry.partition, image.topic_id(entry.partition.topic))
-            committed, _ = self._offsets.get((request.group, log), (0, 0))
+            committed = self._offsets.get((request.group, log), _NO_OFFSET).offset
             if entry.offset < max(committed, self._last_requested.get(key, 0)):
                 self._seeks.record_seek(key, entry.offset, committed)
             self._last_requested[key] = entry.offset
@@ -294,20 +286,24 @@ class GroupRules:
         if isinstance(result, OffsetsCommitted) and is_group_known:
             for commit in result.offsets:
                 key = self._commits_for[client], (commit.partition, commit.topic_id)
-                self._confirmed[key] = max(self._confirmed.get(key, (0, 0)), (commit.offset, self._world.now))
+                confirmed = _KnownOffset(commit.offset, since=self._world.now)
+                self._confirmed[key] = max(self._confirmed.get(key, _NO_OFFSET), confirmed)
 
         records = result.records if isinstance(result, Polled) else ()
         if isinstance(result, Transacted):
             records = result.polled
         for record in records:
-            if record.offset >= self._replication.committed.get((record.partition, record.topic_id), 0):
+            highest_watermark = self._replication.committed.get((record.partition, record.topic_id), 0)
+            if record.offset >= highest_watermark:
                 value = record.value
                 offset = record.offset
                 sentence = f"{client} read the uncommitted record {value} at offset {offset} of {record.partition}"
                 self._findings.add(COMMITTED_READS, sentence, (client,))
 
+    # ------------------------------------------------------------ ownership
+
     def look(self) -> None:
-        """Check that no partition has two owners, and that none stays without an owner for too long."""
+        """Record a finding for each partition that has two owners, or has been without an owner for too long."""
         for name, client in lookup.clients(self._world, self._service).items():
             self._check_simulated_member(name, client)
         groups = lookup.groups(self._world, self._service)
@@ -373,7 +369,7 @@ class GroupRules:
 
     def _look_for_orphans(self, groups: dict[str, Group]) -> None:
         """Report the partitions that a stable group has left without an owner for longer than `_orphan_timeout`."""
-        previous = self._orphaned_since
+        previous = self._orphaned_since  # It is rebuilt, so the timer restarts for any partition that is skipped below.
         self._orphaned_since = {}
         images = [broker.image for broker in lookup.brokers(self._world, self._service).values()]
         for name, group in groups.items():
@@ -382,6 +378,7 @@ class GroupRules:
                 continue
 
             timeout = self._orphan_timeout(leader, group)
+            # Any broker's metadata will do, because only partitions that all brokers know are considered.
             for partition in without_owner(group, partial(_partitions_in, images[0])):
                 if self._cannot_rebalance(name) or not all(partition in image.partitions for image in images):
                     continue
@@ -428,6 +425,8 @@ class GroupRules:
         settings = client.session.settings if client is not None else BrokerClientSettings()
         return settings.metadata_max_age + max(leader.session_timeout, settings.default_api_timeout)
 
+    # ------------------------------------------------------------ committed offsets
+
     def _check_coordinator(self, state: State) -> None:
         """Check the committed offsets of every group that this broker coordinates."""
         for partition, groups in state.groups.coordinated.items():
@@ -456,19 +455,22 @@ class GroupRules:
 
     def _check_offset(self, coordinator: str, group: str, log: Log, offset: int) -> None:
         """Record a group's committed offset, and report a move backwards that no seek or truncation explains."""
-        previous, since = self._offsets.get((group, log), (0, 0))
+        previous, since = self._offsets.get((group, log), _NO_OFFSET)
         if offset == previous:
             return
         if offset < previous:
             self._confirmed.pop((group, log), None)  # The confirmation no longer counts.
             partition, _ = log
-            follows_seek = self._seeks.use((group, partition), previous, offset)
+            follows_seek = self._seeks.use((group, partition), previous, offset)  # This uses the seek up.
+            # `previous - 1` is the last record that the group had read. A new leader may have truncated it.
             if not follows_seek and not self._replication.why_lost(log, previous - 1, since):
                 self._report_move_backwards(coordinator, group, log, previous, offset)
 
+        # Only elections after `since` explain a later move backwards. An offset above the high watermark may stem from
+        # before a truncation, so it keeps the older time.
         if not self._is_above_high_watermark(log, offset):
             since = self._world.now
-        self._offsets[group, log] = offset, since
+        self._offsets[group, log] = _KnownOffset(offset, since)
 
     def _report_move_backwards(self, coordinator: str, group: str, log: Log, previous: int, offset: int) -> None:
         partition, _ = log

@@ -20,7 +20,7 @@ from algorithms.units import MS
 from playground.io.amounts import read_duration
 from playground.runs.conditions.inquiry import Answer, Inquiry, Nodes, Value
 from playground.systems.broker import lookup
-from playground.systems.broker.narration.report import BrokerLedger
+from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.validation import partition_named
 

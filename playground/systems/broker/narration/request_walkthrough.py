@@ -7,6 +7,11 @@ turn advances its request. `FOLLOWING`, which the broker's `System` names, picks
   delegates replication and the high watermark to `Copies`, and consumption to `Readers`.
 - `ReadTracer` follows one fetch outside any consumer group.
 - `BrokerReaction` follows the reaction to a fault, or to a consumer that joins or leaves a group.
+
+`trail.tell` adds a step about the given nodes, and `trail.tell_once` does so only the first time that it gets its
+first argument as a key. `trail.client` is the node that made the request, and `trail.outcome` is its result, or None
+while it waits. `trail.machine(node)` is None while that node is down. `shown` and `named` format a value and a
+partition for a sentence.
 """
 
 from __future__ import annotations
@@ -21,8 +26,6 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import (
     FetchRequest,
     FetchResponse,
-    OffsetCommitRequest,
-    OffsetCommitResponse,
     ProduceRequest,
     ProduceResponse,
 )
@@ -37,10 +40,12 @@ from playground.status.words import listed, they
 from playground.systems.broker.lookup import leading_replica, record_of
 from playground.systems.broker.narration.fault_walkthrough.walk import BrokerReaction
 from playground.systems.broker.narration.record_copies import ALL, Copies, named
-from playground.systems.broker.state.brokers import Brokers
+from playground.systems.broker.narration.record_readers import Readers
 
 SAMPLE_KEY = "x"
 """The key of the records that the dashboard's sample requests write and read."""
+_MAX_NAMED_BROKERS = 5
+"""The number of brokers after which a sentence may shorten its list."""
 _SAMPLE_RECORDS = 3
 """How far below the high watermark a sample read starts."""
 
@@ -53,147 +58,24 @@ def _describe_leader(trail: Trail, name: str, partition: TopicPartition) -> str:
     return f"{name}, which it considers the leader of {named(partition)}"
 
 
-class Readers:
-    """Reports which consumers receive the traced record, and when their groups commit an offset after it."""
-
-    def __init__(self, trail: Trail, command: ProduceRecord) -> None:
-        self._trail = trail
-        self._command = command
-        self.groups: dict[str, str] = {}
-        """The group of each consumer that has received the record; empty for a consumer outside any group."""
-        self.committed: dict[str, str] = {}
-        """For each group that has committed an offset after the record: the consumer that committed it."""
-        self._initial_subscribers = self._subscribers()
-        """The topic's subscribers when the record was sent. They are still expected while they are down."""
-        self._commits: dict[tuple[str, int], tuple[str, int]] = {}
-        """By client and correlation id: the group and the offset of each commit that covers the record."""
-
-    def take(self, turn: Turn, partition: TopicPartition, offset: int, last: int) -> None:
-        """Report a delivery or a commit of the record in a client's turn.
-
-        The record is at `offset` in `partition`. `last` is the offset of its last duplicate, or else its own.
-        """
-        if self._delivers_record(turn, partition, offset):
-            self._report_delivery(turn.node)
-
-        for _, request in sends(turn, OffsetCommitRequest):
-            for entry in request.offsets:
-                if entry.partition == partition and entry.offset > offset:
-                    self._commits[turn.node, request.correlation_id] = request.group, entry.offset
-
-        event = turn.event
-        if type(event) is Received and isinstance(event.message, OffsetCommitResponse):
-            self._report_commit(turn.node, event.source, event.message, last)
-
-    def _delivers_record(self, turn: Turn, partition: TopicPartition, offset: int) -> bool:
-        """Return whether a poll returns the traced record to the application in this turn."""
-        traced = (partition, offset, self._command.key, self._command.value)
-        for effect in turn.effects:
-            if type(effect) is Answer and isinstance(effect.result, Polled):
-                for record in effect.result.records:
-                    if (record.partition, record.offset, record.key, record.value) == traced:
-                        return True
-        return False
-
-    def _report_commit(self, node: str, coordinator: str, response: OffsetCommitResponse, last_offset: int) -> None:
-        """Report a group's first successful commit of an offset after the record, and ignore any other response."""
-        commit = self._commits.pop((node, response.correlation_id), None)
-        if commit is None or response.error is not Error.NONE:
-            return
-        group, position = commit
-        if group in self.committed:
-            return
-        self.committed[group] = node
-
-        was_read = group in self.groups.values()
-        if position <= last_offset:
-            consequence = "has not yet passed the duplicate"
-        elif was_read:
-            consequence = "is done with this record"
-        else:
-            consequence = "skips this record"
-        text = f"{node} commits offset {position}, the next to read, so {shown(group)} {consequence}."
-        self._trail.tell(text, node, coordinator, tone="good" if was_read else "plain")
-
-    def _report_delivery(self, node: str) -> None:
-        group = self._trail.machine(node).consumer.group
-        if group and group in self.groups.values():
-            self._trail.tell(f"{node} gets the record a second time for {shown(group)}.", node, tone="waiting")
-        else:
-            member = f" of the group {shown(group)}" if group else ""
-            self._trail.tell(f"Consumer {node}{member} processes the record, which it has fetched.", node)
-        self.groups[node] = group
-
-    def is_commit(self, source: str, message: Record) -> bool:
-        """Return whether the message is a group's first commit of an offset after the record."""
-        if not isinstance(message, OffsetCommitRequest):
-            return False
-        return (source, message.correlation_id) in self._commits and message.group not in self.committed
-
-    def expected(self) -> list[str]:
-        """Return the groups, and the consumers outside any group, that read the topic and still await the record."""
-        served = {*self.groups, *self.committed, *filter(None, self.groups.values())}
-        return [
-            name for name in dict.fromkeys((*self._initial_subscribers, *self._subscribers())) if name not in served
-        ]
-
-    def _subscribers(self) -> list[str]:
-        """Return the group, or else the node, of each consumer that is subscribed to the topic.
-
-        Subscriptions count, and not assignments, because a consumer has no partitions during a rebalance.
-        """
-        subscribers = []
-        for name in self._trail.running(BrokerClient):
-            consumer = self._trail.machine(name).consumer
-            if consumer.state_word and self._command.topic in consumer.topics:
-                subscribers.append(consumer.group or name)
-        return subscribers
-
-    def why_blocked(self, reader: str, partition: TopicPartition, offset: int) -> str:
-        """Return a sentence about why an `expected` group or consumer has not read the record; empty if unknown."""
-        trail = self._trail
-        partition_name = named(partition)
-        nodes = Brokers(trail.world, trail.service, ())
-        replica = leading_replica(trail.world, trail.service, partition)
-        if replica is None or not nodes.runs(replica.leader):
-            return f"{partition_name} has no working leader."
-        leader = replica.leader
-
-        name = self._find_consumer(reader, partition, nodes)
-        if name is None:
-            return f"No running consumer reads {partition_name} for {shown(reader)}."
-        if not nodes.talk(name, leader):
-            return f"{nodes.gap(name, leader)}, the leader of {partition_name}."
-
-        client = trail.machine(name)
-        assumed_leader = client.session.leader(partition)
-        if assumed_leader not in ("", leader):
-            return f"{name} still considers {assumed_leader} the leader of {partition_name}."
-
-        position = next(entry.position for entry in client.consumer.consumed_view() if entry.partition == partition)
-        if position > offset:
-            return f"{name} has skipped it."
-        if client.session.settings.isolation_level == "read_committed" and replica.last_stable_offset <= offset:
-            return f"An open transaction holds {name} back."
-        if 0 <= position < offset:
-            return f"{name} has older records to read first."
-        return ""
-
-    def _find_consumer(self, reader: str, partition: TopicPartition, nodes: Brokers) -> str | None:
-        """Return the running client that reads the partition for `reader`, which is a group or a client."""
-        for name in filter(nodes.runs, self._trail.running(BrokerClient)):
-            consumer = self._trail.machine(name).consumer
-            if reader in (name, consumer.group) and partition in consumer.reading():
-                return name
-        return None
-
-    def uncommitted(self) -> list[str]:
-        """Return the groups that have received the record, but have not committed an offset after it."""
-        return [group for group in dict.fromkeys(self.groups.values()) if group and group not in self.committed]
-
-
 class ProduceTracer(Tracer):
-    """Traces one record from its producer, through replication, to its consumers."""
+    """Traces one record from its producer, through replication, to its consumers.
+
+    Call `take` for every turn; the other public methods describe the progress so far. The record's stage is in
+    `_copies`:
+
+    1. Buffered at the producer: `_copies` is None.
+    2. Sent: `_copies.offset` is None.
+    3. Appended: `_copies.offset` is set, and `_copies.offsets` has the record's offsets at each broker that stores it.
+    4. Committed: `_copies.is_committed`.
+
+    `_copies.newest` is the leader of the newest epoch. If that broker took over without the record, `_copies.leader` is
+    empty and the record no longer counts as committed. `_copies.is_deleted` means that retention, compaction or topic
+    deletion has removed the record, which is not a loss.
+
+    The dashboard reads the inherited attributes `label`, `key`, `topic`, `partition`, `replicas`, `index` (the record's
+    offset) and `places` (its offsets by broker).
+    """
 
     def __init__(self, trail: Trail, command: ProduceRecord) -> None:
         super().__init__(trail)
@@ -213,13 +95,13 @@ class ProduceTracer(Tracer):
     def take(self, turn: Turn) -> None:
         """Report what a turn of the producer, a broker or a consumer does with the record."""
         machine = self.trail.machine(turn.node)
-        copies = self._copies
+        copies = self._copies  # Read first, so that the turn that sends the record ends at the return below.
         if turn.node == self.trail.client:
             self._trace_producer(turn)
         if copies is None:
             return
 
-        copies.look_at_disks()
+        copies.look_at_disks()  # A replica can change without a turn, for example when a disk is wiped.
         if isinstance(machine, BrokerMachine):
             copies.take(turn)
             self.index = copies.offset
@@ -230,7 +112,8 @@ class ProduceTracer(Tracer):
                 self.replicas = tuple(leader_first)
         elif isinstance(machine, BrokerClient) and copies.offset is not None and copies.leader:
             offsets_at_leader = copies.offsets.get(copies.leader, (0,))
-            self._readers.take(turn, copies.partition, copies.offset, last=offsets_at_leader[-1])
+            last_duplicate = offsets_at_leader[-1]  # Without idempotence, a retry appends the record again.
+            self._readers.take(turn, copies.partition, copies.offset, last=last_duplicate)
 
     def _trace_producer(self, turn: Turn) -> None:
         """Report the producer's steps: buffering the record, sending it, and receiving errors."""
@@ -241,6 +124,7 @@ class ProduceTracer(Tracer):
         for target, request in sends(turn, ProduceRequest):
             self._trace_produce_request(target, request)
 
+        # `Asked` is the application's command, and an `Answer` in the same turn is its immediate result.
         is_new_and_unsent = type(event) is Asked and self._copies is None
         if is_new_and_unsent and not any(type(effect) is Answer for effect in turn.effects):
             text = f"{client} holds the record until it can send a batch of {shown(self.topic)} to its leader."
@@ -322,6 +206,7 @@ class ProduceTracer(Tracer):
             case FetchResponse(partitions=fetched) if any(copies.is_in(partition.batches) for partition in fetched):
                 return self.label
             case FetchRequest(partitions=wanted) if source in copies.offsets and not copies.is_committed:
+                # A follower confirms the record by fetching again.
                 fetches_partition = any(entry.partition == copies.partition for entry in wanted)
                 return "has it" if fetches_partition else None
             case _:
@@ -331,6 +216,7 @@ class ProduceTracer(Tracer):
         """Return a short form of the producer's result, and a sentence about how durable the record is."""
         copies = self._copies
         if not isinstance(outcome, Produced) or copies is None or outcome.offset < 0:
+            # An unknown offset is taken to mean acks=0.
             return ONLY_SENT, "With acks=0 it waits for no answer, and cannot notice a loss."
         return f"offset {outcome.offset}", self._describe_durability(copies)
 
@@ -349,7 +235,7 @@ class ProduceTracer(Tracer):
 
         if not copies.offsets:
             return ""
-        text = f"It is on {listed(self.holders(), 5)}."
+        text = f"It is on {listed(self.holders(), _MAX_NAMED_BROKERS)}."
         if any(name not in copies.offsets for name in self.replicas):
             text += " A new leader without it would lose it."
         return text
@@ -359,7 +245,10 @@ class ProduceTracer(Tracer):
         return "good" if self._copies is not None and self._copies.is_safe else "waiting"
 
     def loss(self) -> str:
-        """Return a clause about why the record is lost; empty unless it is."""
+        """Update the record's replicas from the disks, and return a clause about why it is lost; empty unless it is.
+
+        The update adds a step to the trail if it finds that a broker has dropped or stored the record.
+        """
         copies = self._copies
         if copies is None or copies.offset is None or copies.is_deleted:
             return ""
@@ -398,12 +287,14 @@ class ProduceTracer(Tracer):
     def ahead(self) -> Sequence[str]:
         """Return the remaining steps, in the order in which they happen if nothing fails."""
         if self._acks == "0" and not (self.holders() or self.trail.machine(self._target)):
-            return []  # With acks=0, the producer does not retry.
+            return []  # No broker has the record, its target is down, and with acks=0 the producer does not retry.
 
         copies = self._copies
         steps = []
-        if copies is not None and not copies.is_committed and not self.trail.machine(copies.newest or self._target):
-            steps.append("The partition needs a new leader.")
+        if copies is not None and not copies.is_committed:
+            leader = copies.newest or self._target
+            if not self.trail.machine(leader):
+                steps.append("The partition needs a new leader.")
         if copies is None or copies.offset is None:
             steps.append("The leader appends the record to the partition's log.")
 
@@ -435,7 +326,7 @@ class ProduceTracer(Tracer):
         if not copies.leader:
             return f"Only {they(self.holders(), 'has', 'have')} the record, and must drop it to follow the new leader."
         if not copies.is_committed:
-            return f"The record is above the high watermark. It is on {listed(self.holders(), 5)}."
+            return f"The record is above the high watermark. It is on {listed(self.holders(), _MAX_NAMED_BROKERS)}."
 
         if readers := self._readers.expected():
             subject = they([shown(consumer) for consumer in readers], "has", "have")
@@ -448,7 +339,7 @@ class ProduceTracer(Tracer):
 
 
 class ReadTracer(Tracer):
-    """Traces one read of a partition outside any consumer group."""
+    """Traces one read of a partition outside any consumer group. `index` is the offset that it fetches."""
 
     is_write = False
     label = "fetch"
@@ -537,13 +428,16 @@ class BrokerFollowing(Following):
         return BrokerReaction(trail)
 
     def sample(self, world: World, service: str, is_write: bool, number: int) -> str:
-        """Return a command that writes `SAMPLE_KEY` to the first topic, or reads the end of that key's partition."""
+        """Return a command that writes `SAMPLE_KEY` to the first topic, or reads the end of that key's partition.
+
+        `number` counts the sample writes, and is the value written.
+        """
         machines = (world.machine(name, service) for name in world.names)
         states = [machine.state for machine in machines if isinstance(machine, BrokerMachine)]
         image = max((state.image for state in states), key=lambda image: image.offset, default=None)
         topics = image.topics if image is not None else ()
         topic = next((name for name in topics if name not in INTERNAL), "")
-        if image is None or not topic:
+        if image is None or not topic:  # No topic is known, so use an example name.
             return f"produce orders {SAMPLE_KEY} {number}" if is_write else "consume orders/0"
         if is_write:
             return f'produce "{topic}" {SAMPLE_KEY} {number}'

@@ -24,7 +24,7 @@ from playground.io.amounts import write_bytes
 from playground.status.backlog import NEVER_READ, READ_TWICE, Misread
 from playground.status.words import lasting
 from playground.systems.broker.lookup import brokers, client_of, leading_replica
-from playground.systems.broker.narration.report import AcknowledgedRecord, BrokerLedger
+from playground.systems.broker.narration.ledger import AcknowledgedRecord, BrokerLedger
 
 if TYPE_CHECKING:
     from playground.session.session import Session

@@ -5,7 +5,8 @@ built from them. A `GroupState` combines the coordinator's record of the group w
 consumers and of the network, so it knows of a failed member before the coordinator does.
 
 The *consumer protocol* is the rebalance protocol of KIP-848, which `Group.consumer` is set for. The other one is the
-*classic* protocol. Times are simulated microseconds.
+*classic* protocol. A consumer's *position* is the next offset that it will read. A *real* consumer is an external Kafka
+client, whose state cannot be inspected, so only its committed offsets are known. Times are simulated microseconds.
 """
 
 from __future__ import annotations
@@ -27,9 +28,9 @@ from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.brokers import Brokers
 
 LAG = 1_500_000
-"""A group falls behind if it has not read what was written this long ago (us)."""
+"""A group falls behind if it has not read what was readable this long ago (us)."""
 CAUGHT_UP = 500_000
-"""A group stays behind until it has read what was written this long ago (us). A single limit would make it flap."""
+"""A group stays behind until it has read what was readable this long ago (us). A single limit would make it flap."""
 FEW = 5
 """A lag of up to this many records is ignored, because an open transaction alone causes a small lag."""
 CANNOT_REBALANCE = 'The group "{}" cannot rebalance: too few in-sync replicas.'
@@ -38,8 +39,13 @@ CANNOT_REBALANCE = 'The group "{}" cannot rebalance: too few in-sync replicas.'
 class GroupState:
     """A consumer group at one moment, valid until the simulation advances.
 
-    `coordinator` is the broker that leads `home`, the internal partition that stores the group. `ends` has the start
-    offset and the end of the readable records of each partition.
+    Args:
+        timeline: The service's history, with earlier ends of the partitions and the groups that were behind.
+        servers: Which nodes really run and can reach each other, whatever the coordinator believes.
+        group: The coordinator's record of the group.
+        coordinator: The state of the broker that leads `home`.
+        home: The internal partition that stores the group.
+        ends: The start offset and the high watermark of each partition.
     """
 
     def __init__(
@@ -51,9 +57,11 @@ class GroupState:
         self._coordinator = coordinator
         self._ends = ends
         self.home = coordinator.replicas[home]
+        """The coordinator's replica of the partition that stores the group."""
         self.group = group
         self.name = group.name
         self.coordinator = coordinator.name
+        """The coordinator's node. Its state is `_coordinator`."""
         self.members = sorted(member.client for member in group.members.values())
         """The client node of each member that the coordinator lists, whether it is running or not."""
 
@@ -67,15 +75,15 @@ class GroupState:
     @property
     def former(self) -> list[str]:
         """The members whose clients have restarted since they joined, each named like `the old c1`."""
+        # Only such a member has a display name that is not a node's name.
         names = {self.display_name(member) for member in self.group.members.values()}
         return sorted(names.difference(self.members))
 
     @property
     def restarted(self) -> list[str]:
         """The client nodes of the `former` members."""
-        return sorted(
-            {member.client for member in self.group.members.values() if self.display_name(member) != member.client}
-        )
+        members = self.group.members.values()
+        return sorted({member.client for member in members if self.display_name(member) != member.client})
 
     @property
     def cannot_rebalance(self) -> bool:
@@ -117,7 +125,7 @@ class GroupState:
         topics = self._topics()
         positions = {partition: start for partition, (start, _) in self._ends.items() if partition.topic in topics}
 
-        # Later entries override earlier ones.
+        # Later entries override earlier ones. A negative offset means that the position is not known yet.
         offsets = [(partition, commit.offset) for partition, commit in self.group.offsets.items()]
         for name in self.members:
             if (client := self._client(name)) is not None:
@@ -157,7 +165,8 @@ class GroupState:
     @property
     def is_behind(self) -> bool:
         """Whether the group is not keeping up with the producers, as defined by `LAG`, `CAUGHT_UP` and `FEW`."""
-        max_age = CAUGHT_UP if self.name in self._timeline.behind else LAG
+        was_behind = self.name in self._timeline.behind
+        max_age = CAUGHT_UP if was_behind else LAG
         earlier_ends = self._timeline.progress_before(max_age)
         if self.lag <= FEW:
             return False
@@ -168,8 +177,9 @@ class GroupState:
         if self.cannot_rebalance:
             return Status(Health.DEGRADED, "rebalance is stuck", CANNOT_REBALANCE.format(self.name))
 
-        # The session of a member that is waiting for the rebalance does not expire.
+        # A restarted client is listed twice, and only its last entry counts here.
         latest = {member.client: member for member in self.group.members.values()}
+        # The session of a member that is waiting for the rebalance does not expire.
         expiring = [member for member in latest.values() if member.client in self.absent and not member.is_waiting]
         if expiring:
             return self._session_timeout_status(expiring)
@@ -177,17 +187,21 @@ class GroupState:
         if self.group.state in REBALANCING:
             sentence = _describe_rebalance(self.group, self.display_name)
             due = self._next_heartbeat_due()
-            return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance", due=due)
+            return Status(Health.DEGRADED, "group is rebalancing", sentence, episode="rebalance", due=due)
         if self.former:
-            sentence = f'The group "{self.name}" still includes {listed(self.former, 2)}.'
-            return Status(Health.DEGRADED, "a member is gone", sentence, "rebalance")
+            sentence = f'The group "{self.name}" still includes {listed(self.former, most=2)}.'
+            return Status(Health.DEGRADED, "a member is gone", sentence, episode="rebalance")
         return None
 
     def _session_timeout_status(self, expiring: list[Member]) -> Status:
         """Return a status that counts down to the first session expiry among these unreachable members."""
         first = min(expiring, key=lambda member: member.deadline)
         sentence, due = self._servers.wait(
-            "Coordinator", self.coordinator, first.client, first.deadline, first.session_timeout
+            role="Coordinator",
+            name=self.coordinator,
+            awaited=first.client,
+            deadline=first.deadline,
+            timeout=first.session_timeout,
         )
         headline = self._servers.short_absence(sorted(member.client for member in expiring))
         episode = "rebalance" if self.group.state in REBALANCING else DETECTING
@@ -199,6 +213,7 @@ class GroupState:
         A restarted consumer is a member twice, until the session of its previous incarnation expires.
         """
         client = self._client(member.client)
+        # A simulated client's id starts with its node's name, and changes when it restarts.
         is_simulated = member.client_id.startswith(f"{member.client}.")
         has_restarted = is_simulated and client is not None and client.session.client_id != member.client_id
         return f"the old {member.client}" if has_restarted else member.client
@@ -219,7 +234,7 @@ class GroupState:
     def why_blocked(self, leaders: Mapping[TopicPartition, str], names: Callable[[list[TopicPartition]], str]) -> str:
         """Return a sentence about a member that cannot fetch its unread records; empty if all members can.
 
-        `leaders` has the working leader of each partition, and `names` formats a list of partitions.
+        `leaders` has the working leader of each partition, or "" if it has none. `names` formats a list of partitions.
         """
         servers = self._servers
         for member in self.group.members.values():
@@ -232,9 +247,9 @@ class GroupState:
             for partition in sorted(lagging, key=self._lag_in, reverse=True):
                 leader = leaders.get(partition, "")
                 assumed_leader = client.session.leader(partition)
-                can_redirect = self._coordinator.image.is_active(assumed_leader) and servers.talk(
-                    assumed_leader, leader
-                )
+                # An outdated leader is no obstacle if it is active and in touch with the real one.
+                is_active = self._coordinator.image.is_active(assumed_leader)
+                can_redirect = is_active and servers.talk(assumed_leader, leader)
                 if leader and assumed_leader not in ("", leader) and not can_redirect:
                     return f"{node} still treats {assumed_leader} as the leader of {names([partition])}."
                 if leader and not servers.talk(node, leader):
@@ -253,6 +268,7 @@ class GroupState:
 
 def _describe_rebalance(group: Group, name_of: Callable[[ConsumerMember | Member], str]) -> str:
     """Return a sentence about what the group's rebalance is waiting for."""
+    # The consumer protocol: the coordinator computes a target assignment, and members reach it through heartbeats.
     if group.state == ASSIGNING:
         return f'The group "{group.name}" needs a heartbeat to get a new target.'
 
@@ -261,9 +277,9 @@ def _describe_rebalance(group: Group, name_of: Callable[[ConsumerMember | Member
         epoch = group.consumer.assignment_epoch
         revoking = sorted({name_of(member) for member in members if member.revoking})
         if revoking:
-            return f'The group "{group.name}" needs {listed(revoking, 3)} to revoke partitions.'
+            return f'The group "{group.name}" needs {listed(revoking, most=3)} to revoke partitions.'
         behind = sorted({name_of(member) for member in members if not member.has_reached(epoch)})
-        return f'The group "{group.name}" needs a heartbeat from {listed(behind, 3)}.'
+        return f'The group "{group.name}" needs a heartbeat from {listed(behind, most=3)}.'
 
     # The classic protocol: all members rejoin, and then the group's leader assigns the partitions.
     if group.state == COMPLETING and group.is_writing:
@@ -273,5 +289,5 @@ def _describe_rebalance(group: Group, name_of: Callable[[ConsumerMember | Member
         return f'The group "{group.name}" is waiting for {leader} to assign partitions.'
     not_rejoined = sorted({name_of(member) for member in group.members.values() if member.joining is None})
     if not_rejoined:
-        return f'The group "{group.name}" is waiting for {listed(not_rejoined, 3)} to rejoin.'
+        return f'The group "{group.name}" is waiting for {listed(not_rejoined, most=3)} to rejoin.'
     return f'The group "{group.name}" is waiting briefly for more members.'

@@ -4,8 +4,23 @@
 `PartitionState` derives the facts from the brokers' metadata and logs, and this module turns them into one `Status`.
 
 The service's `leader` is the active controller, and its *shards* are the partitions. A broker is *gone* if it is really
-down or unreachable, and *unfenced* while the metadata do not reflect that yet. A partition is *stuck* if no write with
-acks=all can commit in it.
+down or unreachable. The controller *fences* it (marks it as failed) only when its session expires, so the metadata lag
+behind a fault, and the status must consider both.
+
+A `Status` has a health, a short headline and a sentence. Its `episode` names the recovery in progress, if any, and
+`due` is when the timer expires that the recovery waits for. The code relies on these inherited members:
+
+- `states`: the state of each broker or controller that is up. `image`: the newest metadata.
+- `partitions`: the metadata records of all partitions except internal ones.
+- `servers`: who really `runs` and can `talk`, with clauses about missing nodes (`absence`) and cut links (`gap`).
+- `unfenced`: the brokers that are `gone`, but still active in the metadata.
+- `blocked()`: the partitions that are `leaderless()`, or whose leader cannot reach an in-sync replica (`awaited()`).
+- `too_few()`: the partitions with fewer in-sync replicas than `min_insync_replicas`.
+- `stuck`: the partitions of both kinds, in which no write with acks=all can commit.
+- `zombies`: the partitions without a leader in the metadata, in which a fenced broker still commits.
+- `diverged`: the brokers that have committed metadata which the controller has lost.
+- `is_controller_unheard`: whether a separate controller has its quorum, but reaches no broker.
+- `names()` and `self.listed()` format partitions, while the functions `listed` and `they` format node names.
 """
 
 from __future__ import annotations
@@ -56,6 +71,7 @@ class BrokerState(PartitionState):
 
     @classmethod
     def held_up(cls, timeline: Past, contacts: Mapping[str, str], down: Collection[str]) -> Mapping[str, Cause]:
+        """Return the partitions that are not `down`, but whose writes wait for a cause visible only in the clients."""
         return held_up_partitions(timeline, contacts, down)
 
     @classmethod
@@ -67,7 +83,8 @@ class BrokerState(PartitionState):
         """
         if isinstance(machine, BrokerMachine):
             state = machine.state
-            return state.active.epoch, state.image.offset, state.incarnation, state.is_shut_down
+            controller_epoch = state.active.epoch  # 0 unless this node is the active controller.
+            return controller_epoch, state.image.offset, state.incarnation, state.is_shut_down
         client = getattr(machine, "client", machine)  # A workload wraps its client.
         if isinstance(client, BrokerClient):
             return client.consumer.group, bool(client.consumer.state_word)
@@ -79,10 +96,14 @@ class BrokerState(PartitionState):
         return {write_partition(record.partition): record.leader for record in self.partitions if record.leader}
 
     def unavailabilities(self) -> list[Unavailability]:
+        """Return the work that the brokers cannot do for any client."""
         return AllPartitions(self.timeline).unavailabilities()
 
     def servers_of(self, shard: str) -> list[str]:
-        """Return the brokers that a write waits for: the leader, and with acks=all every in-sync replica."""
+        """Return the brokers that a write waits for: the leader, and with acks=all every in-sync replica.
+
+        The shard `WHOLE` stands for any partition. If no such broker is known, the result has all servers.
+        """
         waits_for_all = self.timeline.spec.client.acks == "all"
         needed: set[str] = set()
         for record in self.partitions:
@@ -92,6 +113,7 @@ class BrokerState(PartitionState):
 
     @property
     def client_timeout(self) -> str:
+        """The name of the setting for how long a client waits for an unresponsive broker."""
         return "client.request_timeout"
 
     @classmethod
@@ -115,12 +137,15 @@ class BrokerState(PartitionState):
         if has_no_metadata and any(map(self.reaches_majority, self.states)):
             verb = "waiting for" if self.settings.separate_controllers else "electing"
             sentence = f"The brokers are {verb} a controller and will register with it."
-            return Status(Health.DOWN, "starting", sentence, "start")
+            return Status(Health.DOWN, "starting", sentence, episode="start")
         if self.diverged:
-            sentence = f"{they(self.diverged, 'has', 'have', 3)} metadata that the controller {self.leader} has lost."
+            sentence = (
+                f"{they(self.diverged, 'has', 'have', most=3)} metadata that the controller {self.leader} has lost."
+            )
             return Status(Health.DEGRADED, "metadata differ", sentence)
 
-        # Each of these returns None if its problem is absent.
+        # Each of these returns None if its problem is absent. `_failover_status` must come first, because
+        # `_rebalance_status` requires a working controller.
         return (
             self._failover_status()
             or self._unavailability_status()
@@ -152,7 +177,9 @@ class BrokerState(PartitionState):
         Unless producers use acks=all, a partition needs only a leader to take writes.
         """
         unwritable = self.stuck if self.timeline.spec.client.acks == "all" else self.leaderless()
-        return Health.DOWN if 0 < len(unwritable) == len(self.partitions) else Health.DEGRADED
+        if unwritable and len(unwritable) == len(self.partitions):
+            return Health.DOWN
+        return Health.DEGRADED
 
     def _failover_status(self) -> Status | None:
         """Return the status while the controller is missing or isolated, or has not yet fenced a failed broker."""
@@ -171,21 +198,25 @@ class BrokerState(PartitionState):
         if not eligible:
             return Status(health, headline, f"No controller has a majority of the voters ({listed(self.voters)}).")
         due, _ = self.servers.first_timer("metadata election", eligible)
-        return Status(health, headline, "The brokers have no working controller.", "fail-over", due=due)
+        return Status(health, headline, "The brokers have no working controller.", episode="fail-over", due=due)
 
     def _fencing_status(self, health: Health, headline: str) -> Status:
         """Return the status while a working controller has not yet fenced a broker that is gone."""
+        # Unlike `self.servers`, the timeline's view counts a controller with a full disk as running. It still works,
+        # because it commits on the disks of the others.
         hears = self.timeline.servers.hears
         silent = [name for name in self.unfenced if not (self.servers.runs(name) and hears(self.leader, name))]
-        if not silent:
+        if not silent:  # Their heartbeats still arrive, so there is no session expiry to count down to.
             return Status(health, headline, f"The controller {self.servers.gap(self.leader, *self.unfenced)}.")
 
         # Report the session that expires first.
         controller = self.states[self.leader]
         timeout = self.settings.broker_session_timeout
         last_contact, broker = min((controller.active.contact.get(name, controller.now), name) for name in silent)
-        sentence, due = self.servers.wait("Controller", self.leader, broker, last_contact + timeout, timeout)
-        return Status(health, headline, sentence, "fail-over", due=due)
+        sentence, due = self.servers.wait(
+            role="Controller", name=self.leader, awaited=broker, deadline=last_contact + timeout, timeout=timeout
+        )
+        return Status(health, headline, sentence, episode="fail-over", due=due)
 
     def _unavailability_status(self) -> Status | None:
         """Return the status while partitions are stuck, or a fenced broker still acts as a leader."""
@@ -197,7 +228,7 @@ class BrokerState(PartitionState):
             awaited = self.awaited(blocked[0])
             same_cause = [record for record in blocked if record.leader == leader and self.awaited(record) == awaited]
             sentence = f"{self.servers.gap(leader, *awaited)}, which blocks {self.listed(same_cause)}."
-            return Status(self._incident_health, self._stuck_headline, sentence, "repair")
+            return Status(self._incident_health, self._stuck_headline, sentence, episode="repair")
 
         if below_minimum := self.too_few():
             sentence = f"Writes (acks=all) to {self.listed(below_minimum)} need more in-sync replicas."
@@ -214,14 +245,14 @@ class BrokerState(PartitionState):
     def _leaderless_status(self, leaderless: list[PartitionRecord]) -> Status:
         """Return a status that explains why these partitions have no leader."""
         if self.restarting:
-            sentence = f"{they(self.restarting, 'has', 'have', 2)} restarted and must register before leading."
-            return Status(self._incident_health, self._stuck_headline, sentence, "fail-over")
+            sentence = f"{they(self.restarting, 'has', 'have', most=2)} restarted and must register before leading."
+            return Status(self._incident_health, self._stuck_headline, sentence, episode="fail-over")
 
         in_sync: set[str] = set()
         for record in leaderless:
             in_sync.update(record.in_sync_replicas)
         if returned := sorted(in_sync.difference(self.gone)):
-            sentence = f"The controller has not unfenced {listed(returned, 3)} yet."
+            sentence = f"The controller has not unfenced {listed(returned, most=3)} yet."
         else:
             sentence = f"No in-sync replica can lead {self.listed(leaderless)} now."
         return Status(self._incident_health, self._stuck_headline, sentence)
@@ -237,17 +268,20 @@ class BrokerState(PartitionState):
                 continue
             if client.producer.has_unfinished and not self.partitions:
                 return Status(Health.DEGRADED, "no topic", f"{name} is trying to write, but no topic exists.")
-            for key in dict.fromkeys(batch.partition for batch in client.producer.accumulator.unfinished):
-                record = self.image.partitions.get(key)
+            for partition in dict.fromkeys(batch.partition for batch in client.producer.accumulator.unfinished):
+                record = self.image.partitions.get(partition)
                 if record is not None and record.leader and not self.servers.talk(name, record.leader):
-                    sentence = f"{self.servers.gap(name, record.leader)}, the leader of {self.names([key])}."
+                    sentence = f"{self.servers.gap(name, record.leader)}, the leader of {self.names([partition])}."
                     return Status(Health.DEGRADED, "a producer is waiting", sentence)
         return None
 
     def _lacks_coordinator(self, group: str) -> bool:
-        """Return whether the internal partition that stores this group exists and has no leader."""
-        key = partition_of(self.states[self.leader], GROUP, group)
-        return key is not None and key in self.image.partitions and not self.image.partitions[key].leader
+        """Return whether the internal partition that stores this group exists and has no leader.
+
+        This requires a working controller. `status` ensures that by trying `_failover_status` first.
+        """
+        home = partition_of(self.states[self.leader], GROUP, group)
+        return home is not None and home in self.image.partitions and not self.image.partitions[home].leader
 
     def _rebalance_status(self) -> Status | None:
         """Return the status while a group is rebalancing, or a running consumer is not a stable member."""
@@ -260,7 +294,7 @@ class BrokerState(PartitionState):
         return None
 
     def _consumer_status(self, client: str, phase: str, group_name: str) -> Status | None:
-        """Return what keeps one consumer from reading in its group. `phase` is the consumer's own state."""
+        """Return what keeps one consumer from reading in its group. `phase` is "joining", "syncing" or "stable"."""
         group = self.groups.get(group_name)
         if group and not self.servers.talk(client, group.coordinator):
             sentence = f'{self.servers.gap(client, group.coordinator)}, the coordinator of "{group_name}".'
@@ -270,10 +304,10 @@ class BrokerState(PartitionState):
             return Status(Health.DEGRADED, "no coordinator", sentence)
         if phase == "syncing" and group and client in group.members:
             sentence = f'The members of "{group_name}" are receiving their partitions.'
-            return Status(Health.DEGRADED, "group is rebalancing", sentence, "rebalance")
+            return Status(Health.DEGRADED, "group is rebalancing", sentence, episode="rebalance")
         if phase != "stable":
             sentence = f'{client} is waiting to join "{group_name}".'
-            return Status(Health.DEGRADED, "a consumer is waiting", sentence, "rebalance")
+            return Status(Health.DEGRADED, "a consumer is waiting", sentence, episode="rebalance")
         return None
 
     def _reassignment_status(self) -> Status | None:
@@ -293,7 +327,7 @@ class BrokerState(PartitionState):
             sentence = f"Moving {self.listed(moving)} needs more in-sync replicas."
             progress = None
         headline = f"moving {counted(len(moving), 'partition')}"
-        return Status(Health.DEGRADED, headline, sentence, "reassignment", progress=progress)
+        return Status(Health.DEGRADED, headline, sentence, episode="reassignment", progress=progress)
 
     def _reassignment_obstacle(self, moving: list[PartitionRecord]) -> str:
         """Return a clause about a missing broker or a cut link that blocks these moves; empty if there is none."""
@@ -350,8 +384,8 @@ class BrokerState(PartitionState):
 
         catching_up = sorted({follower for leader, follower in links if self.servers.talk(leader, follower)})
         if catching_up:
-            sentence = f"{they(catching_up, 'is', 'are', 3)} out of sync for at least one partition."
-            return Status(Health.DEGRADED, headline, sentence, "repair")
+            sentence = f"{they(catching_up, 'is', 'are', most=3)} out of sync for at least one partition."
+            return Status(Health.DEGRADED, headline, sentence, episode="repair")
         if links:
             leader, follower = links[0]
             return Status(Health.DEGRADED, headline, f"{self.servers.gap(leader, follower)}, which is not in sync.")
@@ -365,8 +399,8 @@ class BrokerState(PartitionState):
             return Status(Health.DEGRADED, self.servers.short_absence(absent), sentence)
         newcomers = [name for name, state in self.states.items() if not state.is_broker and not state.controller]
         if newcomers:
-            sentence = f"{they(newcomers, 'has', 'have', 3)} not heard from the active controller yet."
-            return Status(Health.DEGRADED, "controller is joining", sentence, "repair")
+            sentence = f"{they(newcomers, 'has', 'have', most=3)} not heard from the active controller yet."
+            return Status(Health.DEGRADED, "controller is joining", sentence, episode="repair")
         return None
 
     def _consumer_lag_status(self) -> Status | None:

@@ -12,7 +12,7 @@ from playground.runs.conditions.evaluation import evaluate, explain
 from playground.session.language import parse_condition
 from playground.session.session import Session
 from playground.session.spec import ServiceSpec, Spec
-from playground.systems.broker.narration.report import BrokerLedger
+from playground.systems.broker.narration.ledger import BrokerLedger
 
 pytestmark = pytest.mark.slow
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from playground.session.plugin.system import Section
 from playground.session.session import Session
 from playground.systems.broker.lookup import groups
-from playground.systems.broker.narration.report import BrokerFacts, BrokerLedger, section_of
+from playground.systems.broker.narration.ledger import BrokerLedger
+from playground.systems.broker.narration.report import BrokerFacts, section_of
 from playground.systems.broker.state.settling import BrokerSettling, unrest
 
 SECOND = 1_000_000

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from playground.session.session import Session
-from playground.systems.broker.narration.report import BrokerLedger
+from playground.systems.broker.narration.ledger import BrokerLedger
 
 pytestmark = pytest.mark.slow
 

@@ -12,7 +12,7 @@ from algorithms.machine import Failed, Ok, Record
 from playground.io.errors import BadInput
 from playground.session.session import Session, replay
 from playground.session.spec import ServiceSpec, Spec
-from playground.systems.broker.narration.report import BrokerLedger
+from playground.systems.broker.narration.ledger import BrokerLedger
 
 SECOND = 1_000_000
 

@@ -6,6 +6,16 @@ with what it saw last time, and calls `say` to log any difference. `GroupNarrato
 
 `state.leader` is the active controller. Each line names the nodes that it concerns, starting with the `actors` that
 caused the change. An *outcome* is a line that ends an *episode*, such as a failover or a rebalance.
+
+The controller *fences* a broker (marks it as failed) when its session expires. Until then `state.image`, the newest
+metadata, lags behind the fault, so the state also reports what is really the case:
+
+- `gone`: the brokers that are down or unreachable. `unfenced`: those of them that are still active in the metadata.
+- `blocked()`: the partitions that have no working leader, or wait for an unreachable in-sync replica (`awaited()`).
+- `restarting`: the brokers that the metadata name as leaders, but that have restarted since they registered.
+- `zombies`: the partitions without a leader in the metadata, in which a fenced broker still commits.
+
+`state.listed` and `state.names` format partitions, while the functions `listed` and `they` format node names.
 """
 
 from __future__ import annotations
@@ -47,12 +57,26 @@ _Replica = tuple[str, TopicPartition]
 
 
 class BrokerNarrator(Narrator):
-    """Logs the changes in a broker service's controller, brokers, topics and partitions."""
+    """Logs the changes in a broker service's controller, brokers, topics and partitions.
+
+    The private fields hold what the last call of `narrate` saw or reported. Each `_report_*` method updates its fields
+    as it logs, so that a change is logged once. A reassignment is the longest cycle: a partition that starts to move
+    enters `_moved` and `_unreported_moves`, leaves the latter when the start is logged, and the former when no
+    partition is moving any more.
+
+    `Narrator` provides `say`, which adds a line, and `last_outcome`, the time at which the latest episode ended. It
+    also defines `episodes`, the messages for which the dashboard slows down, and `details`, those that only an enlarged
+    tile draws.
+    """
 
     cues = (rules.ACTIVATE, rules.FENCE, rules.ELECT_UNCLEAN, raft.COMMIT, raft.PRE_VOTE, *CUES)
     episodes: ClassVar = {
-        **dict.fromkeys((JoinGroupRequest, JoinGroupResponse, SyncGroupRequest, SyncGroupResponse), "rebalance"),
-        **dict.fromkeys((RequestVote, RequestVoteResponse), "election"),
+        JoinGroupRequest: "rebalance",
+        JoinGroupResponse: "rebalance",
+        SyncGroupRequest: "rebalance",
+        SyncGroupResponse: "rebalance",
+        RequestVote: "election",
+        RequestVoteResponse: "election",
     }
     details = (MetadataQuorum,)
 
@@ -61,16 +85,19 @@ class BrokerNarrator(Narrator):
         self._groups = GroupNarrator(self)
         self._known_servers = self.servers.names
         self._controller_epoch = max((leadership.term for leadership in self.timeline.elected), default=0)
-        """The epoch of the latest controller."""
+        """The epoch of the latest controller; 0 until the first is elected."""
         self._gone: list[str] = []
         """The brokers that were down or unreachable at the last call."""
         self._has_lost_quorum = False
         """Whether the log has reported that no controller can be elected."""
         self._fenced: dict[str, bool] = {}
+        """By broker that has ever been active: whether it was fenced at the last call."""
         self._is_fencing = False
         """Whether a controller has decided to fence a broker, and has not committed that yet."""
         self._leaders: dict[TopicPartition, str] = {}
+        """Each partition's leader at the last call that had metadata; "" if it had none."""
         self._deleted_topics: set[str] = set()
+        """The topics that the log has reported as deleted, and not as recreated since."""
         self._lagging: list[_Replica] = []
         """The replicas that were last out of sync, until the log has reported that all are in sync."""
         self._reported_lagging: list[str] = []
@@ -109,11 +136,11 @@ class BrokerNarrator(Narrator):
             actors = (state.leader,)
 
         self._report_blocked_partitions(state)
-        self._report_controller(state)
+        self._report_controller(state)  # It may clear `_is_fencing`, which the next call may set for a new decision.
         if turn is not None:
             self._report_controller_decisions(state, turn)
         self._report_brokers(state, actors)
-        self._report_topics(state, actors)
+        self._report_topics(state, actors)  # It reads the old `_leaders`, which the next call replaces.
         self._report_leaders(state, actors)
         self._report_replicas(state, actors)
         self._report_reassignment(state, actors)
@@ -146,16 +173,18 @@ class BrokerNarrator(Narrator):
             no_quorum_text = "The brokers can no longer elect a controller, so leaders cannot fail over."
 
         epoch = state.states[state.leader].active.epoch if state.leader else 0
-        if 0 < self._controller_epoch < epoch:
+        had_controller = self._controller_epoch > 0
+        if had_controller and epoch > self._controller_epoch:
             self.say(elected_text, (state.leader,), kind=LineKind.ELECTED)
             self.last_outcome = self.world.now  # Clients that still wait are about to be served.
         self._controller_epoch = max(self._controller_epoch, epoch)
 
         has_lost_quorum = not state.leader and not any(map(state.reaches_majority, state.states))
         if has_lost_quorum and not self._has_lost_quorum:
-            self.say(no_quorum_text, (), Health.DOWN)
+            self.say(no_quorum_text, health=Health.DOWN)
         self._has_lost_quorum = has_lost_quorum
 
+        # `deciding` is the offset of the controller's uncommitted decision, or 0 if it has none.
         if not state.leader or not state.states[state.leader].active.deciding:
             self._is_fencing = False
 
@@ -184,7 +213,7 @@ class BrokerNarrator(Narrator):
         if node in expired:
             names.append("its own broker")
         reason = f"no heartbeat for over {lasting(timeout)}{state.servers.by_clock(node)}"
-        text = f"The controller {node} declares {listed(names, 5)} dead (fenced): {reason}."
+        text = f"The controller {node} declares {listed(names, most=5)} dead (fenced): {reason}."
         self.say(text, (node, *expired), Health.DEGRADED, kind=LineKind.DECLARED_DEAD, subjects=expired)
 
     def _report_brokers(self, state: BrokerState, actors: tuple[str, ...]) -> None:
@@ -210,7 +239,7 @@ class BrokerNarrator(Narrator):
         if state.image.offset:  # Empty metadata do not mean that the topics were deleted.
             known_topics.update(partition.topic for partition in self._leaders)
         deleted = known_topics.difference(state.image.topics)
-        for topic in sorted(deleted ^ self._deleted_topics):
+        for topic in sorted(deleted.symmetric_difference(self._deleted_topics)):
             change = "deleted" if topic in deleted else "recreated"
             self.say(f"The topic {topic} is {change}.", actors)
         self._deleted_topics = deleted
@@ -220,9 +249,8 @@ class BrokerNarrator(Narrator):
 
     def _report_leaders(self, state: BrokerState, actors: tuple[str, ...]) -> None:
         """Report the partitions that have a new leader or have lost their leader."""
-        changed = [
-            record for record in state.partitions if self._leaders.get(record.partition, record.leader) != record.leader
-        ]
+        known = [record for record in state.partitions if record.partition in self._leaders]
+        changed = [record for record in known if record.leader != self._leaders[record.partition]]
 
         # The controller may pick a broker whose failure it has not detected yet. Such a choice is not reported.
         elected = [
@@ -244,7 +272,7 @@ class BrokerNarrator(Narrator):
             text = f"No in-sync replica can lead {state.listed(leaderless)} now."
             self.say(text, actors, Health.DOWN, is_outcome=True)
 
-        if state.image.offset:
+        if state.image.offset:  # Empty metadata do not mean that the partitions are gone.
             self._leaders = {record.partition: record.leader for record in state.partitions}
 
     def _is_preferred_election(self, record: PartitionRecord) -> bool:
@@ -264,7 +292,7 @@ class BrokerNarrator(Narrator):
         lagging_now = _brokers_of(lagging)
         lagging_before = _brokers_of(self._lagging)
         caught_up = [name for name in self._reported_lagging if name in lagging_before and name not in lagging_now]
-        if lagging and caught_up:
+        if lagging and caught_up:  # If none lags any more, the line about all replicas below covers these.
             self.say(f"{they(caught_up, 'is', 'are')} back in sync.", (*actors, *caught_up))
         reported = (*self._reported_lagging, *newly_lagging)
         self._reported_lagging = sorted(name for name in lagging_now if name in reported)
@@ -285,14 +313,15 @@ class BrokerNarrator(Narrator):
 
         for name, partitions in sorted(by_broker.items()):
             leaders = [state.image.partitions[partition].leader for partition in partitions]
-            # `by_clock` is empty for a correct clock, so this is the remark if any leader's clock is wrong.
-            clock = max(state.servers.by_clock(leader, "the leader's") for leader in leaders)
+            # The remark is the same for every leader whose clock is wrong, and empty for the others.
+            remarks = [state.servers.by_clock(leader, whose="the leader's") for leader in leaders]
+            clock = max(remarks, key=len)
             text = f"{name} has fallen behind on {state.names(partitions)}{clock} and is out of sync (not in the ISR)."
             self.say(text, (*actors, name), Health.DEGRADED)
         return list(by_broker)
 
     def _report_reassignment(self, state: BrokerState, actors: tuple[str, ...]) -> None:
-        """Report the start of partition moves, in batches of `GATHERING`, and their end once none is left."""
+        """Report the start of partition moves, in one line per `GATHERING` period, and their end once none is left."""
         moving = state.moving()
         now = self.world.now
         for record in moving:
@@ -360,7 +389,7 @@ def _format_reassignment_result(state: BrokerState, completed: list[PartitionRec
     """
     if len(completed) == 1:
         replicas = state.image.partitions[completed[0].partition].replicas
-        return f": {state.listed(completed)} is now on {listed(replicas, 5)}"
+        return f": {state.listed(completed)} is now on {listed(replicas, most=5)}"
     grown = [record for record in completed if record.adding]
     if not grown:
         return ""

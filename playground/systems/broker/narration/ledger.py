@@ -1,0 +1,335 @@
+"""Records the history of a broker service that cannot be read from its final state.
+
+A session attaches a `BrokerLedger` to the simulation. The ledger observes the clients' *turns* (a turn is one machine's
+handling of one event), and records which records were acknowledged and how long rebalances interrupted consumption.
+Reports and the conditions of scripts query it.
+
+A record is acknowledged when its client receives `Produced`, or when its transaction commits. The leaders' logs
+determine whether it still exists, so that is unknown while a partition has no running leader. Times are simulated
+microseconds, unaffected by the nodes' clock errors.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from algorithms.broker.client.consumer import Consumer
+from algorithms.broker.commands import (
+    ExternalProduce,
+    Produced,
+    ProduceRecord,
+    ProduceRecords,
+    Transact,
+)
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.machine import Answer, Asked, Invoke, Record
+from nodes.observation import Crashed, Injected, Observation, Turn
+from nodes.world import World
+from playground.io.packed_list import PackedList
+from playground.systems.broker.checks.lost_records import acknowledged_by
+from playground.systems.broker.lookup import cleanup_policies, client_of, leading_replicas, newest_image
+
+Place = tuple[str, TopicPartition]
+"""A group's name and a partition."""
+
+
+class UnreadTimes:
+    """Measures how long each partition had no active consumer in a group.
+
+    An active consumer is a simulated member that is up and not paused, owns the partition, and has a position in it.
+    A partition is measured from when it first had one, whether or not records were waiting.
+    """
+
+    def __init__(self) -> None:
+        self._reading: dict[str, tuple[str, list[TopicPartition]]] = {}
+        """By client: its group and the partitions that it reads."""
+        self._consumer_counts: dict[Place, int] = {}
+        self._gap_starts: dict[Place, int] = {}
+        """When each partition that has no active consumer lost its last one."""
+        self._gaps: dict[Place, list[tuple[int, int]]] = {}
+        """The start and the end of each earlier period without an active consumer."""
+
+    def look(self, client: str, consumer: Consumer | None, now: int) -> None:
+        """Record which partitions a client is reading now. `consumer` is None if the client is down or paused."""
+        # ("", []) stands for a client that reads in no group.
+        reading = (consumer.group, consumer.reading()) if consumer is not None and consumer.group else ("", [])
+        previous = self._reading.get(client, ("", []))
+        if reading == previous:
+            return
+        self._reading[client] = reading
+
+        # Add before removing, so that a partition that the client keeps has no gap.
+        group, partitions = reading
+        for partition in partitions:
+            place = group, partition
+            self._consumer_counts[place] = self._consumer_counts.get(place, 0) + 1
+            gaps = self._gaps.setdefault(place, [])
+            if place in self._gap_starts:
+                gaps.append((self._gap_starts.pop(place), now))
+
+        previous_group, previous_partitions = previous
+        for partition in previous_partitions:
+            place = previous_group, partition
+            self._consumer_counts[place] -= 1
+            if not self._consumer_counts[place]:
+                self._gap_starts[place] = now
+
+    def of(self, group: str, start: int, now: int) -> dict[TopicPartition, int]:
+        """Return the time without a consumer since `start`, for each partition that the group has ever read, sorted."""
+        partitions = sorted(partition for name, partition in self._gaps if name == group)
+        return {partition: self._total_gap((group, partition), start, now) for partition in partitions}
+
+    def _total_gap(self, place: Place, start: int, now: int) -> int:
+        open_gap = self._gap_starts.get(place, now), now
+        gaps = (*self._gaps[place], open_gap)
+        return sum(end - max(begin, start) for begin, end in gaps if end > start)
+
+
+class AcknowledgedRecord(NamedTuple):
+    """A record that was acknowledged to `client` at the time `at`. `offset` is -1 if the client did not learn it."""
+
+    partition: TopicPartition
+    offset: int
+    key: str | None
+    value: str | None
+    acks: str
+    """The producer's `acks` setting for this record; never "0"."""
+    at: int
+    client: str
+    topic_id: int = NO_TOPIC_ID
+
+
+class BrokerLedger:
+    """The history of one broker service: acknowledged records, and interruptions of its consumer groups.
+
+    Register `observe` as an observer of the world. There are two measures of interruption: `stopped` is the time that
+    members had no partitions, and `unread` is the time that partitions had no consumer.
+
+    For `stopped`, a client is in one of three states:
+
+    - Untracked, until it first has partitions in a group, and again after it leaves the group or crashes.
+    - Assigned (in `_group_of`), while it has partitions or is a stable member.
+    - Idle (also in `_idle_since`), while a rebalance leaves it without any. The period is then added to `_idle_time`.
+    """
+
+    def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
+        self._world = world
+        self._service = service
+        self._clients = dict.fromkeys(clients)
+        self._pending_commands: dict[tuple[str, int], Record] = {}
+        """By client and request id: each produce or transaction command that has no result yet."""
+        self._sent: PackedList[tuple[str, str, int]] = PackedList()
+        """A (topic, value, 1) for each produced record. An entry with -1 cancels one that was only a retry."""
+        self.acknowledged: PackedList[AcknowledgedRecord] = PackedList()
+        self._idle_since: dict[str, int] = {}
+        """By client that has lost all its partitions in a rebalance: when it lost them."""
+        self._group_of: dict[str, str] = {}
+        """The group of each client that has had partitions since it joined."""
+        self._idle_time: dict[str, int] = {}
+        """By group: the total time that members were without partitions (us)."""
+        self._unread = UnreadTimes()
+        self._fault_at: int | None = None
+        """The time of a fault that is not processed yet. An injected fault is announced before it takes effect."""
+
+    def observe(self, observation: Observation) -> None:
+        """Record a client's turn. After a fault, update the clients' state at the next observation."""
+        if self._fault_at is not None:
+            self._forget_crashed(self._fault_at)
+            self._fault_at = None
+        if type(observation) is Turn:
+            if observation.service == self._service and observation.node in self._clients:
+                self._record_turn(observation)
+        elif isinstance(observation, Injected | Crashed):
+            self._fault_at = observation.at
+
+    def _forget_crashed(self, at: int) -> None:
+        """Update the clients after a fault: a crashed one waits for no partitions, and its requests never end."""
+        for client in self._clients:
+            machine = client_of(self._world, client, self._service)
+            consumer = None
+            if machine is not None and not self._world.node(client).paused:
+                consumer = machine.consumer
+            self._unread.look(client, consumer, at)
+
+            if self._world.machine(client, self._service) is None:
+                self._forget_member(client, at)
+                self._pending_commands = {
+                    (node, request_id): command
+                    for (node, request_id), command in self._pending_commands.items()
+                    if node != client
+                }
+
+    def _record_turn(self, turn: Turn) -> None:
+        """Record the commands that a client gets (`Asked`) or starts itself (`Invoke`), and their results."""
+        if type(turn.event) is Asked:
+            self._record_request(turn.node, turn.event.request_id, turn.event.command)
+        for effect in turn.effects:
+            if type(effect) is Invoke:
+                self._record_request(turn.node, effect.request_id, effect.command)
+            elif type(effect) is Answer:
+                self._record_result(turn, effect.request_id, effect.result)
+        self._track_idle_time(turn)
+
+    def _record_request(self, client: str, request_id: int, command: Record) -> None:
+        """Count the records that a command produces, and keep the command until its result arrives."""
+        if isinstance(command, ProduceRecord | ProduceRecords | Transact):
+            self._pending_commands[client, request_id] = command
+            records = (command,) if isinstance(command, ProduceRecord) else command.records
+            for record in records:
+                self._sent.append((record.topic, record.value or "", 1))
+        if isinstance(command, ExternalProduce):
+            for index in command.retries:
+                retry = command.records[index]
+                self._sent.append((retry.topic, retry.value or "", -1))
+
+    def _record_result(self, turn: Turn, request_id: int, result: Record) -> None:
+        command = self._pending_commands.pop((turn.node, request_id), None)
+        if command is None:
+            return
+        for record, produced in acknowledged_by(command, result):
+            self._acknowledge(turn, record, produced)
+
+    def _acknowledge(self, turn: Turn, command: ProduceRecord, produced: Produced) -> None:
+        """Add a record to `acknowledged`, unless it was sent with acks=0, which no broker acknowledges."""
+        machine = client_of(self._world, turn.node, self._service)
+        default_acks = machine.session.settings.acks if machine is not None else "all"
+        acks = command.acks or default_acks
+        if acks == "0":
+            return
+        record = AcknowledgedRecord(
+            partition=produced.partition,
+            offset=produced.offset,
+            key=command.key,
+            value=command.value,
+            acks=acks,
+            at=turn.at,
+            client=turn.node,
+            topic_id=produced.topic_id,
+        )
+        self.acknowledged.append(record)
+
+    # ------------------------------------------------------------ time without partitions
+
+    def _track_idle_time(self, turn: Turn) -> None:
+        """Start or end a client's idle period, in which a rebalance has taken all the partitions that it had."""
+        machine = client_of(self._world, turn.node, self._service)
+        if machine is None or not (turn.node in self._group_of or machine.consumer.group):
+            return
+        consumer = machine.consumer
+        client = turn.node
+        self._unread.look(client, consumer, turn.at)
+
+        group = consumer.group
+        has_partitions = consumer.partition_count > 0
+        if self._group_of.get(client, group) != group:  # The client has left its group.
+            self._forget_member(client, turn.at)
+        if group and has_partitions:
+            self._group_of[client] = group
+            self._idle_time.setdefault(group, 0)
+        if has_partitions or consumer.state_word == "stable":
+            self._end_idle_period(client, turn.at)
+        elif client in self._group_of:
+            self._idle_since.setdefault(client, turn.at)
+
+    def _forget_member(self, client: str, at: int) -> None:
+        self._end_idle_period(client, at)
+        self._group_of.pop(client, None)
+
+    def _end_idle_period(self, client: str, at: int) -> None:
+        since = self._idle_since.pop(client, None)
+        if since is not None:
+            group = self._group_of[client]
+            self._idle_time[group] += at - since
+
+    def stopped(self, group: str) -> int | None:
+        """Return the total time so far that rebalances left the group's members without partitions (us).
+
+        The result is None if no member has ever had a partition.
+        """
+        if group not in self._idle_time:
+            return None
+        ongoing = sum(
+            self._world.now - since for client, since in self._idle_since.items() if self._group_of[client] == group
+        )
+        return self._idle_time[group] + ongoing
+
+    def unread(self, group: str, start: int = 0) -> dict[TopicPartition, int]:
+        """Return how long each partition has had no active consumer in the group since `start` (us)."""
+        return self._unread.of(group, start, self._world.now)
+
+    # ------------------------------------------------------------ lost and duplicated records
+
+    def _count_stored_values(self, topic: str) -> Counter[str] | None:
+        """Count each value in the logs of the topic's leaders; None while a partition has no running leader."""
+        replicas = leading_replicas(self._world, self._service, topic)
+        if replicas is None:
+            return None
+        counts: Counter[str] = Counter()
+        for replica in replicas.values():
+            for batch in replica.log.batches:
+                if batch.control:
+                    continue
+                for record in batch.records:
+                    if isinstance(record.value, str):
+                        counts[record.value] += 1
+        return counts
+
+    def lost(self, topic: str) -> tuple[AcknowledgedRecord, ...] | None:
+        """Return the acknowledged records that are missing from the topic and were not deleted on purpose.
+
+        The result is None while a partition has no running leader.
+        """
+        unmatched = self._count_stored_values(topic)
+        if unmatched is None:
+            return None
+        lost = []
+        for record in self._records_to_retain(topic):
+            value = record.value or ""
+            if unmatched[value]:
+                unmatched[value] -= 1
+            else:
+                lost.append(record)
+        return tuple(lost)
+
+    def _records_to_retain(self, topic: str) -> Iterator[AcknowledgedRecord]:
+        """Yield the topic's acknowledged records that must still exist.
+
+        This excludes tombstones, records of a deleted topic with the same name, records below the start of a log, and
+        in a compacted topic records that a later one has replaced.
+        """
+        replicas = leading_replicas(self._world, self._service, topic) or {}
+        starts = {partition: replica.log.start_offset for partition, replica in replicas.items()}
+        image = newest_image(self._world, self._service)
+        topic_id = image.topic_id(topic) if image is not None else NO_TOPIC_ID
+
+        is_compacted = "compact" in cleanup_policies(self._world, self._service).get(topic, "")
+        last_index = {}
+        if is_compacted:
+            last_index = {(record.partition, record.key): index for index, record in enumerate(self.acknowledged)}
+
+        for index, record in enumerate(self.acknowledged):
+            if record.partition.topic != topic or record.value is None:
+                continue
+            is_in_deleted_topic = record.topic_id not in (NO_TOPIC_ID, topic_id)
+            # An unknown offset (-1) does not show that the record was deleted.
+            is_below_start = 0 <= record.offset < starts.get(record.partition, 0)
+            is_replaced = is_compacted and last_index[record.partition, record.key] != index
+            if not (is_in_deleted_topic or is_below_start or is_replaced):
+                yield record
+
+    def count_duplicates(self, topic: str) -> int | None:
+        """Count the records stored in the topic in excess of those sent; None while a partition has no leader up."""
+        stored = self._count_stored_values(topic)
+        if stored is None:
+            return None
+        sent = self.times_sent()
+        return sum(max(0, count - sent[topic, value]) for value, count in stored.items())
+
+    def times_sent(self) -> Counter[tuple[str, str]]:
+        """Count the records that applications have produced, by topic and value, excluding retries."""
+        sent: Counter[tuple[str, str]] = Counter()
+        for topic, value, count in self._sent:
+            sent[topic, value] += count
+        return sent
