@@ -6,8 +6,12 @@ already has an event loop, and `serve` for a cluster that real clients connect t
 A *run* is one simulation of a cluster, and its *pace* is how fast virtual time passes. `PlaygroundApp` shows one
 `MainScreen` with one run, and replaces both when the user opens another run.
 
-However a run ends, the terminal is restored, the thread is released and the run's recording is saved. `crash_handler`
-takes care of an exception, and `Ending` of a signal.
+A *scenario* is a scripted run, a *recording* is a saved one, and a *what-if* is a cluster or scenario with changed
+settings. A screen is *irreplaceable* if a lesson or real clients depend on its run.
+
+However the app ends, the terminal is restored and the run is closed. `crash_handler` reports an exception, and `Ending`
+handles signals. After a normal exit from a terminal, a run in which the user gave commands is saved, unless it is
+irreplaceable.
 """
 
 from __future__ import annotations
@@ -18,7 +22,7 @@ import sys
 from collections import deque
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from textual import events
 from textual.app import App
@@ -90,8 +94,14 @@ _RESIZE_CHECK_DELAY = 0.1
 class PlaygroundApp(App[int]):
     """The application that shows one run at a time. Its return value is the exit code.
 
-    The app closes the run that it was given, and any run that replaces it. If `main` shows a saved run whose replay has
-    diverged from the original, `saved_run` holds the lines of the report on that.
+    A thread can have only one open run, so every handler that replaces the run calls `_close_main` before it starts
+    the new run, and `_open_main` afterwards. `close` closes the last run.
+
+    The underscore members that this class does not define, and its overrides of `_display`, `_handle_exception` and
+    `_fatal_error`, are internals of Textual's `App`. Check them when upgrading Textual.
+
+    If `main` shows a saved run whose replay has diverged from the original, `saved_run` holds the lines of the report
+    on that.
     """
 
     TITLE = "cluster playground"
@@ -110,9 +120,9 @@ class PlaygroundApp(App[int]):
         self.failure: BaseException | None = None
         """The exception that ended the program, if one did."""
         self.speed: float | None = None
-        """The speed given on the command line."""
+        """The speed given on the command line, or None if none was."""
         self.earlier: deque[Shown] = deque(maxlen=MOST_EARLIER)
-        """The runs that others have replaced, oldest first. They are closed."""
+        """The latest runs that others have replaced, oldest first, except irreplaceable ones. They are closed."""
         self._before_lesson: Shown | None = None
         """The run to return to when the user leaves the current lesson."""
         self._quit_timer: Timer | None = None
@@ -161,7 +171,7 @@ class PlaygroundApp(App[int]):
         """
         asyncio.get_running_loop().call_later(_RESIZE_CHECK_DELAY, self._check_resize)
         if self._terminal is not None:
-            self._terminal.picture.forget()
+            self._terminal.picture.forget()  # The driver's copy of the terminal's cells no longer applies.
 
     @property
     def _terminal(self) -> Terminal | None:
@@ -177,11 +187,11 @@ class PlaygroundApp(App[int]):
     async def on_event(self, event: events.Event) -> None:
         """Dispatch an event, so that keys take effect in the order in which they were typed, however fast."""
         if isinstance(event, events.InputEvent | events.Paste):
-            await self.main.controls.mounts.settled()
+            await self.main.controls.mounts.settled()  # The input may be meant for a widget that is being mounted.
 
         if isinstance(event, events.Key):
-            self.main.inquiry.background.give_way()
-            event = self.main.as_meant(event)
+            self.main.inquiry.background.give_way()  # A background job would slow down the handling of the key.
+            event = self.main.as_meant(event)  # This corrects for Caps Lock and for other keyboard layouts.
             if await self._handle_key_directly(event):
                 return
 
@@ -218,7 +228,7 @@ class PlaygroundApp(App[int]):
     # ------------------------------------------------------------ replacing the main screen
 
     async def _close_main(self) -> MainScreen:
-        """Close the main screen and its run, and return the screen. A thread can have only one open run."""
+        """Close all screens and the run, add the run to `earlier` unless it is irreplaceable, and return its screen."""
         while len(self.screen_stack) > 1:
             await self.pop_screen()
         self.main.farewell()  # A lesson saves its progress.
@@ -260,7 +270,7 @@ class PlaygroundApp(App[int]):
         """Open the chosen lesson, and remember the run that it replaces."""
         old_main = await self._close_main()
         if not old_main.tools.irreplaceable:
-            self._before_lesson = self.earlier[-1]
+            self._before_lesson = self.earlier[-1]  # `_close_main` has just added it.
 
         main = lesson_screen(event.sitting, old_main.config)
         leave_key = main.controls.key_names["leave"]
@@ -301,7 +311,8 @@ class PlaygroundApp(App[int]):
         elif is_new:
             spec = run.session.spec
             run.pace = AUTOMATIC if _uses_automatic_pace(spec, self.speed) else pace(spec, old_main.config)
-            main.selection.look_at(main.selection.able("elect"))
+            service_with_elections = main.selection.able("elect")
+            main.selection.look_at(service_with_elections)
         main.selection.select_leader()
         await self._open_main(main, event.words)
 
@@ -386,7 +397,7 @@ def play(
 
     - `speed` is in virtual seconds per real second. With None, the speed adapts to what happens.
     - `from_zero` shows the start-up too. Otherwise a plain cluster is shown once it is ready.
-    - `coach` starts the guided tour when a plain cluster is ready.
+    - `coach` starts the guided tour when a plain cluster is ready, unless the user's configuration turns it off.
     - `violation` is a failed check of the recording, which is explained immediately.
     - `saved_run` is the report to show first if the recording's replay has diverged from the original.
     - `settings` change the cluster or the scenario, as `--set` does.
@@ -395,17 +406,17 @@ def play(
     Raises BadInput for an invalid setting, and RunFailed after an exception in the run.
     """
     with prepared(
-        spec,
-        seed,
-        speed,
-        scenario,
-        lesson,
-        glyphs,
-        from_zero,
-        recording,
-        coach,
-        violation,
-        saved_run,
+        spec=spec,
+        seed=seed,
+        speed=speed,
+        scenario=scenario,
+        lesson=lesson,
+        glyphs=glyphs,
+        from_zero=from_zero,
+        recording=recording,
+        coach=coach,
+        violation=violation,
+        saved_run=saved_run,
         settings=settings,
         origin=origin,
     ) as show:
@@ -437,36 +448,22 @@ def prepared(
     starts_when_ready = not (scenario or lesson or recording or from_zero)
     config = _load_config(speed, glyphs, STEADY if starts_when_ready else USUAL)
 
-    # A lesson, a recording or a scenario brings its own cluster.
-    source = lesson.lesson if lesson else recording
-    if source:
-        spec = source.spec
-        seed = source.seed
-    if scenario is not None:
-        spec = scenario.spec
-    elif spec is None:
-        spec = unlimited_showcase() if settings else showcase()
+    spec, seed, scenario, what_if = _choose_cluster(spec, seed, scenario, lesson, recording, settings)
 
-    what_if = None
-    if settings:
-        what_if = _new_what_if(scenario or spec, settings)
-        changed = what_if.applied()
-        scenario, spec = (changed, changed.spec) if isinstance(changed, Scenario) else (None, changed)
-
-    freeze_loaded_code()
+    freeze_loaded_code()  # This must precede the first cluster, or the garbage collector could never free that.
     ending = Ending()
     heading = what_if.heading if what_if else _recording_heading(recording, saved_run)
     with crash_handler(spec, seed) as handler, ending.watched():
         if starts_when_ready:
-            run = fresh(spec, seed, pace(spec, config), config.paused, defers_host=True)
+            run = fresh(spec, seed, pace(spec, config), paused=config.paused, defers_host=True)
             main = MainScreen(run, config, heading)
         else:
-            main = _new_main_screen(spec, seed, config, scenario, lesson, heading, from_zero)
+            main = _new_main_screen(spec, seed, config, scenario, lesson, title=heading, from_zero=from_zero)
         main.restarting.what_if = what_if
 
         app_factory = make_app or PlaygroundApp
         app = app_factory(main, saved_run)
-        handler.recording = lambda: app.main.run.session.recording()
+        handler.recording = lambda: app.main.run.session.recording()  # The run may be replaced before a crash.
         app.speed = speed
         if lesson is None and _uses_automatic_pace(spec, speed):
             app.main.run.pace = AUTOMATIC
@@ -482,11 +479,43 @@ def prepared(
         yield _show(app, ending)
 
 
-def _new_what_if(base: Spec | Scenario, settings: Sequence[str]) -> WhatIf:
-    """Pair a cluster or a scenario with the settings that change it."""
+class _Cluster(NamedTuple):
+    """The cluster on which the dashboard opens. `spec` and `scenario` already include the changes of `what_if`."""
+
+    spec: Spec
+    seed: int | str
+    scenario: Scenario | None
+    what_if: WhatIf | None
+
+
+def _choose_cluster(
+    spec: Spec | None,
+    seed: int | str,
+    scenario: Scenario | None,
+    lesson: LessonSession | None,
+    recording: Recording | None,
+    settings: Sequence[str],
+) -> _Cluster:
+    """Resolve the arguments of `play` to one cluster, and apply `settings` to it. Raises BadInput."""
+    # A lesson, a recording or a scenario brings its own cluster.
+    source = lesson.lesson if lesson else recording
+    if source:
+        spec = source.spec
+        seed = source.seed
+    if scenario is not None:
+        spec = scenario.spec
+    elif spec is None:
+        spec = unlimited_showcase() if settings else showcase()  # The default cluster, without or with a capacity.
+
+    if not settings:
+        return _Cluster(spec, seed, scenario, what_if=None)
     from tui.live.what_if import WhatIf  # Most runs have no settings, and start sooner without it.
 
-    return WhatIf(base, tuple(settings))
+    what_if = WhatIf(scenario or spec, tuple(settings))
+    changed = what_if.applied()
+    if isinstance(changed, Scenario):
+        return _Cluster(changed.spec, seed, scenario=changed, what_if=what_if)
+    return _Cluster(changed, seed, scenario=None, what_if=what_if)
 
 
 def serve(
@@ -500,7 +529,7 @@ def serve(
     from tui.live.served import ServedRun
     from tui.screens.serving import ServingScreen
 
-    config = _load_config(None, None)
+    config = _load_config(speed=None, glyphs=None)
     ending = Ending()
     with crash_handler(scenario.spec, scenario.seed) as handler, ending.watched():
         live = ServedRun(scenario, binding)
@@ -536,7 +565,7 @@ async def _show(app: PlaygroundApp, ending: Ending) -> int:
         raise app.failure
 
     farewell = app.main.farewell()  # A lesson saves its progress here, even after a signal.
-    if ending.number:
+    if ending.number:  # This is the number of the signal, or 0 if there was none.
         _report_signal(ending, how_to_see(app.main.run.session.recording()))
         return ending.code
     if farewell:
@@ -570,7 +599,7 @@ def _load_config(speed: float | None, glyphs: str | None, defaults: Config = USU
 def _uses_automatic_pace(spec: Spec, speed: float | None) -> bool:
     """Return whether the speed should adapt to what happens, because neither the user nor a program fixes it."""
     # With zeros as the defaults, any other value comes from the user.
-    config = _load_config(speed, None, Config(speed=0.0, hurry=0.0))
+    config = _load_config(speed, glyphs=None, defaults=Config(speed=0.0, hurry=0.0))
     if config.speed or config.hurry:
         return False
     return not _needs_real_time(spec)
@@ -596,7 +625,7 @@ def _new_main_screen(
     if scenario is not None:
         run = presented(scenario, seed, pace(scenario.spec, config, STORY_SPEED), from_zero=from_zero)
         return MainScreen(run, config, scenario.title)
-    run = fresh(spec, seed, pace(spec, config), config.paused)
+    run = fresh(spec, seed, pace(spec, config), paused=config.paused)
     return MainScreen(run, config, title)
 
 
@@ -629,9 +658,10 @@ def lesson_screen(lesson: LessonSession, config: Config) -> MainScreen:
 def pace(spec: Spec, config: Config, minimum: float = 0.0) -> Pace:
     """Return the configured pace or, if no speed is configured, one slow enough to follow single messages.
 
-    `minimum` is a lower bound for that default, in virtual seconds per real second.
+    `minimum` is a lower bound for that default, in virtual seconds per real second. It is replaced by 1 for a cluster
+    that needs real time.
     """
     if _needs_real_time(spec):
         minimum = 1.0
-    speed = config.speed or max(gentle(spec.network.latency), minimum)
+    speed = config.speed or max(gentle(spec.network.latency), minimum)  # A configured speed of 0 means none.
     return Pace(speed, config.hurry)

@@ -1,7 +1,8 @@
 """The dashboard's record of a run, from which it draws the event log, the timeline and the charts.
 
 `ScreenLog` extends the playground's `EventLog` with what only the dashboard needs: the *marks* (important events) on
-the timeline, recently lost messages, and the last *turn* (one event handled by one state machine) of each node.
+the timeline, recently lost messages, and the last *turn* (one event handled by one state machine) of each state
+machine.
 
 The log observes the simulated world and keeps a bounded amount of data. It pushes nothing to the screen: the drawing
 code reads what it needs when it paints a frame.
@@ -10,7 +11,7 @@ code reads what it needs when it paints a frame.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from itertools import islice
 
 from msgspec.structs import replace
@@ -40,10 +41,16 @@ SHOWN = 500
 
 
 class ScreenLog(EventLog):
-    """An event log that also keeps timeline marks, lost messages and each node's last turn.
+    """An event log that also keeps timeline marks, lost messages and each state machine's last turn.
 
     Add it to a world before time 0, with `world.add_observer`. `services` and `clients` are those of the cluster, and
     `busy` names the services that have a workload.
+
+    From `EventLog` it inherits `lines` (the latest lines), `total` (the number of lines ever appended) and `services`
+    (each service's rules and state for logging, by name). The base class turns observations into lines in `_turn`,
+    `_rare` (anything but a turn) and `_lose` (a lost message), and passes each new line to `add`.
+
+    Keyframes, the snapshots for time travel, pickle the log along with the world.
     """
 
     def __init__(
@@ -54,7 +61,7 @@ class ScreenLog(EventLog):
         self.displays = {service.name: display_of(service.kind) for service in services}
         """How each service is shown, by its name."""
         self.marks: deque[tuple[int, Sort, str]] = deque(maxlen=MAX_MARKS)
-        """The time, sort and service of each important event. The service is empty for a node or link fault."""
+        """The time, sort (category) and service of the latest important events. A fault has no service ("")."""
         self.lost: deque[Lost] = deque(maxlen=MAX_LOST)
         """The most recently lost messages, oldest first."""
         self.stopped_at: dict[str, int] = {}
@@ -84,17 +91,17 @@ class ScreenLog(EventLog):
             self._turn(seen)
             return
 
-        is_void_fault = type(seen) is Injected and self.world and is_void(seen.fault, self.world)
-        if not is_void_fault:
+        is_fault_without_effect = type(seen) is Injected and self.world and is_void(seen.fault, self.world)
+        if not is_fault_without_effect:
             self._rare(seen)
 
     def _rare(self, seen: Observation) -> None:
         """Record an observation other than a turn, and note the time if it stops a node."""
-        fault = getattr(seen, "fault", None)
+        fault = seen.fault if isinstance(seen, Injected) else None
         if isinstance(seen, Crashed):
             self.stopped_at[seen.node] = seen.at
         elif isinstance(fault, Kill | PowerLoss | Pause) and self.world and self.world.node(fault.node).up:
-            self.stopped_at[fault.node] = seen.at
+            self.stopped_at[fault.node] = seen.at  # A node that is already down keeps its earlier time.
         super()._rare(seen)
 
     def _lose(self, lost: Lost) -> None:
@@ -118,13 +125,16 @@ class ScreenLog(EventLog):
         """Merge a line into a recent one if possible. Otherwise append it, with a mark if it is important."""
         self._cached_excerpt = None
         if self._is_workload(line):
-            # As a client line, it could absorb a rejection, which would then be hidden along with it.
+            # `join` merges a node's consecutive `Sort.CLIENT` lines. A rejection that was merged into this line would
+            # be hidden along with it, so give it another sort.
             line = replace(line, sort=Sort.NOTE)
-        if join(self.lines, line):
+        was_merged = join(self.lines, line)
+        if was_merged:
             return
 
         super().add(line)
-        if line.loud:
+        is_important = line.loud
+        if is_important:
             mark = (line.at, line.sort, line.service)
             if not self.marks or self.marks[-1] != mark:
                 self.marks.append(mark)
@@ -147,22 +157,27 @@ class ScreenLog(EventLog):
         if cached is not None and (cached.total, cached.filter, cached.service, cached.routine) == query:
             return cached
 
+        newest_first = tuple(islice(self._matching_lines(filter, service, routine), SHOWN))
+        self._cached_excerpt = LogExcerpt(newest_first[::-1], *query)
+        return self._cached_excerpt
+
+    def _matching_lines(self, filter_text: str, service: str, includes_routine: bool) -> Iterator[LogLine]:
+        """Return the lines for `log_excerpt`, newest first. The result is lazy, so older lines need not be examined."""
         lines = (line for line in reversed(self.lines) if not service or line.service in ("", service))
-        includes_routine = routine
-        if filter:
-            selection = self._parse_filter(filter)
+        if filter_text:
+            selection = self._parse_filter(filter_text)
             lines = (line for line in lines if selection(line))
             if selection.others:  # These are the search terms that name no node or service.
                 includes_routine = True
         if not includes_routine:
             lines = (line for line in lines if not is_routine(line) and not self._is_workload(line))
-
-        newest_first = tuple(islice(lines, SHOWN))
-        self._cached_excerpt = LogExcerpt(newest_first[::-1], *query)
-        return self._cached_excerpt
+        return lines
 
     def _parse_filter(self, text: str) -> Selection:
-        """Parse a filter as `--only` does, except that names and `-exclusions` need no commas between them."""
+        """Parse a filter as the `--only` option does, except that names and `-exclusions` need no commas between them.
+
+        For example, "n1 -n2 lost vote" has the terms "n1", "-n2" and "lost vote".
+        """
         nodes = {node for node, _ in self.last_turns}
         terms = []
         for part in text.split(","):

@@ -5,7 +5,10 @@ timer, it lets a `Driver` advance the run and then repaints the screen. The othe
 current run and to execute commands on it.
 
 Time stands still while the run is *paused* by the user, *covered* by a window, or *held* by a lesson. The timer is
-stopped meanwhile. Messages to the user and repaints go through `Voice`.
+stopped meanwhile; `LiveRun.standing` is true in all three cases.
+
+Output goes through `Voice`: `say` writes to the status line, `tell` also writes to the console, and `paint` repaints.
+`attempt` calls a function, shows any CannotNow or BadInput from it in the status line, and repaints.
 """
 
 from __future__ import annotations
@@ -39,6 +42,9 @@ class Playback:
 
     Going back in time replaces `run`, so other controllers must read it each time and not keep it. `keys` maps each
     action to the name of its key.
+
+    Call `start` when the screen is mounted, before any method that pauses, resumes or replaces the run. After setting
+    `run.paused` directly, call `update_frame_timer`: a stopped timer does not restart by itself.
     """
 
     def __init__(self, run: LiveRun, config: Config, voice: Voice, keys: Mapping[str, str]) -> None:
@@ -60,11 +66,13 @@ class Playback:
         """Whether time stops while a window is open. It must not if real clients use the cluster."""
 
         self._is_covered = False
+        """Whether a window stops time. This is kept here as well as in the run, so that a new run inherits it."""
         self._config = config
         self._voice = voice
         self._keys = keys
         self._timer: Timer | None = None
         self._driver: Driver | None = None
+        """Runs the world between frames. This and `_timer` are None until `start`."""
 
     # ------------------------------------------------------------ frames
 
@@ -72,7 +80,7 @@ class Playback:
         """Create the frame timer on `screen`, and start it once the screen has been painted for the first time."""
         self._driver = Driver(self.run, asyncio.get_running_loop())
         self._timer = screen.set_interval(1 / self._config.frames, self._run_frame, pause=True)
-        # The first refresh only gives the widgets their sizes.
+        # Wait for two refreshes, because the first only gives the widgets their sizes.
         screen.call_after_refresh(screen.call_after_refresh, self._start_frames)
 
     def _start_frames(self) -> None:
@@ -89,7 +97,7 @@ class Playback:
         self.frames += 1
 
         is_full_repaint_due = self.frames >= self.painted_whole_at + SLOW_PANES
-        if self.run.standing:
+        if self.run.standing:  # The run has stopped by itself, for example at a breakpoint.
             self.update_frame_timer()
         elif is_full_repaint_due or not self.run.is_saving_keyframe:
             # While a keyframe is being saved the world does not advance, but full repaints keep animations going.
@@ -110,7 +118,7 @@ class Playback:
                 self.run.seeking = False  # A window, in contrast, only suspends the search for a breakpoint.
             self._timer.pause()
         else:
-            self._driver.begin()
+            self._driver.begin()  # The next frame must not count the time for which the timer was stopped.
             self._timer.resume()
         self._voice.paint()
 
@@ -138,11 +146,12 @@ class Playback:
         """Execute a command, and report in the status line whatever the narration does not."""
         run = self.run
         first_service = run.session.spec.services[0].name
-        answer = self.carry_out(command, first_service, "key")
+        answer = self.carry_out(command, first_service, where="key")
 
         # The narration reports what changed, unless nothing did or a followed request is shown in its place.
         message = ""
-        if run.following is not None or answer.is_void:
+        had_no_effect = answer.is_void
+        if run.following is not None or had_no_effect:
             message = answer.first_line
         if command == "heal":
             remaining_faults = left_after_healing(run.session.world, self._keys)
@@ -159,6 +168,7 @@ class Playback:
 
         run = self.run
         idle = idle_clients(run.session)
+        # Both can advance the world, so they must precede the description of it in `Situation`.
         run.arrive()
         run.settle()
 
@@ -168,7 +178,7 @@ class Playback:
             return answer_to(situation, command, lambda line: run.do(line, where), run.run_to)
 
     def report(self) -> None:
-        """Report the requests that have completed, and any breakpoint that was hit.
+        """Report the requests that have completed and any breakpoint that was hit, and clear them from the run.
 
         If an exception has ended the run, raise it instead.
         """
@@ -176,11 +186,11 @@ class Playback:
         if run.failure is not None:
             raise run.failure
 
-        for request_id, _, outcome in run.answers():
+        for request_id, _, outcome in run.answers():  # This returns each request only once.
             from tui.live.answer_line import answer_line
 
             text, is_good = answer_line(run, request_id, outcome)
-            self._voice.tell(text, is_good)
+            self._voice.tell(text, good=is_good)
 
         if run.hit:
             self._voice.tell(f"paused at {run.now / 1e6:.2f} s by {run.hit}", good=False)
@@ -219,7 +229,7 @@ class Playback:
         self.refuse_if_held()
         run = self.run
         service = self.selected_service()
-        latest_changes = run.log.changes.latest
+        latest_changes = run.log.changes.latest  # The log updates this dictionary while the run steps.
         has_changed = step_to_next(run, lambda: latest_changes.get(service))
 
         description = change_sentence(run, latest_changes[service]) if has_changed else "Nothing has changed."
@@ -247,7 +257,7 @@ class Playback:
     def _set_pace(self, pace: Pace) -> None:
         for guard in self.before_new_pace:
             guard(pace)
-        self.run.pace = replace(pace, hurry=self._config.hurry)
+        self.run.pace = replace(pace, hurry=self._config.hurry)  # Keep the configured speed-up for idle waits.
         for listener in self.after_new_pace:
             listener()
         self._voice.say(self.run.pace.words())

@@ -5,7 +5,15 @@ kept. `Travel` works out which instant of which branch the user wants. `tui.live
 run at that instant, and `Playback` shows it. `Travel` also replays the run when the file with the user's own server
 class changes.
 
-Times are in microseconds. A method that returns a string returns its response for the console.
+Besides a time, the destination can be one of these:
+
+- A *bookmark* is an instant of a branch that the user has named with the console's `mark` command.
+- A *mark* is an important event on a service's timeline.
+- An *outcome* is a line of the narration that ends a service's reaction to a fault or a change.
+
+Times are in microseconds, so `at - 1` is the last instant before whatever happens at `at`. A method that returns a
+string returns its response for the console. Key actions run inside `Voice.attempt`, which shows a CannotNow or a
+BadInput in the status line.
 """
 
 from __future__ import annotations
@@ -40,9 +48,18 @@ from tui.live.reloading import INTERVAL, ClassFile
 from tui.live.runs import run_at_moment
 from tui.live.story import Remembered
 
+_AS_DECIDED = "--as-decided"
+"""The option of `setting` that repeats the commands on the same nodes, instead of choosing the nodes anew."""
+
+_LAST_SHORTCUT = 9
+"""The number of the last menu entry that has a shortcut, which is a single digit."""
+
 
 class Travel:
-    """The controller for time travel. It never changes a history, so its commands are not recorded."""
+    """The controller for time travel. Its commands do not act on the cluster, so they are not recorded.
+
+    Moving in time closes the current run and replaces it. Read `_run` again after `go_to_moment`.
+    """
 
     def __init__(self, playback: Playback, selection: Selection, voice: Voice, jobs: Jobs, menus: Menus) -> None:
         self._playback = playback
@@ -86,6 +103,10 @@ class Travel:
 
         self._reject_in_lesson()
         self._playback.continue_with(run_at_moment(self._run, at, branch))
+        return self._announce_arrival(at, action)
+
+    def _announce_arrival(self, at: int, action: Line | None) -> str:
+        """Update the status line after a move to the instant `at`, and return the response."""
         run = self._run
         if run.is_at_the_end:
             self._voice.say("")
@@ -145,7 +166,7 @@ class Travel:
         """Jump to the next recorded command, or else to the end of the branch. Raises CannotNow at the end."""
         run = self._run
         candidates = [run.end]
-        if isinstance(run.story, Remembered):
+        if isinstance(run.story, Remembered):  # The run is replaying recorded commands.
             candidates += [command.at for command in run.story.left]
 
         later = [at for at in candidates if at > run.now]
@@ -172,7 +193,10 @@ class Travel:
         self._voice.attempt(lambda: self._jump("next", self.unit))
 
     def _jump(self, direction: str, unit: str) -> str:
-        """Go to the "next" or "previous" event of the kind `unit`. Raises BadInput if there is none."""
+        """Go to the "next" or "previous" event of the kind `unit`, and make that the kind for the jump keys.
+
+        Raises BadInput if the kind is unknown, or if there is no such event.
+        """
         if unit not in UNITS:
             raise BadInput(f"usage: go {direction} {'|'.join(UNITS)}")
         self._reject_in_lesson()
@@ -185,20 +209,29 @@ class Travel:
             return self._jump_before_last_fault(not_found)
 
         run = self._run
-        run.note_branch()
+        run.note_branch()  # The search reads the branch, which must therefore be up to date.
         service = self._selection.service
-        search = partial(landmark, run.branches, run.session.seed, run.now, unit, is_forward, service, run.watched)
+        find_instant = partial(
+            landmark,
+            run.branches,
+            run.session.seed,
+            run.now,
+            unit,
+            forward=is_forward,
+            service=service,
+            shown=run.watched,
+        )
 
         def go_to_match(at: int | None) -> str:
             if at is None:
                 raise BadInput(not_found)
             return self.go_to_moment(at)
 
-        if unit != "outcome":
-            return self._jobs.work_out(f"looking for the {direction} {unit}", search, go_to_match)
+        if unit != "outcome":  # A slow search continues in the background, and calls `go_to_match` when it ends.
+            return self._jobs.work_out(f"looking for the {direction} {unit}", find_instant, go_to_match)
 
         # Outcomes are known without a replay, so this search needs no background job.
-        outcome_at = search()
+        outcome_at = find_instant()
         is_past_last_outcome = outcome_at is None and is_forward and run.now < run.end
         response = go_to_match(run.end if is_past_last_outcome else outcome_at)
         response = outcome_words(run, run.branches.current.seen.outcomes, outcome_at) or response
@@ -208,11 +241,13 @@ class Travel:
     def _jump_before_last_fault(self, not_found: str) -> str:
         """Go to just before the latest fault or repair. Raises BadInput with the text `not_found` if there is none."""
         run = self._run
-        acted_at = given_at(run, run.monitor.episode.acted_at)
+        took_effect_at = run.monitor.episode.acted_at
+        acted_at = given_at(run, took_effect_at)  # The command may have been given a little earlier.
         if acted_at:
             return self.go_to_moment(acted_at - 1, action=action_at(run, acted_at))
 
-        # A fault after time 0 would have been found above. A search would replay the whole run to learn that.
+        # Any fault that had an effect must be at time 0, since a later one was handled above. Checking the run's
+        # journal avoids a search, which would replay the whole run.
         if run.now and any(not fault.is_void for fault in past_of(run.session).faults):
             return self.go_to_moment(0)
         raise BadInput(not_found)
@@ -224,7 +259,7 @@ class Travel:
 
         choices = []
         for number, (depth, branch) in enumerate(branches.tree(), 1):
-            key = str(number) if number < 10 else " "  # Only a single digit can be a shortcut.
+            key = str(number) if number <= _LAST_SHORTCUT else " "
             marker = "*" if branch is branches.current else " "
             indent = "  " * depth
             choices.append(Choice(key, f"{marker} {indent}{branch}", branch.name))
@@ -250,6 +285,7 @@ class Travel:
         if argument.startswith('"'):
             argument = argument.strip('"')
 
+        # A form is a line of usage, such as "setting KEY=VALUE ...". Brackets enclose an optional argument.
         takes_argument = " " in syntax.form
         is_optional = syntax.form.startswith(f"{verb} [")
         if bool(argument) != takes_argument and not is_optional:
@@ -262,8 +298,8 @@ class Travel:
         """Replay the run on a new branch with the settings in `text`, and show the same instant there."""
         self._reject_in_lesson()
         words = text.split()
-        as_decided = "--as-decided" in words
-        settings = [word for word in words if word != "--as-decided"]
+        as_decided = _AS_DECIDED in words
+        settings = [word for word in words if word != _AS_DECIDED]
 
         run = self._run
         replay = partial(run.branches.with_settings, run.session, settings or [""], as_decided, self._selection.service)
@@ -309,7 +345,8 @@ class Travel:
             at += run.now
         at = max(0, at)
 
-        # A jump beyond the branch stops at the scenario's end, as it did the first time, when that was not yet known.
+        # A jump beyond the end of the branch stops at the scenario's end, if that lies on the way. The run stops there
+        # by itself only the first time, when it discovers the end.
         finale = run.finale
         if finale is None or finale.branch is not run.branches.current:
             return at
@@ -338,8 +375,7 @@ class Travel:
 def outcome_words(run: LiveRun, lines: Sequence[Line], at: int | None) -> str:
     """Return the text of the last outcome at the instant `at` in a service on the screen, or "" if there is none.
 
-    An outcome is a line of the narration that ends a service's reaction to a fault or a change. If several services are
-    on the screen, the text starts with the service's name.
+    `lines` is the narration to search. If several services are on the screen, the text starts with the service's name.
     """
     for line in reversed(lines):
         if line.at == at and line.is_outcome and line.service in run.watched:

@@ -4,8 +4,11 @@ A step either *acts*, for example by injecting a fault or sending a request, or 
 steps from 1. Under each finished one, it shows the *outcomes* that followed: the lines of the narration that end a
 service's reaction, such as the election of a new leader.
 
-`_entries` builds the whole list from the run, and `draw_about` draws as much of it as fits around the next step. Times
-are in microseconds.
+`_entries` builds the whole list from the run, and `draw_about` draws as much of it as fits around the next step.
+
+The scenario's *script* executes the steps, and a *caption* describes one step in a sentence. A *tone* ("plain", "good",
+"waiting" or "bad") selects a text's sign and colour. The run's *finale* records where the scenario opens and ends.
+Times are in microseconds.
 """
 
 from __future__ import annotations
@@ -18,6 +21,7 @@ from algorithms.machine import counted
 from nodes.draws import typical
 from playground.runs.narration.captions.answers import step_answer
 from playground.runs.narration.captions.progress import captions_so_far
+from playground.runs.narration.captions.steps import Caption
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.script import Script
 from playground.session.default_cluster import SCREENS
@@ -36,6 +40,8 @@ from tui.drawing.paper import clip
 from tui.drawing.wrapping import wrap
 
 if TYPE_CHECKING:
+    from playground.session.spec import Spec
+    from playground.session.workload import WorkloadSpec
     from tui.live.live import LiveRun
 
 INDENT = 5
@@ -53,6 +59,13 @@ LAST_HOPS = 2
 NO_ANSWER: tuple[str, Tone] = "", "plain"
 """The text and tone for a step that has no response to show."""
 
+_NO_MORE_STEPS = "The scenario has no more steps. You have control."
+
+_SIDE_MARGIN = 2
+"""The columns at each side of a pane's text: one for the border, and one for padding."""
+_NUMBER_COLUMN = 2
+"""The column of a step's number, which follows its sign."""
+
 
 class _Entry(NamedTuple):
     """One item of the list: a step, an outcome or a note."""
@@ -63,6 +76,30 @@ class _Entry(NamedTuple):
     is_done: bool
     is_next: bool = False
     tone: Tone = "plain"
+
+
+class _ActingSteps(NamedTuple):
+    """The times and requests of a scenario's acting steps. The step with the number `n` has the index `n - 1`."""
+
+    times: list[int]
+    """When each step ended. Only the finished steps have an element."""
+    requests: list[int | None]
+    """The id of the request that each step sent, or None if it sent none."""
+
+
+class _TimedOutcome(NamedTuple):
+    """An outcome, with a time that orders it relative to the steps."""
+
+    at: int
+    line: Line
+
+
+def _note(text: str, tone: Tone = "plain") -> _Entry:
+    """Return an entry that is not a step."""
+    return _Entry(number=0, text=text, is_done=True, tone=tone)
+
+
+# ------------------------------------------------------------ drawing
 
 
 def description_of(scenario: Scenario) -> str:
@@ -82,18 +119,18 @@ def paragraphs(description: str, width: int) -> list[str]:
     rows: list[str] = []
     for paragraph in description.split("\n\n"):
         rows += ("", *wrap(paragraph, width))
-    return rows[1:]
+    return rows[1:]  # No empty row precedes the first paragraph.
 
 
 def rows_of_description(description: str, width: int) -> int:
     """Return the height of the box that a description needs at this width, including the border."""
-    return len(paragraphs(description, width - 4)) + 2
+    return len(paragraphs(description, width - 2 * _SIDE_MARGIN)) + 2
 
 
 def draw_description(canvas: Canvas, picture: Picture) -> None:
     """Draw the scenario's description in a box that fills the canvas."""
     draw_box(canvas, "scenario", canvas.colors.gold)
-    inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 2)
+    inner = canvas.part(_SIDE_MARGIN, 1, canvas.width - 2 * _SIDE_MARGIN, canvas.height - 2)
     rows = paragraphs(picture.view.description, inner.width)
     for y, text in enumerate(rows):
         inner.text(0, y, text, canvas.colors.bright)
@@ -110,7 +147,7 @@ def draw_about(canvas: Canvas, picture: Picture) -> None:
     if has_border:
         draw_box(canvas, "steps")
     margin = 1 if has_border else 0
-    inner = canvas.part(2, margin, canvas.width - 4, canvas.height - 2 * margin)
+    inner = canvas.part(_SIDE_MARGIN, margin, canvas.width - 2 * _SIDE_MARGIN, canvas.height - 2 * margin)
 
     # List fewer outcomes until everything fits.
     for most_outcomes in (MOST_OUTCOMES, 1, 0):
@@ -150,7 +187,7 @@ def _draw_entries(canvas: Canvas, entries: list[_Entry]) -> None:
         if entry.tone == "bad":
             color = tone_color(canvas, entry.tone)
 
-        canvas.text(2, y, str(entry.number or ""))
+        canvas.text(_NUMBER_COLUMN, y, str(entry.number or ""))
         for text in _wrap_entry(entry, canvas.width):
             canvas.text(INDENT, y, text, color, bold=entry.is_next)
             y += 1
@@ -187,33 +224,40 @@ def _visible_range(entries: list[_Entry], width: int, height: int) -> tuple[int,
     return start, stop
 
 
+# ------------------------------------------------------------ building the list
+
+
 def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     """Build the list: notes on the workload, the acting steps with their outcomes, and the wait in progress, if any.
 
     Each step lists at most `most_outcomes` outcomes per service.
     """
     run = picture.run
-    branch = run.branches.current
     scenario = run.branches.scenario
-    script = branch.script
+    script = run.branches.current.script
     if scenario is None or script is None:
-        return [_Entry(0, "This branch has diverged from the scenario. You have control.", is_done=True)]
+        return [_note("This branch has diverged from the scenario. You have control.")]
 
+    entries = [_note(sentence) for sentence in _background(scenario)]
+    entries += _step_entries(picture, scenario, script, most_outcomes)
+
+    result_hint = _result_hint(picture)
+    if result_hint:
+        entries.append(_note(result_hint))
+    return entries or [_note(_NO_MORE_STEPS)]
+
+
+def _step_entries(picture: Picture, scenario: Scenario, script: Script, most_outcomes: int) -> list[_Entry]:
+    """Return the entries for the acting steps, each followed by its outcomes, and for the wait in progress."""
+    run = picture.run
     end_times = _step_end_times(run, script)
     outcomes = _timed_outcomes(run.monitor.story) if most_outcomes and scenario.chaos is None else []
-    entries = [_Entry(0, sentence, is_done=True) for sentence in _background(scenario)]
+    captions = _captions(run, scenario, script)
+    steps = _acting_steps(scenario, script, captions, end_times)
+    typed = run.branches.current.typed
+    user_command_times = [command.at for index, command in enumerate(run.session.interventions) if index in typed]
 
-    predicted_nodes: Mapping[str, Sequence[str]] = {}
-    if run.finale is not None and not branch.typed:
-        predicted_nodes = run.finale.opening.nodes
-    captions = captions_so_far(scenario.lines, script, run.session, predicted_nodes)
-
-    # `times` and `requests` are indexed by acting step. Only finished steps have a time.
-    times = [end_times[caption.place] for caption in captions if caption.acts and caption.place < len(end_times)]
-    request_by_line = {request.line: request.request_id for request in script.asked if request.line}
-    requests = [request_by_line.get(scenario.lines[caption.place].number) for caption in captions if caption.acts]
-    typed_times = [command.at for index, command in enumerate(run.session.interventions) if index in branch.typed]
-
+    entries = []
     number = 0
     needs_next_step = run.now > 0  # At time 0, no step is marked as the next one.
     for caption in captions:
@@ -226,28 +270,48 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
             continue
 
         has_acted = caption.acts and is_done
-        response, tone = _format_response(run.session, requests, times, number - 1) if has_acted else NO_ANSWER
-        text = caption.text
-        if response:
-            text = f"{text.removesuffix('.')}: {response.removesuffix('.')}."
-        step = scenario.lines[caption.place].step
-        if isinstance(step, WaitUntil):
-            text = f"{text.removesuffix('.')}, for at most {lasting(step.within)}."
+        response, tone = _format_response(run.session, steps, number - 1) if has_acted else NO_ANSWER
         if caption.is_skipped:
-            text = f"Skipped: {text}"
             tone = "waiting"
-        entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
+        text = _format_step(scenario, caption, response)
+        shown_number = number if caption.acts else 0
+        entries.append(_Entry(shown_number, text, is_done=is_done, is_next=is_next, tone=tone))
 
         if has_acted and not caption.is_skipped:
             # Anything after the next step, or after a command of the user, may have been caused by that instead.
-            until = min([run.now + 1, *times[number : number + 1], *typed_times])
-            caused = [outcome for at, outcome in outcomes if times[number - 1] <= at < until]
+            next_step_at = steps.times[number] if number < len(steps.times) else run.now + 1
+            until = min(run.now + 1, next_step_at, *user_command_times)
+            caused = [outcome.line for outcome in outcomes if steps.times[number - 1] <= outcome.at < until]
             entries += _outcome_entries(picture, scenario, caused, most_outcomes)
+    return entries
 
-    result_hint = _result_hint(picture)
-    if result_hint:
-        entries.append(_Entry(0, result_hint, is_done=True))
-    return entries or [_Entry(0, "The scenario has no more steps. You have control.", is_done=True)]
+
+def _captions(run: LiveRun, scenario: Scenario, script: Script) -> list[Caption]:
+    """Describe the steps. Later steps name the nodes that they will choose, unless the user has given a command."""
+    predicted_nodes: Mapping[str, Sequence[str]] = {}
+    if run.finale is not None and not run.branches.current.typed:
+        predicted_nodes = run.finale.opening.nodes
+    return captions_so_far(scenario.lines, script, run.session, predicted_nodes)
+
+
+def _acting_steps(scenario: Scenario, script: Script, captions: list[Caption], end_times: list[int]) -> _ActingSteps:
+    """Collect the times and requests of the acting steps. `end_times` is indexed like `scenario.lines`."""
+    indexes = [caption.place for caption in captions if caption.acts]
+    request_by_line = {request.line: request.request_id for request in script.asked if request.line}
+    times = [end_times[index] for index in indexes if index < len(end_times)]
+    requests = [request_by_line.get(scenario.lines[index].number) for index in indexes]
+    return _ActingSteps(times, requests)
+
+
+def _format_step(scenario: Scenario, caption: Caption, response: str) -> str:
+    """Return a step's caption, extended by the `response` to its request or by the time limit of its wait."""
+    text = caption.text
+    if response:
+        text = f"{text.removesuffix('.')}: {response.removesuffix('.')}."
+    step = scenario.lines[caption.place].step
+    if isinstance(step, WaitUntil):
+        text = f"{text.removesuffix('.')}, for at most {lasting(step.within)}."
+    return f"Skipped: {text}" if caption.is_skipped else text
 
 
 def _step_end_times(run: LiveRun, script: Script) -> list[int]:
@@ -264,24 +328,24 @@ def _step_end_times(run: LiveRun, script: Script) -> list[int]:
     return end_times
 
 
-def _timed_outcomes(story: Sequence[Line]) -> list[tuple[int, Line]]:
+def _timed_outcomes(story: Sequence[Line]) -> list[_TimedOutcome]:
     """Return the outcomes in the narration, each with a time that orders it relative to the steps.
 
     An outcome that a step waited for has the same instant as that step but precedes it, so it is dated one microsecond
     earlier. An outcome between two faults of the same instant is omitted: it would be listed under the second fault,
     which may have undone it.
     """
-    outcomes: list[tuple[int, Line]] = []
+    outcomes: list[_TimedOutcome] = []
     last_action_at = -1
     for line in story:
         is_action = not line.service
         if is_action:
             last_action_at = line.at
-            while outcomes and outcomes[-1][0] == last_action_at:
+            while outcomes and outcomes[-1].at == last_action_at:
                 outcomes.pop()
         if line.is_outcome:
             at = line.at if line.at == last_action_at else line.at - 1
-            outcomes.append((at, line))
+            outcomes.append(_TimedOutcome(at, line))
     return outcomes
 
 
@@ -291,28 +355,28 @@ def _outcome_entries(picture: Picture, scenario: Scenario, outcomes: list[Line],
     Outages are preferred to other outcomes, and later outcomes to earlier ones.
     """
     all_services = picture.run.monitor.services
-    services = picture.shown if scenario.cluster in SCREENS else all_services
+    uses_default_cluster = scenario.cluster in SCREENS
+    services = picture.shown if uses_default_cluster else all_services
 
     entries = []
     for service in services:
         lines = [line for line in outcomes if line.service == service]
-        selected = sorted(lines, key=lambda line: line.health is Health.DOWN)[-limit:]
+        outages_last = sorted(lines, key=lambda line: line.health is Health.DOWN)  # Ties stay in order of time.
+        selected = outages_last[-limit:]
         for line in lines:
             if line in selected:
                 prefix = f"{picture.display_name(service)}: " if len(all_services) > 1 else ""
                 tone: Tone = "bad" if line.health is Health.DOWN else "plain"
-                entries.append(_Entry(0, prefix + line.text, is_done=True, tone=tone))
+                entries.append(_note(prefix + line.text, tone))
     return entries
 
 
-def _format_response(
-    session: Session, requests: Sequence[int | None], times: Sequence[int], step: int
-) -> tuple[str, Tone]:
+def _format_response(session: Session, steps: _ActingSteps, step: int) -> tuple[str, Tone]:
     """Return the text and tone of the response to a step's request, or `NO_ANSWER` if it sent none.
 
-    `step` is an index into `requests` and `times`, which hold the request id and the time of each acting step.
+    `step` is an index into the lists of `steps`.
     """
-    request_id = requests[step]
+    request_id = steps.requests[step]
     if request_id is None or request_id not in session.answers.requests:
         return NO_ANSWER
 
@@ -321,20 +385,19 @@ def _format_response(
     text, tone = step_answer(request, outcome, session.system(request.service or ""))
 
     responded_at = session.world.answered_at.get(request_id, 0)
-    overtaking_step = _last_overtaking_step(session, requests, times, step, responded_at)
+    overtaking_step = _last_overtaking_step(session, steps, step, responded_at)
     if text and overtaking_step:
         text = f"{text.removesuffix('.')} (after step {overtaking_step})"
     return text, tone
 
 
-def _last_overtaking_step(
-    session: Session, requests: Sequence[int | None], times: Sequence[int], step: int, responded_at: int
-) -> int:
+def _last_overtaking_step(session: Session, steps: _ActingSteps, step: int, responded_at: int) -> int:
     """Return the number of the last later step that ran before the response to `step` was in flight, or 0.
 
     Requests of the same instant belong together, and do not count. A read counts until the response has arrived,
     because it would otherwise look stale.
     """
+    times, requests = steps
     delivery_time = LAST_HOPS * typical(session.spec.network.latency)
     in_flight_at = max(times[step], responded_at - delivery_time)
 
@@ -356,45 +419,60 @@ def _background(scenario: Scenario) -> list[str]:
     This is only the plan: the user may still kill a client or change the load.
     """
     spec = scenario.spec
-    sentences = []
-
     workloads = []
     for service in spec.services:
         workload = spec.work(service.name)
         if workload is not None:
             workloads.append(workload)
 
+    sentences = []
     if workloads:
-        active_clients: set[str] = set()
-        for workload in workloads:
-            active_clients.update(workload.clients or spec.clients)
-        senders = [name for name in spec.clients if name in active_clients]
-        all_clients_send = len(senders) == len(spec.clients) > 1
-        subject = "each client sends" if all_clients_send else they(senders, "sends", "each send")
-
-        # Only an open-loop workload has a fixed rate.
-        rates: set[float] = set()
-        for workload in workloads:
-            rates.add(workload.rate if workload.kind == "open" else 0)
-        amount = "requests"
-        if all(rates) and spec.load.traffic:
-            amount = f"a share of {spec.load.traffic:,} requests per second"
-        elif all(rates) and len(rates) == 1:
-            amount = f"{max(rates):g} requests per second"
-        loads_every_service = len(workloads) == len(spec.services) > 1
-        if loads_every_service and len({workload.clients for workload in workloads}) == 1:
-            amount += " to each service"
-
-        start = min(workload.start for workload in workloads)
-        ends = [workload.until for workload in workloads]
-        period = f" from {lasting(start)} on" if start else ""
-        if all(ends):
-            period += f", until {lasting(max(ends))} at the latest"  # The steps may end sooner.
-        sentences.append(f"Workload: {subject} {amount}{period}.")
-
+        subject = _format_senders(spec, workloads)
+        amount = _format_amount(spec, workloads)
+        sentences.append(f"Workload: {subject} {amount}{_format_period(workloads)}.")
     if scenario.chaos is not None:
         sentences.append(f"Random faults are injected for {lasting(scenario.chaos.duration)}.")
     return sentences
+
+
+def _format_senders(spec: Spec, workloads: Sequence[WorkloadSpec]) -> str:
+    """Return the subject and verb of the sentence on the workload, such as "each client sends"."""
+    active_clients: set[str] = set()
+    for workload in workloads:
+        active_clients.update(workload.clients or spec.clients)
+    senders = [name for name in spec.clients if name in active_clients]
+    all_clients_send = len(senders) == len(spec.clients) > 1
+    return "each client sends" if all_clients_send else they(senders, "sends", "each send")
+
+
+def _format_amount(spec: Spec, workloads: Sequence[WorkloadSpec]) -> str:
+    """Describe what each client sends, such as "5 requests per second to each service"."""
+    # Only an open-loop workload has a fixed rate. Any other counts as 0.
+    rates: set[float] = set()
+    for workload in workloads:
+        rates.add(workload.rate if workload.kind == "open" else 0)
+
+    amount = "requests"
+    if all(rates) and spec.load.traffic:
+        amount = f"a share of {spec.load.traffic:,} requests per second"
+    elif all(rates) and len(rates) == 1:
+        (rate,) = rates
+        amount = f"{rate:g} requests per second"
+
+    loads_every_service = len(workloads) == len(spec.services) > 1
+    if loads_every_service and len({workload.clients for workload in workloads}) == 1:
+        amount += " to each service"
+    return amount
+
+
+def _format_period(workloads: Sequence[WorkloadSpec]) -> str:
+    """Describe when the workloads run, as the end of a sentence. Return "" if they run all the time."""
+    start = min(workload.start for workload in workloads)
+    ends = [workload.until for workload in workloads]
+    period = f" from {lasting(start)} on" if start else ""
+    if all(ends):
+        period += f", until {lasting(max(ends))} at the latest"  # The steps may end sooner.
+    return period
 
 
 def _result_hint(picture: Picture) -> str:
@@ -414,7 +492,7 @@ def _format_next_step(picture: Picture) -> str:
 
     step = picture.run.next_step()
     if step is None:
-        return "The scenario has no more steps. You have control."
+        return _NO_MORE_STEPS
     if step.due is None:
         return f"Next: {step.words}"
     seconds_left = max(0, step.due - picture.run.now) / 1e6

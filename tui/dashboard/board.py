@@ -5,6 +5,9 @@ Drawing a frame has two stages. `Board` first takes a `Picture`: the run's curre
 
 A part is either one of the fixed panes in `PAINTERS` or a *tile*, the pane that shows one service. A tile is drawn from
 a `Scene`, which includes the service's messages in flight as `Flight` objects.
+
+A picture holds functions that read the run when they are called, so paint it before the run advances. `view.staging`
+is set only in a lesson, and describes what its page adds to the dashboard.
 """
 
 from __future__ import annotations
@@ -86,10 +89,15 @@ PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
 
 
 class Board:
-    """The source of a screen's pictures. It keeps the state of animations from one picture to the next."""
+    """The source of a screen's pictures. It keeps the state of animations from one picture to the next.
+
+    Taking a picture advances that state, so take one per frame and paint every part from it. The state is reset when
+    a picture is taken of another run, as happens after time travel.
+    """
 
     def __init__(self) -> None:
         self._time = ScreenTime()
+        """The clock of the animations, which also records when the screen showed each virtual instant."""
         self._memories: dict[str, Memory] = {}
         """What each service's tile keeps between pictures."""
         self._run: LiveRun | None = None
@@ -99,13 +107,16 @@ class Board:
         self._last_frame_at = 0.0
 
     def film(self, run: LiveRun, view: Viewpoint, clock: float) -> Picture:
-        """Take the next picture for a live screen. `clock` is the real time in seconds."""
+        """Advance the animations to the real time `clock` (seconds), and take the next picture for a live screen.
+
+        The picture is a still while time is stopped.
+        """
         seconds = min(LONGEST_FRAME, clock - self._last_frame_at)
         self._last_frame_at = clock
-        return self.take(run, view, None if run.standing else seconds)
+        return self.take(run, view, seconds=None if run.standing else seconds)
 
     def take(self, run: LiveRun, view: Viewpoint, seconds: float | None = None) -> Picture:
-        """Take a picture of the run's current state.
+        """Advance the animations, and take a picture of the run's current state.
 
         `seconds` is the real time by which animations advance. With None, the picture is a still, in which every
         animation has finished.
@@ -147,20 +158,17 @@ class Board:
         if service not in self._memories:
             self._memories[service] = Memory()
 
+        # `flights` is a function, so that the messages are listed only if the tile draws them.
         list_flights = self._all_flights if view.everything and view.zoom else self._service_flights
         flights = partial(list_flights, run, service)
-        if view.staging is not None:
+        if view.staging is not None:  # A lesson adds the content of the messages that its text mentions.
             flights = partial(quoted, flights, view, view.staging, run, service)
 
         if followed is not None and followed.service != service:
             followed = None
         specs = {spec.name: spec for spec in moment.aim.services}
         service_monitor = run.monitor.services[service]
-
-        # A tile shows the present, so once the network has healed, only a recent stale read is worth showing.
-        stale_reads_since = run.monitor.episode.since or 0
-        if topology.is_whole and not view.is_lesson:
-            stale_reads_since = max(stale_reads_since, run.now - EXAMPLE_STAYS)
+        stale_reads_since = _stale_reads_since(run, view, topology)
 
         return Scene(
             session=run.session,
@@ -190,20 +198,22 @@ class Board:
         return self._service_flights(run, service) + other_flights
 
     def _service_flights(self, run: LiveRun, service: str) -> list[Flight]:
-        """Return the service's messages in flight between nodes, and those just lost on a blocked link."""
+        """Return the service's messages in flight between nodes, followed by those just lost on a blocked link."""
         world = run.session.world
         display = run.log.displays[service]
-        short_names = cache(partial(ShortNames, run, service))  # Built only if some message gets a label.
+        # Labels use the names that the tile shows, such as "p2". That mapping is built once, on the first label.
+        short_names = cache(partial(ShortNames, run, service))
+        virtual_time_per_frame = self._time.stride  # This is 0 for a still, in which any label can be read.
         flights: list[Flight] = []
 
         for arrives_at, packet in world.in_flight():
             if packet.service != service or packet.source == packet.target:
                 continue
             message = packet.message
-            duration = (arrives_at - packet.sent) or 1
+            duration = (arrives_at - packet.sent) or 1  # A message without latency must not cause a division by zero.
             progress = (world.now - packet.sent) / duration
 
-            is_readable = duration >= READABLE * self._time.stride and not display.is_quiet(message)
+            is_readable = duration >= READABLE * virtual_time_per_frame and not display.is_quiet(message)
             label = display.words(message) if is_readable and len(flights) < MOST_WORDS else ""
             if label:
                 label = short_names().in_text(label)
@@ -213,12 +223,23 @@ class Board:
 
         for loss in reversed(run.log.lost):
             fraction_shown = self._time.age(loss.at) / LOSS
-            if fraction_shown >= 1:
+            if fraction_shown >= 1:  # The remaining losses are older still.
                 break
             if loss.service == service and world.network.blocked(loss.source, loss.target):
                 progress = min(1.0, 2 * fraction_shown)  # The message moves only during the first half.
                 flights.append(Flight(loss.source, loss.target, display.kind(loss.message), progress, lost=True))
         return flights
+
+
+def _stale_reads_since(run: LiveRun, view: Viewpoint, topology: Topology) -> int:
+    """Return the earliest instant from which a tile may show a stale read.
+
+    A tile shows the present, so once the network has healed, only a recent stale read is worth showing.
+    """
+    since = run.monitor.episode.since or 0
+    if topology.is_whole and not view.is_lesson:
+        return max(since, run.now - EXAMPLE_STAYS)
+    return since
 
 
 def _moment_of(run: LiveRun, view: Viewpoint) -> Moment:
@@ -259,7 +280,7 @@ def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -
     """
     palette = look.palette
     backgrounds = {layout.HEADER: palette.bar, layout.COSTS: palette.bar, layout.TABS: palette.ground}
-    canvas = Canvas.blank(*size, look, picture.machines, backgrounds.get(name, ""))
+    canvas = Canvas.blank(*size, look, picture.machines, ground=backgrounds.get(name, ""))
     if name in PAINTERS:
         PAINTERS[name](canvas, picture)
         return canvas

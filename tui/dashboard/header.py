@@ -5,7 +5,11 @@ the virtual time, and the pace (how fast that time passes). The news is a failed
 *harm*: lost writes, and stale reads that the settings do not allow. The health of each service is left to its own tile
 or tab.
 
+The hint is a *remedy*, a key that helps a stuck or overloaded service, or else an *offer*, a key that a service itself
+suggests. A *tile* is the pane that shows one service.
+
 Lessons use `draw_progress` instead. Both draw the items at the right first, and fit the rest into what remains.
+`Canvas.text` and `fitted` return the column after their text, and `Canvas.right` the column at which its text starts.
 """
 
 from __future__ import annotations
@@ -33,6 +37,16 @@ _GAP = 2
 
 _PROGRESS_WIDTH = len(" 10 of 20 ")
 """The columns reserved for a lesson's progress, so that the items beside it do not move."""
+
+_REMEDY_PERCENT = 40
+"""The share of the row that a remedy may take."""
+_OFFER_PERCENT = 60
+"""The share of the row that an offer may take."""
+_PROGRESS_BAR_PERCENT = 20
+"""The share of a lesson's header that its progress bar takes."""
+
+_TILES_ABREAST = 3
+"""The number of tiles that the dashboard usually shows side by side."""
 
 
 class _News(NamedTuple):
@@ -66,25 +80,34 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
 
     shows_status = "status" not in picture.view.hidden
     news = _latest_news(canvas, picture, conclusion) if shows_status else None
-    news_text = news.text if news else ""
-
-    title = picture.view.title or "cluster playground"
-    short_title = WHAT_IF if title.startswith(f"{WHAT_IF} ") else "playground"
-    for candidate in (title, short_title):
-        if x + len(candidate) + len(news_text) + 2 * _GAP <= row.width:
-            x = row.text(x, 0, candidate, colors.bright, bold=True) + _GAP
-            break
-    if news and news_text:
-        x = row.fitted(x, 0, f"{news.sign} {news_text}", news.color, bold=True) + _GAP
+    x = _draw_title_and_news(row, x, picture, news)
 
     if _hides_details(canvas, picture):
         return
     # A check that is expected to fail may pass for most of the run, so a count would mislead.
     shows_checks = shows_status and news is None and not run.expects_failure
-    checks = _format_passing_checks(verdict.watched) if shows_checks else ""
+    live_check_count = verdict.watched
+    checks = _format_passing_checks(live_check_count) if shows_checks else ""
     for detail in (checks, f"seed {run.session.seed}"):
         if detail and x + len(detail) <= row.width:
             x = row.text(x, 0, detail) + _GAP
+
+
+def _draw_title_and_news(row: Canvas, x: int, picture: Picture, news: _News | None) -> int:
+    """Draw the title and the news from the column `x`, and return the column for the next item.
+
+    The news has priority: the title is shortened or omitted to make room for it.
+    """
+    news_text = news.text if news else ""
+    title = picture.view.title or "cluster playground"
+    short_title = WHAT_IF if title.startswith(f"{WHAT_IF} ") else "playground"
+    for candidate in (title, short_title):
+        if x + len(candidate) + len(news_text) + 2 * _GAP <= row.width:
+            x = row.text(x, 0, candidate, row.colors.bright, bold=True) + _GAP
+            break
+    if news and news_text:
+        x = row.fitted(x, 0, f"{news.sign} {news_text}", news.color, bold=True) + _GAP
+    return x
 
 
 def _latest_news(canvas: Canvas, picture: Picture, conclusion: Conclusion | None) -> _News | None:
@@ -101,7 +124,7 @@ def _latest_news(canvas: Canvas, picture: Picture, conclusion: Conclusion | None
             text = "see the result below"  # The result pane already has the sentence.
         return _News(SIGNS[tone], text, tone_color(canvas, tone))
 
-    if is_at_the_end:
+    if is_at_the_end:  # The final checks have not produced a conclusion yet.
         return _News("…", "checking", canvas.colors.sky)
     return None
 
@@ -129,8 +152,8 @@ def draw_progress(canvas: Canvas, picture: Picture, staging: Staging) -> None:
     end = canvas.right(0, f" {staging.progress} ".rjust(_PROGRESS_WIDTH))
     if staging.has_clock:
         end = _draw_clock(canvas.part(0, 0, end, 1), picture)
-    elif canvas.width >= UPRIGHT:
-        bar_width = canvas.width // 5
+    elif canvas.width >= UPRIGHT:  # A narrower screen, such as a phone's, has no bar.
+        bar_width = canvas.width * _PROGRESS_BAR_PERCENT // 100
         end -= bar_width
         canvas.bar(end, 0, bar_width, staging.share, colors.mint)
 
@@ -150,6 +173,7 @@ def _draw_remedy(row: Canvas, picture: Picture) -> int:
 
     world = picture.run.session.world
     stuck_services = {service for service in view.watched if picture.outcome(service).cannot_recover}
+    # The keys of a node's `factories` are the services that it hosts.
     stuck_nodes = [name for name in picture.machines if not stuck_services.isdisjoint(world.node(name).factories)]
     remedy = remedy_for(world, stuck_nodes, view.node) if stuck_nodes else None
     if remedy is None:
@@ -161,9 +185,9 @@ def _draw_remedy(row: Canvas, picture: Picture) -> int:
     hints: list[str] = []
     for wording in remedy.wordings:
         hints += (f"press {key}: {wording}", f"{key}: {wording}")
-    hint = first_fit(hints, row.width * 2 // 5)
+    hint = first_fit(hints, row.width * _REMEDY_PERCENT // 100)
     x = row.right(0, hint, row.colors.gold, bold=True)
-    row.target(x, 0, len(hint), "key", key)
+    row.target(x, 0, len(hint), kind="key", value=key)  # Clicking the hint presses the key.
     return x - 1
 
 
@@ -175,7 +199,7 @@ def _remedy_for_load(picture: Picture) -> Remedy | None:
     session = picture.run.session
     loads = (picture.outcome(service).load for service in picture.view.watched)
     is_saturated = any(load and load.full for load in loads)
-    if is_saturated and load_of(session.world, session.spec) > 1:
+    if is_saturated and load_of(session.world, session.spec) > 1:  # The normal load factor is 1.
         return Remedy("less_load", ("lower the load", "less load"))
     return None
 
@@ -193,7 +217,7 @@ def _draw_offer(row: Canvas, picture: Picture) -> int:
 
         key = view.keys[offer.action]
         hints = (wording.replace("{key}", key) for wording in offer.shorter)
-        hint = first_fit(hints, row.width * 3 // 5)
+        hint = first_fit(hints, row.width * _OFFER_PERCENT // 100)
         if hint:
             return row.right(0, hint, row.colors.gold, bold=True) - 1
     return row.width
@@ -204,8 +228,8 @@ def _hides_details(canvas: Canvas, picture: Picture) -> bool:
     view = picture.view
     if view.zoom or view.title:  # A run with a title is usually a scenario, which is identified by its seed.
         return False
-    roomy_tile_width, _ = ROOMY
-    return canvas.width < 3 * roomy_tile_width
+    roomy_tile_width, _ = ROOMY  # The size from which a tile shows its own details.
+    return canvas.width < _TILES_ABREAST * roomy_tile_width
 
 
 def _format_passing_checks(count: int) -> str:
@@ -218,7 +242,10 @@ def _format_passing_checks(count: int) -> str:
 
 
 def _worst_harm(picture: Picture) -> str:
-    """Describe the harm in the worst affected service, even if it has no tile. Return "" if there is no harm."""
+    """Describe the harm in the worst affected service, even if it has no tile. Return "" if there is no harm.
+
+    Services are ranked by their lost writes, and then by their incidents of any kind of harm.
+    """
     monitor = picture.run.monitor
     services = monitor.services
     worst = max(services, key=lambda name: (services[name].harm.lost, services[name].harm.alarms))

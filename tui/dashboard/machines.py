@@ -8,6 +8,9 @@ and a *wall* of crosses separates the sides. Clients that reach several sides, o
 
 `draw_machines` divides the machines into `Group`s, chooses a `Spacing` that fits, and draws them. `Room` tracks which
 cells are still free, so that captions and links never overlap.
+
+`ABOVE`, `NAMES` and `BELOW` are row numbers: the top border, the row of names and the row of captions. A caption comes
+as several *wordings*, from the longest to the shortest, of which the first that fits is drawn.
 """
 
 from __future__ import annotations
@@ -19,7 +22,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from algorithms.zoning import Zoning, zone_in
-from playground.runs.commands.topology import Side, SideLabel, side_label, voting
+from playground.runs.commands.topology import Side, SideLabel, Topology, side_label, voting
 from playground.session.load import load_of
 from playground.session.zones import zoning_of
 from tui.dashboard.captions import degradation_of, fault_of, role_of
@@ -45,6 +48,7 @@ GAP = 2
 """The columns between the captions of two servers. With only one, the captions would read as one phrase."""
 
 TITLE = " nodes "
+"""The title in the top border. It is drawn last, and only if its cells are still free."""
 
 _WIDE_WALL = 25
 """The columns of a wall that has room for its text."""
@@ -52,6 +56,13 @@ _NARROW_WALL = 5
 """The columns of a wall without text."""
 _WALL_TEXT_WIDTH = 19
 """The columns that are cleared for the text inside a wide wall."""
+
+_CLIENTS_INDENT = 2
+"""The columns before a group's clients. One more follows them."""
+_FRAME_WIDTH = 3
+"""The columns of the strip that no machine can use: the two borders, and a gap."""
+_PADDINGS = (PADDED, 2, 1)
+"""The paddings to try for a server: a space on both sides of its name, only before it, or on neither side."""
 
 
 class Group(NamedTuple):
@@ -88,7 +99,7 @@ class Group(NamedTuple):
             return 0
         names = " ".join((*self.named, self.unnamed)).strip()
         names_width = len(names) + len(self.ailing) * len("✕ ")
-        return max(len(self.note), names_width) + 3
+        return max(len(self.note), names_width) + _CLIENTS_INDENT + 1
 
 
 class Spacing(NamedTuple):
@@ -115,13 +126,15 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
     link_ends: set[str] = set()
     for link in links:
         link_ends.update((link.source, link.target))
-    groups = _group_machines(picture, canvas.width, link_ends)
+    groups = _group_machines(picture, canvas.width)
+    groups = _choose_named_clients(picture, groups, canvas.width, link_ends)
 
+    # Each box of clients is cut from the right end of the canvas, so the last one is drawn first.
     for group in reversed(groups):
         if not group.side.servers:
             canvas = _draw_client_box(canvas, group, picture)
     draw_box(canvas, "", colors.vermilion if topology.is_split else "")
-    room = Room(canvas)
+    room = Room(canvas)  # This treats all that is drawn so far as free, so that links and text can cover the border.
 
     sides = [group for group in groups if group.side.servers]
     spacing = _fit_spacing(picture, sides, canvas.width)
@@ -147,34 +160,40 @@ def draw_machines(canvas: Canvas, picture: Picture) -> None:
 # ------------------------------------------------------------ layout
 
 
-def _group_machines(picture: Picture, width: int, link_ends: Collection[str]) -> list[Group]:
-    """Divide the machines into groups, from left to right, and decide which clients are shown by name.
-
-    Clients are named where it matters which is which, as far as `width` allows. `link_ends` are the machines that have
-    a broken link.
-    """
+def _group_machines(picture: Picture, width: int) -> list[Group]:
+    """Divide the machines into groups, from left to right, for a strip of `width` columns. No client is named yet."""
     topology = picture.topology
     view = picture.view
     session = picture.run.session
 
     if topology.is_split:
+        # The labels count the voters of one service: the selected one if it has voters, or else the first that has.
         selected_service_first = sorted(view.tiles, key=lambda name: name != view.service)
         state = voting(session, selected_service_first)
         groups = [Group(side, side_label(state, side.servers)) for side in topology.sides]
     else:
         groups = [Group(side) for side in topology.sides]
-        load = load_of(session.world, session.spec)
-        if load != 1:
-            groups = [Group(topology.sides[0], note=f"load {load:g}x")]
+        load_factor = load_of(session.world, session.spec)
+        if load_factor != 1:
+            groups = [Group(topology.sides[0], note=f"load {load_factor:g}x")]
 
-    if topology.shared:
+    if topology.shared:  # These clients reach several sides.
         note = "reach both sides" if width >= WORDY else "reach both"
         if len(topology.sides) > 2:
             note = "span sides"
-        groups.append(Group(Side((), topology.shared), note=note))
-    if topology.stranded:
-        groups.append(Group(Side((), topology.stranded), note="cut off", is_cut_off=True))
+        groups.append(Group(Side(servers=(), clients=topology.shared), note=note))
+    if topology.stranded:  # These clients reach no server.
+        groups.append(Group(Side(servers=(), clients=topology.stranded), note="cut off", is_cut_off=True))
+    return groups
 
+
+def _choose_named_clients(picture: Picture, groups: list[Group], width: int, link_ends: Collection[str]) -> list[Group]:
+    """Return copies of the groups in which some of the clients are shown by name.
+
+    Clients are named where it matters which is which, as far as `width` allows. `link_ends` are the machines that have
+    a broken link.
+    """
+    view = picture.view
     clients: list[str] = []
     for group in groups:
         clients += group.side.clients
@@ -209,7 +228,7 @@ def _with_named_clients(group: Group, names: Collection[str], ailing: Collection
 def _fit_spacing(picture: Picture, groups: list[Group], width: int) -> Spacing:
     """Return the most generous spacing that fits into `width` columns, or the tightest one if none does."""
     servers: list[str] = []
-    available = width - 3
+    available = width - _FRAME_WIDTH
     for group in groups:
         servers += group.side.servers
         available -= group.width_of_clients
@@ -222,7 +241,7 @@ def _fit_spacing(picture: Picture, groups: list[Group], width: int) -> Spacing:
     available -= wall * wall_count
 
     widest_slot = max(0, min(WIDEST, available // len(servers)))
-    for padding in (PADDED, 2, 1):
+    for padding in _PADDINGS:
         for slot in range(widest_slot, -1, -1):
             spare = available - sum(max(slot, len(name) + padding) for name in servers)
             if spare >= 0:
@@ -245,13 +264,7 @@ def _draw_client_box(canvas: Canvas, group: Group, picture: Picture) -> Canvas:
 def _draw_sides(canvas: Canvas, groups: list[Group], spacing: Spacing, picture: Picture) -> dict[str, range]:
     """Draw the sides and the walls between them, and return the columns of each machine that is shown by name."""
     topology = picture.topology
-    colors = canvas.colors
-    if not topology.shared:
-        wall_text = "nothing crosses"
-    elif topology.stranded or any(side.clients for side in topology.sides):
-        wall_text = "some clients pass"
-    else:
-        wall_text = "clients can cross"
+    wall_text = _describe_wall(topology)
 
     # A partitioned cluster is centred. Otherwise a quarter of the spare columns go to the left.
     spare = max(0, spacing.spare)
@@ -274,11 +287,7 @@ def _draw_sides(canvas: Canvas, groups: list[Group], spacing: Spacing, picture: 
         x += group.width_of_clients
 
         if group.label:
-            text = str(group.label)
-            if len(text) > x - side_start + 2:  # A label may overhang its side by one column at each end.
-                text = group.label.word
-            color = colors.bright if group.label.has_quorum else colors.vermilion
-            canvas.centred((side_start + x) // 2, ABOVE, f" {text} ", color, bold=True)
+            _draw_side_label(canvas, group.label, side_start, x)
 
     # The pointer comes last, because a neighbour's chip may share its cells.
     if picture.view.node in picture.servers:
@@ -286,14 +295,32 @@ def _draw_sides(canvas: Canvas, groups: list[Group], spacing: Spacing, picture: 
     return columns
 
 
+def _draw_side_label(canvas: Canvas, label: SideLabel, start: int, stop: int) -> None:
+    """Draw a side's label in the top border, centred between the columns `start` and `stop`."""
+    text = str(label)
+    if len(text) > stop - start + 2:  # A label may overhang its side by one column at each end.
+        text = label.word
+    color = canvas.colors.bright if label.has_quorum else canvas.colors.vermilion
+    canvas.centred((start + stop) // 2, ABOVE, f" {text} ", color, bold=True)
+
+
+def _describe_wall(topology: Topology) -> str:
+    """Return the text that explains what can cross the walls."""
+    if not topology.shared:
+        return "nothing crosses"
+    if topology.stranded or any(side.clients for side in topology.sides):
+        return "some clients pass"
+    return "clients can cross"
+
+
 def _draw_wall(canvas: Canvas, x: int, width: int, effect: str) -> int:
     """Draw the wall between two sides, and return the column after it. `effect` describes what can cross it."""
     color = canvas.colors.vermilion
     canvas.explain("╳", color, WALL)
-    for y, text in enumerate(("network partition", effect), 1):
+    for y, text in ((NAMES, "network partition"), (BELOW, effect)):
         canvas.text(x + 1, y, "╳" * (width - 2), color, bold=True)
-        if width > len(text) + 3:
-            canvas.centred(x + width // 2, y, text.center(_WALL_TEXT_WIDTH), color, bold=y == 1)
+        if width > len(text) + 3:  # Only a wide wall has room for the text.
+            canvas.centred(x + width // 2, y, text.center(_WALL_TEXT_WIDTH), color, bold=y == NAMES)
     return x + width
 
 
@@ -310,7 +337,7 @@ def _draw_server(canvas: Canvas, x: int, name: str, spacing: Spacing) -> range:
 def _draw_clients(canvas: Canvas, left: int, group: Group, picture: Picture) -> dict[str, range]:
     """Draw a group's clients from the column `left`, and return the columns of those that are shown by name."""
     colors = canvas.colors
-    x = left + 2
+    x = left + _CLIENTS_INDENT
     if group.side.clients:
         note_color = colors.vermilion if group.is_cut_off else colors.dim
         canvas.text(x, BELOW, group.note, note_color)
@@ -326,7 +353,7 @@ def _draw_clients(canvas: Canvas, left: int, group: Group, picture: Picture) -> 
         # A click on the count selects one of these clients, which reveals the names.
         first_unnamed = next(name for name in group.side.clients if name not in group.named)
         stop = canvas.text(x, NAMES, group.unnamed)
-        canvas.target(x, NAMES, stop - x, "clients", first_unnamed)
+        canvas.target(x, NAMES, stop - x, kind="clients", value=first_unnamed)
 
     selected = picture.view.node
     if selected in columns:
@@ -342,7 +369,7 @@ def _draw_zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) 
 
     The group's server number `i` lies between the columns `edges[i]` and `edges[i + 1]`.
     """
-    y = canvas.height - 1 if group.label else 0
+    y = canvas.height - 1 if group.label else ABOVE
     left_corner, right_corner = ("└", "┘") if group.label else ("┌", "┐")
 
     servers_passed = 0
@@ -354,7 +381,7 @@ def _draw_zones(canvas: Canvas, group: Group, edges: list[int], zoning: Zoning) 
             continue
 
         inner_width = right - left - 2
-        if inner_width <= 0:
+        if inner_width <= 0:  # There is no room between the corners, so draw only the zone's initial.
             canvas.text(left, y, zone[:1], canvas.colors.text)
             continue
         labels = (f" zone {zone} ", f" {zone} ")
@@ -407,6 +434,7 @@ def _draw_caption(
     A wording fits if it has at most `max_width` characters, and `gap` free columns on each side.
     """
     for text in wordings:
+        # The text occupies `start` to `stop`, and with its gaps `left` to `right`. Both stay inside the border.
         start = max(2, (span.start + span.stop - len(text) + 1) // 2)
         stop = start + len(text)
         left = max(1, start - gap)

@@ -9,6 +9,11 @@ Terms used throughout the dashboard:
 - The *story* is the running narration of what happens.
 - A service's *outcome* summarizes how it is doing now, and its *harm* is data that was lost or returned incorrectly.
 - The *table of costs* shows the impact of each action (a row) on each service (a column).
+- A *part* is any pane of the layout, such as a tile, the story or the charts.
+- The *monitor* observes the run and produces the story, the outcomes and the totals.
+- A scenario's *conclusion* is the result of the checks that run at its end.
+
+Controllers change a `Viewpoint` in place. A picture refers to it and to the run without copying either.
 """
 
 from __future__ import annotations
@@ -52,7 +57,7 @@ class EventPlace(Struct):
 
     shown: LogExcerpt = field(default_factory=LogExcerpt)
     back: int = 0
-    """The number of lines that are newer than the last visible one."""
+    """The scroll position, as the number of lines that are newer than the last visible one."""
     picked: int = 0
     """The number of the selected line, or 0 if none is selected."""
 
@@ -91,6 +96,7 @@ class NodePlace(Struct):
         def depth_then_distance(index: int) -> tuple[int, int]:
             return -len(rows[index].path), abs(index - self.cursor)
 
+        # These rows are the cursor's entry and its ancestors. Prefer the deepest, and then the nearest.
         on_path = [index for index, row in enumerate(rows) if row.path == cursor_path[: len(row.path)]]
         self.select(min(on_path, key=depth_then_distance, default=self.cursor))
 
@@ -120,6 +126,7 @@ class Staging(NamedTuple):
     share: float
     """The fraction of the lesson that the reader has completed."""
     has_clock: bool
+    """Whether the header shows the time and the pace, in place of the progress bar."""
     has_events: bool
     has_outcome: bool
     """Whether to reserve the rows for the outcome even while a question hides it, so that the diagram does not move."""
@@ -136,7 +143,11 @@ class Staging(NamedTuple):
 
 
 class Viewpoint(Struct):
-    """The state of the dashboard that is not part of the run: selection, zoom, scroll positions and texts."""
+    """The state of the dashboard that is not part of the run: selection, zoom, scroll positions and texts.
+
+    An empty string means that nothing is selected or shown. The names of parts, as in `zoom`, and the values of
+    `telling` are constants in `tui.dashboard.layout`.
+    """
 
     tiles: tuple[str, ...]
     """The services that have a tile."""
@@ -162,6 +173,7 @@ class Viewpoint(Struct):
     """The two ends of the selected link."""
     events: EventPlace = field(default_factory=EventPlace)
     inspector: NodePlace = field(default_factory=NodePlace)
+    """The state of the pane that shows the selected node's internal state as a tree."""
     scrolled: int = 0
     """Rows by which the charts are scrolled."""
     diagram: Diagram | None = None
@@ -169,11 +181,13 @@ class Viewpoint(Struct):
     line: Line | None = None
     """The selected sentence of the story."""
     title: str = ""
+    """The heading of the run, such as a scenario's title. If it is empty, the header shows the program's name."""
     description: str = ""
     """The scenario's description, with an empty line between paragraphs."""
     telling: str = ""
     """What is shown in place of the story: `request`, `opening` or `result`. Empty for the story itself."""
     telling_rows: int = 0
+    """The rows for the steps of a followed request, including the border; 0 unless `telling` is `request`."""
     message: str = ""
     """The response to the latest key press."""
     is_refusal: bool = False
@@ -192,6 +206,7 @@ class Viewpoint(Struct):
     hides_plans: bool = False
     """Whether to omit the planned steps of a followed request, because they would answer a lesson's question."""
     staging: Staging | None = None
+    """What the current page of a lesson adds. It is None whenever the ordinary dashboard is shown."""
     rows_read: int = 0
     """Rows by which a scenario's description or result is scrolled."""
     actions: int = 0
@@ -240,7 +255,7 @@ class Picture(Struct, frozen=True):
     followed: Followed | None = None
     """The request or reaction that the user is following step by step, if any."""
     progress: tuple[int, ...] = ()
-    """The run's `progress_of` when the picture was taken."""
+    """Counters that change whenever the world does, as they were when the picture was taken. See `is_outdated`."""
     outcomes: dict[str, Outcome] = field(default_factory=dict)
     """The cache of `outcome`, by service."""
 
@@ -262,7 +277,7 @@ class Picture(Struct, frozen=True):
         return replace(status, sentence=sentence) if sentence else status
 
     def outcome(self, service: str) -> Outcome:
-        """Return how the service is doing now, for the sign and the caption of its tile."""
+        """Return how the service is doing now, for the sign and the caption of its tile. The result is cached."""
         if service not in self.outcomes:
             live_outcome = self.run.readings.of(service).outcome
             self.outcomes[service] = self._with_concluded_harm(service, live_outcome)
@@ -319,7 +334,8 @@ class Picture(Struct, frozen=True):
     def offered(self, service: str, offer: Offer | None) -> str:
         """Return the sentence of an offer (an action that the service suggests), with the user's key filled in.
 
-        Returns "" if there is no offer, or if no key performs it for this service, as on an exported page.
+        Returns "" if there is no offer, or if no key performs it for this service, as on an exported page. The
+        offer's sentence has the placeholder `{press}` for the instruction.
         """
         view = self.view
         if offer is None or offer.action not in view.keys:
@@ -380,7 +396,7 @@ def machines_of(session: Session) -> dict[str, Machine]:
     machines = {}
     for name in servers + active_clients:
         node = world.node(name)
-        machines[name] = Machine(name, hues.get(name), node.up, node.paused)
+        machines[name] = Machine(name, hue=hues.get(name), up=node.up, paused=node.paused)
     return machines
 
 
@@ -406,6 +422,13 @@ def gateways_of(session: Session, service: str) -> list[WithClients]:
 
 # ------------------------------------------------------------ drawing helpers
 
+_SELECTED_TINT = 0.9
+"""How far the selected pane's border is blended from the usual line colour towards its own, from 0 to 1."""
+_COLORED_TINT = 0.55
+"""The same for any other pane that has a colour."""
+_BORDER_COLUMNS = 4
+"""The columns that a border takes from a row: the line and one space at each end."""
+
 
 def health_color(canvas: Canvas, health: Health) -> str:
     """Return the colour for a health level: green, amber or red."""
@@ -429,7 +452,7 @@ MEANINGS = {
 
 
 def outcome_badge(canvas: Canvas, picture: Picture, service: str) -> tuple[str, str]:
-    """Return the sign and the colour of a service's outcome, and add them to the legend unless status is hidden."""
+    """Add a service's outcome to the legend, unless status is hidden, and return the sign and its colour."""
     outcome = picture.outcome(service)
     sign = outcome.sign.value
     color = _outcome_color(canvas, outcome)
@@ -450,27 +473,29 @@ def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = Fa
     colors = canvas.colors
     glyphs = canvas.look.glyphs
     if is_selected:
-        tint = 0.9
+        tint = _SELECTED_TINT
     elif color:
-        tint = 0.55
+        tint = _COLORED_TINT
     else:
         tint = 0.0
     line_color = mix(colors.line, color or colors.dim, tint)
-    border = glyphs.selected if is_selected and glyphs.braille else glyphs.panel
+    is_unicode = glyphs.braille  # Only the Unicode set of glyphs has Braille dots.
+    border = glyphs.selected if is_selected and is_unicode else glyphs.panel
     canvas.page.box(canvas.left, canvas.top, canvas.width, canvas.height, border, ink(line_color, canvas.ground))
 
     if not title:
         return 1
-    clipped_title = clip(title, canvas.width - 4)
+    clipped_title = clip(title, canvas.width - _BORDER_COLUMNS)
     return canvas.text(1, 0, f" {clipped_title} ", colors.bright, bold=True)
 
 
 def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12, color: str = "") -> None:
     """Draw as many of the hints as fit at the right end of the border in row `y`.
 
-    `after` is the column at which the border's title ends. Clicking a hint of the form `key: text` presses that key.
+    `after` is the column at which the border's title ends. Hints that do not fit are dropped from the end. Clicking a
+    hint of the form `key: text` presses that key, or the last one if it names several.
     """
-    available = canvas.width - after - 4
+    available = canvas.width - after - _BORDER_COLUMNS
     visible_hints = list(hints)
     while visible_hints and len("  ".join(visible_hints)) > available:
         visible_hints.pop()
@@ -484,21 +509,21 @@ def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12, color: str =
         keys, separator, _ = hint.partition(": ")
         if separator:
             last_key = keys.split()[-1]
-            canvas.target(x, y, width, "key", last_key)
+            canvas.target(x, y, width, kind="key", value=last_key)
         x += width
 
 
 def draw_scrolled(canvas: Canvas, whole: Canvas, rows: int, view: Viewpoint, part: str) -> None:
-    """Copy the visible portion of `whole`, whose content is `rows` high, into the canvas's border.
+    """Copy the visible portion of `whole` into the area inside the canvas's border, and clamp `view.scrolled`.
 
-    The content is scrolled only while `part` has the focus, and `view.scrolled` is then clamped to the valid range.
+    The content of `whole` is `rows` high. Scrolling and clamping apply only while the pane named `part` has the focus.
     """
     visible_rows = canvas.height - 2
     first_row = 0
     if view.focus == part:
         view.scrolled = max(0, min(view.scrolled, rows - visible_rows))
         first_row = view.scrolled
-    canvas.part(2, 1, canvas.width - 4, visible_rows).copy(whole, 0, first_row)
+    canvas.part(2, 1, canvas.width - _BORDER_COLUMNS, visible_rows).copy(whole, 0, first_row)
 
     if rows > visible_rows:
         rows_below = rows - visible_rows - first_row

@@ -4,6 +4,9 @@ This module draws what all tiles have in common: a border with the title at the 
 the bottom, a caption with the service's status, and any real clients that are connected. The system's own display, from
 `tui.systems`, draws the diagram in the remaining space.
 
+The `Picture` holds the run and the user's `view` of it. A `Scene` is the portion that one service's display needs. A
+*real client* is an outside program that is connected to the simulated cluster.
+
 A lesson, which sets `Viewpoint.staging`, can omit the border or replace the whole tile with an illustration.
 """
 
@@ -31,32 +34,27 @@ _NARROW_TILE = 34
 """A tile with fewer columns than this has no padding inside its border."""
 _MIN_DIAGRAM_WIDTH = 16
 _MIN_DIAGRAM_HEIGHT = 3
+"""The smallest area in which a diagram is drawn at all."""
+
+_CLIENT_SIGN_WIDTH = len("⇄ ")
+_CLIENT_GAP = 2
+"""The columns between two real clients."""
 
 
 def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     """Draw the tile of one service on the whole canvas."""
     view = picture.view
     staging = view.staging
-    if service == view.service and _draw_illustration(canvas, picture):
+    if service == view.service and _try_draw_illustration(canvas, picture):
         return
 
-    margin = 1 if canvas.width < _NARROW_TILE else 2
-    if staging is not None and len(picture.run.log.services) == 1:
-        # The lesson's text introduces its only service, so the tile needs no border or title.
-        max_width, max_height = LARGEST_SCENE
-        width = min(max_width, canvas.width - 2 * margin)
-        min_top = 1 if canvas.height >= AIRY else 0
-        top = max(min_top, (canvas.height - max_height) // 2)
-        inner = canvas.part((canvas.width - width) // 2, top, width, max_height)
-    else:
-        _draw_frame(canvas, picture, service)
-        inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
+    inner = _draw_outline(canvas, picture, service)
 
     # The caption and the real clients take rows from the bottom, and the diagram gets the rest.
     free_rows = inner.height
     if "captions" not in view.hidden:
         free_rows -= draw_line(inner, picture, service)
-    elif staging is not None and staging.has_outcome:
+    elif staging is not None and staging.has_outcome:  # Keep the hidden caption's rows, so that the diagram stays put.
         free_rows -= rows_of_line(inner.width, inner.height, has_sentences=True)
 
     if free_rows > _MIN_DIAGRAM_HEIGHT:
@@ -66,21 +64,42 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
             _draw_real_clients(inner.part(0, free_rows, inner.width, 1), clients)
 
     if free_rows >= _MIN_DIAGRAM_HEIGHT and inner.width >= _MIN_DIAGRAM_WIDTH:
-        scene = picture.scene(service)
-        wordings = picture.outcome(service).response.wordings
-        sentence = f"{scene.sentence} {wordings[0]}" if wordings else scene.sentence
-        scene = replace(scene, sentence=sentence, is_calm=_hides_details(canvas, picture))
+        scene = _scene_for_tile(canvas, picture, service)
         _draw_service(inner.part(0, 0, inner.width, free_rows), picture, scene)
 
 
-def _draw_illustration(canvas: Canvas, picture: Picture) -> bool:
+def _draw_outline(canvas: Canvas, picture: Picture, service: str) -> Canvas:
+    """Draw the tile's frame if it needs one, and return the area for its content."""
+    margin = 1 if canvas.width < _NARROW_TILE else 2
+    is_only_tile_of_lesson = picture.view.staging is not None and len(picture.run.log.services) == 1
+    if not is_only_tile_of_lesson:
+        _draw_frame(canvas, picture, service)
+        return canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
+
+    # The lesson's text introduces its only service, so the tile needs no border or title. Centre its content.
+    max_width, max_height = LARGEST_SCENE
+    width = min(max_width, canvas.width - 2 * margin)
+    min_top = 1 if canvas.height >= AIRY else 0
+    top = max(min_top, (canvas.height - max_height) // 2)
+    return canvas.part((canvas.width - width) // 2, top, width, max_height)
+
+
+def _scene_for_tile(canvas: Canvas, picture: Picture, service: str) -> Scene:
+    """Return the service's scene for a tile of this size, with the system's reaction added to its status sentence."""
+    scene = picture.scene(service)
+    wordings = picture.outcome(service).response.wordings
+    sentence = f"{scene.sentence} {wordings[0]}" if wordings else scene.sentence
+    return replace(scene, sentence=sentence, is_calm=_hides_details(canvas, picture))
+
+
+def _try_draw_illustration(canvas: Canvas, picture: Picture) -> bool:
     """Draw the table, sketch or sequence diagram with which a lesson replaces a tile. Return whether there is one."""
     view = picture.view
     staging = view.staging
     if staging is not None and staging.case:
         draw_case(canvas, staging.case)
         return True
-    if view.modulo:
+    if view.modulo:  # The lesson sketches how `hash mod n` assigns keys to nodes.
         draw_modulo(canvas, view.modulo)
         return True
     if staging is None or staging.conversation is None:
@@ -119,7 +138,7 @@ def _draw_frame(canvas: Canvas, picture: Picture, service: str) -> None:
     if shows_status:
         outcome = picture.outcome(service)
         utilization = getting_full(outcome.load)
-        if outcome.is_unwell or outcome.harm:
+        if outcome.is_unwell or outcome.harm:  # Harm is data that was lost or returned incorrectly.
             _, color = outcome_badge(canvas, picture, service)
 
     title, model = picture.heading(service)
@@ -132,6 +151,7 @@ def _draw_frame(canvas: Canvas, picture: Picture, service: str) -> None:
         hints.append(f"{view.keys['out']}: zoom out")
 
     # Between the title and the hints go the gauges of busy servers, or else the real system that this one models.
+    # `hints_width` includes the spaces around each hint, and the border after it.
     if utilization:
         hints_width = sum(len(hint) + 4 for hint in hints)
         x = draw_gauges(canvas.part(0, 0, canvas.width - 1 - hints_width, 1), x, utilization)
@@ -151,8 +171,8 @@ def _hides_details(canvas: Canvas, picture: Picture) -> bool:
     view = picture.view
     if view.zoom or view.is_lesson or len(view.tiles) == 1:
         return False
-    columns, rows = ROOMY
-    return canvas.width < columns or canvas.height < rows
+    min_columns, min_rows = ROOMY
+    return canvas.width < min_columns or canvas.height < min_rows
 
 
 def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:
@@ -166,14 +186,14 @@ def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:
 def _draw_real_clients(canvas: Canvas, clients: dict[str, list[str]]) -> None:
     """List as many clients as fit in one row, and count the rest. Their servers are shown only if all of them fit."""
     colors = canvas.colors
-    # Each client also needs two columns for its sign and two for the gap after it.
-    full_width = sum(len(" ".join((name, *servers))) + 4 for name, servers in clients.items())
+    overhead = _CLIENT_SIGN_WIDTH + _CLIENT_GAP
+    full_width = sum(len(" ".join((name, *servers))) + overhead for name, servers in clients.items())
     shows_servers = full_width <= canvas.width
 
     x = 0
     for index, (name, servers) in enumerate(clients.items()):
         remaining = len(clients) - index
-        name_width = canvas.width - x - 2
+        name_width = canvas.width - x - _CLIENT_SIGN_WIDTH
         if remaining > 1:
             name_width -= len(f"  +{remaining - 1}")  # Leave room to count the clients after this one.
         if index > 0 and len(name) > name_width:
@@ -185,4 +205,4 @@ def _draw_real_clients(canvas: Canvas, clients: dict[str, list[str]]) -> None:
         if shows_servers:
             for server in servers:
                 x = canvas.name(x + 1, 0, server)
-        x += 2
+        x += _CLIENT_GAP

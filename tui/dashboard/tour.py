@@ -4,8 +4,11 @@ Each `Step` has two phases. The tour first prompts for a key, such as the one th
 describes how the systems react, until the dashboard shows the result. `tui.control.touring` reports the user's actions
 and the passing of time to `Tour`, and displays its `text` and `next_key_prompt`.
 
-The descriptions come from the functions in `sights`, which read the run's current state. They therefore stay true even
-if the user presses other keys than the tour suggests.
+A `Sight` is one such description: a sentence, and whether it is final. The functions in `sights` derive it from the
+run's current state, so it does not rely on the user having pressed the keys that the tour suggests.
+
+An *action* is the name of what a key does, such as "kill" (see `tui.input.keys`). A *tile* is the pane that shows one
+service. The *load factor* multiplies the clients' request rate, and is normally 1.
 """
 
 from __future__ import annotations
@@ -62,52 +65,55 @@ class Step(NamedTuple):
     dims: bool = False
     """Whether the tiles of the other services are dimmed during the description."""
     is_repair: bool = False
-    """Whether the step undoes a fault. A repair can be skipped, and is watched until all services have recovered."""
+    """Whether the step undoes a fault. A repair can be skipped, and is watched until the services have recovered."""
 
 
 STEPS = (
     Step(
-        1,
-        "kill",
-        "kill {node}, the Raft leader",
+        number=1,
+        action="kill",
+        does="kill {node}, the Raft leader",
         ask="Each tile is one system, and all three run on the nodes above. What if a node dies?",
         sight=sights.election,
         dims=True,
     ),
-    Step(2, "pause", "continue to the broker", sight=sights.fail_over, part=SHARDED, dims=True),
-    Step(3, "pause", "continue to the ring", sight=sights.moving_keys, part=GROWING, dims=True),
-    Step(3, "restart", "restart {node}", part=GROWING, is_repair=True),
+    Step(number=2, action="pause", does="continue to the broker", sight=sights.fail_over, part=SHARDED, dims=True),
+    Step(number=3, action="pause", does="continue to the ring", sight=sights.moving_keys, part=GROWING, dims=True),
+    Step(number=3, action="restart", does="restart {node}", part=GROWING, is_repair=True),
     Step(
-        4,
-        "links",
-        "cut one of {node}'s links",
+        number=4,
+        action="links",
+        does="cut one of {node}'s links",
         ask="The network can fail too. What if just two nodes cannot reach each other?",
         sight=sights.cut_link,
     ),
-    Step(4, "heal", "heal the link", is_repair=True),
+    Step(number=4, action="heal", does="heal the link", is_repair=True),
     Step(
-        5,
-        "partition",
-        "partition the network",
+        number=5,
+        action="partition",
+        does="partition the network",
         ask="A network partition splits the nodes into groups that cannot reach each other.",
         sight=sights.partition,
     ),
-    Step(5, "heal", "heal the network", is_repair=True),
+    Step(number=5, action="heal", does="heal the network", is_repair=True),
     Step(
-        6, "what_if", "choose a question", ask="What if a setting were different? Replay the same faults to find out."
+        number=6,
+        action="what_if",
+        does="choose a question",
+        ask="What if a setting were different? Replay the same faults to find out.",
     ),
     Step(
-        7,
-        "more_load",
-        "raise the load",
+        number=7,
+        action="more_load",
+        does="raise the load",
         ask="Every server has a limited capacity. What if the clients send more requests than it can handle?",
         sight=sights.full_leader,
     ),
-    Step(7, "less_load", "lower the load", is_repair=True),
+    Step(number=7, action="less_load", does="lower the load", is_repair=True),
     Step(
-        8,
-        "library",
-        "start the introductory lessons",
+        number=8,
+        action="library",
+        does="start the introductory lessons",
         ask="Tour complete. {forth} select a node, {zoom} zooms in, {jump_back} goes back in time, {overview} "
         "shows the report, {save} saves the run, and {help} lists the keys.",
     ),
@@ -117,7 +123,7 @@ STEPS = (
 ON_LOAD = ("more_load", "less_load")
 """The actions whose steps need servers with a capacity."""
 WITHOUT_LOAD = (*(step for step in STEPS[:-1] if step.action not in ON_LOAD), STEPS[-1]._replace(number=7))
-"""The steps of the tour for a cluster whose servers have no capacity limit."""
+"""The steps for a cluster without a capacity limit. The closing step takes the number of the omitted load steps."""
 
 IN_WINDOW = {
     "links": "Choose the other node, and then cut the link.",
@@ -143,6 +149,16 @@ class Tour:
 
     `service` is the service whose leader the tour follows, and `keys` maps each action to the name of its key. Without
     `has_capacity`, the steps about load are omitted.
+
+    The state is the current `step` and its `phase`. These calls change it:
+
+    - `acted`: a command that performs an upcoming step's action starts WATCHING that step.
+    - `look`: once the watched step has its result, or after `AT_MOST`, the tour is ASKING at the next step.
+    - `go_on`: a step without an `ask` text shows the previous result (`is_at_result`) until this starts WATCHING it.
+    - `opened` and `closed`: opening an upcoming step's window moves to that step. Closing the window completes the
+      step if it has no `sight`.
+
+    The closing step is never completed here. The caller ends the tour when `is_at_last_step` and its key is pressed.
     """
 
     def __init__(self, service: str, keys: Mapping[str, str], has_capacity: bool = True) -> None:
@@ -220,7 +236,8 @@ class Tour:
             return
 
         if action == "kill":
-            self._old_leader = run.session.timelines[self._service].seat.last
+            leadership = run.session.timelines[self._service].seat
+            self._old_leader = leadership.last
         self._start_watching(index, at)
 
     def go_on(self, run: LiveRun) -> None:
@@ -228,7 +245,7 @@ class Tour:
         self._start_watching(self._index, run.now)
 
     def opened(self, action: str) -> bool:
-        """Record that the user opened the window of `action`, and return whether that is an upcoming step."""
+        """Move to the upcoming step whose window the user has opened, and return whether `action` has such a step."""
         if action == "what_if" and self.step.action == "less_load":  # This step suggests the window as an aside.
             self._window_action = action
 
@@ -262,7 +279,8 @@ class Tour:
             return
 
         load = load_of(run.session.world, run.session.spec)
-        if self.step.action == "more_load" and load >= LOADS[-1]:
+        highest_load = LOADS[-1]
+        if self.step.action == "more_load" and load >= highest_load:
             self._last_load = load
             self._start_watching(self._index, run.now)
         elif self.step.is_repair and self._is_repaired(run, load):
@@ -271,7 +289,7 @@ class Tour:
     def _is_repaired(self, run: LiveRun, load: float) -> bool:
         """Return whether the current step, which is a repair, has nothing left to repair."""
         if self.step.action == "restart":
-            return not self.subject(run)
+            return not self.subject(run)  # None of the killed nodes is still down.
         if self.step.action == "less_load":
             return load < 1
 
@@ -285,7 +303,7 @@ class Tour:
         """Return whether the step that is being watched has reached its result, or has timed out."""
         if self.phase is not Phase.WATCHING:
             return False
-        return self._sight(run).is_final or run.now - self._watching_since >= AT_MOST
+        return self._describe(run).is_final or run.now - self._watching_since >= AT_MOST
 
     def look(self, run: LiveRun) -> None:
         """Move to the next step if the result has arrived. If the tour then `is_at_result`, the caller should pause."""
@@ -293,8 +311,12 @@ class Tour:
             self._go_to_step(self._index + 1, Phase.ASKING)
             self._skip_if_done(run)
 
-    def _sight(self, run: LiveRun) -> Sight:
-        """Describe the current effect of the action that is being watched, and report whether it is final."""
+    def _describe(self, run: LiveRun) -> Sight:
+        """Describe the current effect of the action that is being watched, and report whether it is final.
+
+        A general description is final once the reaction is over, but not before `NOTICED` microseconds have passed,
+        because a service takes some time to notice a fault. `Status.episode` is set during a reaction.
+        """
         step = self._described_step
         waited = run.now - self._watching_since
         if step.sight is None:
@@ -306,24 +328,28 @@ class Tour:
             )
 
         service = self.service(run)
-        title = run.monitor.title(service)
-        stale_reads = (monitor.harm.example_since(self._watching_since) for monitor in run.monitor.services.values())
-        situation = Situation(
-            state=run.session.state(service),
-            title=title,
-            old_leader=self._old_leader,
-            waited=waited,
-            stale_read=next(filter(None, stale_reads), None),
-            has_shards_down=bool(run.monitor.services[service].shards_down()),
-            loads=_loads_by_title(run),
-        )
+        situation = self._situation(run, service, waited)
         sight = step.sight(situation)
         if sight is not None:
             return sight
 
         # The step has no description for this situation.
         is_final = waited >= NOTICED and not run.monitor.status(service).episode
-        return Sight(f"Watch {title}'s tile to see the effect.", is_final=is_final)
+        return Sight(f"Watch {situation.title}'s tile to see the effect.", is_final=is_final)
+
+    def _situation(self, run: LiveRun, service: str, waited: int) -> Situation:
+        """Collect the facts from which a step's `sight` describes `service`, `waited` microseconds after the action."""
+        title = run.monitor.title(service)
+        stale_reads = (monitor.harm.example_since(self._watching_since) for monitor in run.monitor.services.values())
+        return Situation(
+            state=run.session.state(service),
+            title=title,
+            old_leader=self._old_leader,
+            waited=waited,
+            stale_read=next(filter(None, stale_reads), None),  # The first that any service has.
+            has_shards_down=bool(run.monitor.services[service].shards_down()),
+            loads=_loads_by_title(run),
+        )
 
     # ------------------------------------------------------------ what the tour shows
 
@@ -332,7 +358,7 @@ class Tour:
         if self.phase is Phase.ASKING and self.step.ask:
             body = self.step.ask.format_map(self._keys)
         else:
-            body = self._sight(run).sentence
+            body = self._describe(run).sentence
         return f"Tour, {self._described_step.number} of {self._steps[-1].number}: {body}"
 
     def subject(self, run: LiveRun) -> str:

@@ -4,9 +4,10 @@ There are two sets of `Glyphs`, `UNICODE` and `ASCII`, and the user's settings c
 by its meaning: a node's `Role`, a message's `Kind`, a log line's `Sort`, or a named field. `in_ascii` converts any
 other character that occurs in text.
 
-When you add a glyph, keep to these rules:
+A new role, kind or sort needs a row in its table below, which gives both variants. Keep to these rules:
 
-- It has one meaning, is one cell wide, and is not a character that terminals may show as an emoji.
+- A glyph is one cell wide, and is not a character that terminals may show as an emoji.
+- No two kinds of message share a glyph. Roles may, if they correspond, as the leaders of different systems do.
 - No message has the glyph of a role.
 - A node that is down (a cross) differs from the event of its going down (an arrow).
 - A request is solid, and its response is hollow.
@@ -16,6 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import Enum
+from typing import NamedTuple, TypeVar
 
 from msgspec import Struct
 
@@ -25,26 +27,31 @@ from playground.session.events.log_line import Sort
 class Role(Enum):
     """The role of a node in the service that is shown. The value is the label that the user sees."""
 
+    # Consensus, as in Raft
     LEADER = "leader"
     FOLLOWER = "follower"
     PRE_CANDIDATE = "pre-candidate"
     CANDIDATE = "candidate"
     LEARNER = "learner"
+    # Membership of a hash ring
     MEMBER = "member"
     JOINING = "joins"
     LEAVING = "leaves"
     OUTSIDE = "not in the ring"
+    # Brokers, as in Kafka
     CONTROLLER = "controller"
     SERVING = "broker"
     FENCED = "fenced"
     STOPPING = "shuts down"
     STOPPED = "shut down"
+    # Paxos
     PREPARING = "prepares"
     PROPOSING = "proposes"
     BACKING_OFF = "backs off"
     ACCEPTOR = "acceptor"
     DECIDED = "has learned"
     OUTSIDER = "outsider"
+    # Atomic broadcast, as in ZooKeeper
     LOOKING = "looking"
     PROSPECTIVE = "prospective"
     """Elected, but not yet established."""
@@ -53,10 +60,12 @@ class Role(Enum):
     FOLLOWING = "following"
     OBSERVING = "observing"
     READ_ONLY = "read-only"
+    # Load balancing
     ROUTING = "routes"
     WORKER = "worker"
     SPARE = "spare"
     UNHEALTHY = "unhealthy"
+    # Any system
     CLIENT = "client"
     OTHER = "up"
     DOWN = "down"
@@ -132,7 +141,10 @@ def border(text: str) -> Border:
 
 
 class Glyphs(Struct, frozen=True, eq=False):
-    """A complete set of glyphs, for one kind of terminal."""
+    """A complete set of glyphs, for one kind of terminal.
+
+    The fields are released names, so they stay even where the drawing code no longer uses them, as with `troubled`.
+    """
 
     name: str
     """The name by which the user selects this set."""
@@ -157,6 +169,7 @@ class Glyphs(Struct, frozen=True, eq=False):
     frozen: str
     """A node whose process is paused."""
     isolated: str
+    """A node that is cut off from all other servers."""
     lost: str
     """A lost message."""
     ill: str
@@ -197,10 +210,13 @@ class Glyphs(Struct, frozen=True, eq=False):
 
     # Other signs
     logo: str
+    """The sign at the start of the header."""
     pointer: str
     """Points at the selected item."""
     separator: str
+    """A vertical line between two items of a row."""
     ellipsis: str
+    """Something that is omitted or still pending."""
     left_end: str
     right_end: str
     thin: str
@@ -210,6 +226,7 @@ class Glyphs(Struct, frozen=True, eq=False):
     good: str
     """A service that is working."""
     landed: str
+    """A star, which marks the controller of a broker cluster."""
     landed_faint: str
     stripe: str
     """A range that is moving, drawn in two colours."""
@@ -233,124 +250,312 @@ class Glyphs(Struct, frozen=True, eq=False):
         return "".join(f" {label}" for label in labels if label)
 
 
+# ------------------------------------------------------------ the two sets
+
+
+class _Variants(NamedTuple):
+    """The same symbol in each of the two sets."""
+
+    unicode: str
+    ascii: str
+
+
+_Key = TypeVar("_Key")
+
+
+def _unicode_column(table: Mapping[_Key, _Variants]) -> dict[_Key, str]:
+    return {key: variants.unicode for key, variants in table.items()}
+
+
+def _ascii_column(table: Mapping[_Key, _Variants]) -> dict[_Key, str]:
+    return {key: variants.ascii for key, variants in table.items()}
+
+
+_ROLE_GLYPHS = {
+    Role.LEADER: _Variants("♛", "L"),
+    Role.FOLLOWER: _Variants("●", "o"),
+    Role.PRE_CANDIDATE: _Variants("◇", "c"),
+    Role.CANDIDATE: _Variants("◆", "C"),
+    Role.LEARNER: _Variants("○", "u"),
+    Role.MEMBER: _Variants("●", "o"),
+    Role.JOINING: _Variants("◐", "+"),
+    Role.LEAVING: _Variants("◑", "-"),
+    Role.OUTSIDE: _Variants("○", "u"),
+    Role.CLIENT: _Variants("@", "@"),
+    Role.OTHER: _Variants("●", "o"),
+    Role.DOWN: _Variants("✕", "x"),
+    Role.CONTROLLER: _Variants("♛", "L"),
+    Role.SERVING: _Variants("●", "o"),
+    Role.FENCED: _Variants("⊟", "%"),
+    Role.STOPPING: _Variants("◑", "-"),
+    Role.STOPPED: _Variants("○", "u"),
+    Role.PREPARING: _Variants("◆", "C"),
+    Role.PROPOSING: _Variants("◈", "$"),
+    Role.BACKING_OFF: _Variants("◇", "c"),
+    Role.ACCEPTOR: _Variants("●", "o"),
+    Role.DECIDED: _Variants("✓", "v"),
+    Role.OUTSIDER: _Variants("○", "u"),
+    Role.LOOKING: _Variants("◆", "C"),
+    Role.PROSPECTIVE: _Variants("◈", "$"),
+    Role.LEADING: _Variants("♛", "L"),
+    Role.SYNCHRONISING: _Variants("◐", "+"),
+    Role.FOLLOWING: _Variants("●", "o"),
+    Role.OBSERVING: _Variants("○", "u"),
+    Role.READ_ONLY: _Variants("⊟", "%"),
+    Role.ROUTING: _Variants("◈", "$"),
+    Role.WORKER: _Variants("●", "o"),
+    Role.SPARE: _Variants("○", "u"),
+    Role.UNHEALTHY: _Variants("⊟", "%"),
+}
+"""The glyph of every `Role`."""
+
+_ROLE_BORDERS = {
+    Role.LEADER: _Variants("╔╗╝╚═║═", "####==="),
+    Role.FOLLOWER: _Variants("╭╮╯╰─│─", "....-|-"),
+    Role.PRE_CANDIDATE: _Variants("╒╕╯╰═│─", "++''=|-"),
+    Role.CANDIDATE: _Variants("╒╕╛╘═│═", "++++=|="),
+    Role.LEARNER: _Variants("╭╮╯╰╌┊╌", "....-:-"),
+    Role.MEMBER: _Variants("╭╮╯╰─│─", "....-|-"),
+    Role.JOINING: _Variants("╓╖╜╙─║─", "++++-I-"),
+    Role.LEAVING: _Variants("╒╕╯╰═┊╌", "++..=:-"),
+    Role.OUTSIDE: _Variants("┌┐┘└┈┊┈", "++++.:."),
+    Role.CLIENT: _Variants("┌┐┘└─│─", "++++-|-"),
+    Role.OTHER: _Variants("╭╮╯╰─│─", "....-|-"),
+    Role.DOWN: _Variants("┌┐┘└╌╎╌", "++++-:-"),
+    Role.CONTROLLER: _Variants("╔╗╝╚═║═", "####==="),
+    Role.SERVING: _Variants("╭╮╯╰─│─", "....-|-"),
+    Role.FENCED: _Variants("┌┐┘└┈┊┈", "++++.:."),
+    Role.STOPPING: _Variants("╒╕╯╰═┊╌", "++..=:-"),
+    Role.STOPPED: _Variants("┌┐┘└╌┊╌", "++++-:."),
+    Role.PREPARING: _Variants("╒╕╛╘═│═", "++++=|="),
+    Role.PROPOSING: _Variants("╒╕╯╰═│─", "++''=|-"),
+    Role.BACKING_OFF: _Variants("╓╖╜╙─║─", "++++-I-"),
+    Role.ACCEPTOR: _Variants("╭╮╯╰─│─", "....-|-"),
+    Role.DECIDED: _Variants("╔╗╝╚═║═", "####==="),
+    Role.OUTSIDER: _Variants("┌┐┘└┈┊┈", "++++.:."),
+    Role.LOOKING: _Variants("╒╕╛╘═│═", "++++=|="),
+    Role.PROSPECTIVE: _Variants("╒╕╯╰═│─", "++''=|-"),
+    Role.LEADING: _Variants("╔╗╝╚═║═", "####==="),
+    Role.SYNCHRONISING: _Variants("╓╖╜╙─║─", "++++-I-"),
+    Role.FOLLOWING: _Variants("╭╮╯╰─│─", "....-|-"),
+    Role.OBSERVING: _Variants("╭╮╯╰╌┊╌", "....-:-"),
+    Role.READ_ONLY: _Variants("┌┐┘└┈┊┈", "++++.:."),
+    Role.ROUTING: _Variants("╒╕╯╰═│─", "++''=|-"),
+    Role.WORKER: _Variants("╭╮╯╰─│─", "....-|-"),
+    Role.SPARE: _Variants("╭╮╯╰╌┊╌", "....-:-"),
+    Role.UNHEALTHY: _Variants("┌┐┘└┈┊┈", "++++.:."),
+}
+"""The border of every `Role`: four corners clockwise from the upper left, then the top, sides and bottom."""
+
+_KIND_GLYPHS = {
+    Kind.APPEND: _Variants("▮", "A"),
+    Kind.BEAT: _Variants("♡", "b"),
+    Kind.ACK: _Variants("▯", "a"),
+    Kind.REFUSAL: _Variants("⊘", "n"),
+    Kind.VOTE_REQUEST: _Variants("◥", "Q"),
+    Kind.VOTE: _Variants("◹", "q"),
+    Kind.NO_VOTE: _Variants("⊖", "0"),
+    Kind.SNAPSHOT: _Variants("▦", "S"),
+    Kind.CLIENT: _Variants("▲", "R"),
+    Kind.ANSWER: _Variants("△", "r"),
+    Kind.STORE: _Variants("▼", "W"),
+    Kind.STORED: _Variants("▽", "w"),
+    Kind.HINT: _Variants("◪", "H"),
+    Kind.FETCH: _Variants("▣", "F"),
+    Kind.FETCHED: _Variants("▢", "f"),
+    Kind.COMPARE: _Variants("≡", "h"),
+    Kind.KEYS: _Variants("▤", "K"),
+    Kind.PING: _Variants("∘", "i"),
+    Kind.TABLE: _Variants("◍", "t"),
+    Kind.PROPOSAL: _Variants("✦", "P"),
+    Kind.AGREEMENT: _Variants("✧", "p"),
+    Kind.OTHER: _Variants("∙", "m"),
+    Kind.PRODUCE: _Variants("◣", "D"),
+    Kind.PRODUCED: _Variants("◺", "d"),
+    Kind.RECORDS: _Variants("▬", "B"),
+    Kind.PULL: _Variants("◦", ","),
+    Kind.METADATA: _Variants("▰", "M"),
+    Kind.GROUP: _Variants("◎", "G"),
+    Kind.TRANSACTION: _Variants("◩", "T"),
+    Kind.LOOKUP: _Variants("◔", "U"),
+    Kind.ADMIN: _Variants("◬", "J"),
+    Kind.PREPARE: _Variants("◢", "1"),
+    Kind.PROMISE: _Variants("◿", "2"),
+    Kind.ACCEPT: _Variants("◤", "3"),
+    Kind.ACCEPTED: _Variants("◸", "4"),
+    Kind.NOTIFICATION: _Variants("◊", "N"),
+    Kind.EPOCH: _Variants("⊙", "E"),
+    Kind.SYNC: _Variants("▥", "Y"),
+    Kind.TRANSACTION_PROPOSAL: _Variants("◧", "Z"),
+    Kind.COMMIT: _Variants("⊕", "k"),
+    Kind.SESSION: _Variants("◫", "s"),
+    Kind.WATCH_EVENT: _Variants("◕", "e"),
+    Kind.SEGMENT: _Variants("⋄", ";"),
+    Kind.LOST: _Variants("⊗", "*"),
+}
+"""The glyph of every `Kind` of message."""
+
+_SORT_GLYPHS = {
+    Sort.NOTE: _Variants("·", "."),
+    Sort.ELECTION: _Variants("◆", "C"),
+    Sort.LEADER: _Variants("♛", "L"),
+    Sort.COMMIT: _Variants("✓", "v"),
+    Sort.EPOCH: _Variants("⊙", "E"),
+    Sort.MOVE: _Variants("»", ">"),
+    Sort.SUSPICION: _Variants("¿", "?"),
+    Sort.CLIENT: _Variants("▲", "R"),
+    Sort.DOWN: _Variants("↓", "V"),
+    Sort.UP: _Variants("↑", "^"),
+    Sort.TROUBLE: _Variants("╱", "/"),
+    Sort.HEALED: _Variants("↺", "&"),
+    Sort.LOST: _Variants("⊗", "*"),
+    Sort.WRONG: _Variants("※", "!"),
+    Sort.COMMAND: _Variants("▲", "R"),
+}
+"""The glyph of every `Sort` (category) of line in the event log."""
+
 UNICODE = Glyphs(
     name="unicode",
     braille=True,
-    roles={
-        Role.LEADER: "♛", Role.FOLLOWER: "●", Role.PRE_CANDIDATE: "◇", Role.CANDIDATE: "◆", Role.LEARNER: "○",
-        Role.MEMBER: "●", Role.JOINING: "◐", Role.LEAVING: "◑", Role.OUTSIDE: "○", Role.CLIENT: "@", Role.OTHER: "●",
-        Role.DOWN: "✕", Role.CONTROLLER: "♛", Role.SERVING: "●", Role.FENCED: "⊟", Role.STOPPING: "◑",
-        Role.STOPPED: "○", Role.PREPARING: "◆", Role.PROPOSING: "◈", Role.BACKING_OFF: "◇", Role.ACCEPTOR: "●",
-        Role.DECIDED: "✓", Role.OUTSIDER: "○", Role.LOOKING: "◆", Role.PROSPECTIVE: "◈", Role.LEADING: "♛",
-        Role.SYNCHRONISING: "◐", Role.FOLLOWING: "●", Role.OBSERVING: "○", Role.READ_ONLY: "⊟",
-        Role.ROUTING: "◈", Role.WORKER: "●", Role.SPARE: "○", Role.UNHEALTHY: "⊟",
-    },
-    kinds={
-        Kind.APPEND: "▮", Kind.BEAT: "♡", Kind.ACK: "▯", Kind.REFUSAL: "⊘", Kind.VOTE_REQUEST: "◥", Kind.VOTE: "◹",
-        Kind.NO_VOTE: "⊖", Kind.SNAPSHOT: "▦", Kind.CLIENT: "▲", Kind.ANSWER: "△", Kind.STORE: "▼", Kind.STORED: "▽",
-        Kind.HINT: "◪", Kind.FETCH: "▣", Kind.FETCHED: "▢", Kind.COMPARE: "≡", Kind.KEYS: "▤", Kind.PING: "∘",
-        Kind.TABLE: "◍", Kind.PROPOSAL: "✦", Kind.AGREEMENT: "✧", Kind.OTHER: "∙", Kind.PRODUCE: "◣",
-        Kind.PRODUCED: "◺", Kind.RECORDS: "▬", Kind.PULL: "◦", Kind.METADATA: "▰", Kind.GROUP: "◎",
-        Kind.TRANSACTION: "◩", Kind.LOOKUP: "◔", Kind.ADMIN: "◬", Kind.PREPARE: "◢", Kind.PROMISE: "◿",
-        Kind.ACCEPT: "◤", Kind.ACCEPTED: "◸", Kind.NOTIFICATION: "◊", Kind.EPOCH: "⊙", Kind.SYNC: "▥",
-        Kind.TRANSACTION_PROPOSAL: "◧", Kind.COMMIT: "⊕", Kind.SESSION: "◫", Kind.WATCH_EVENT: "◕",
-        Kind.SEGMENT: "⋄", Kind.LOST: "⊗",
-    },
-    sorts={
-        Sort.NOTE: "·", Sort.ELECTION: "◆", Sort.LEADER: "♛", Sort.COMMIT: "✓", Sort.EPOCH: "⊙", Sort.MOVE: "»",
-        Sort.SUSPICION: "¿", Sort.CLIENT: "▲", Sort.DOWN: "↓", Sort.UP: "↑", Sort.TROUBLE: "╱", Sort.HEALED: "↺",
-        Sort.LOST: "⊗", Sort.WRONG: "※", Sort.COMMAND: "▲",
-    },
-    borders={
-        Role.LEADER: border("╔╗╝╚═║═"), Role.FOLLOWER: border("╭╮╯╰─│─"), Role.PRE_CANDIDATE: border("╒╕╯╰═│─"),
-        Role.CANDIDATE: border("╒╕╛╘═│═"), Role.LEARNER: border("╭╮╯╰╌┊╌"), Role.MEMBER: border("╭╮╯╰─│─"),
-        Role.JOINING: border("╓╖╜╙─║─"), Role.LEAVING: border("╒╕╯╰═┊╌"), Role.OUTSIDE: border("┌┐┘└┈┊┈"),
-        Role.CLIENT: border("┌┐┘└─│─"), Role.OTHER: border("╭╮╯╰─│─"), Role.DOWN: border("┌┐┘└╌╎╌"),
-        Role.CONTROLLER: border("╔╗╝╚═║═"), Role.SERVING: border("╭╮╯╰─│─"), Role.FENCED: border("┌┐┘└┈┊┈"),
-        Role.STOPPING: border("╒╕╯╰═┊╌"), Role.STOPPED: border("┌┐┘└╌┊╌"), Role.PREPARING: border("╒╕╛╘═│═"),
-        Role.PROPOSING: border("╒╕╯╰═│─"), Role.BACKING_OFF: border("╓╖╜╙─║─"), Role.ACCEPTOR: border("╭╮╯╰─│─"),
-        Role.DECIDED: border("╔╗╝╚═║═"), Role.OUTSIDER: border("┌┐┘└┈┊┈"), Role.LOOKING: border("╒╕╛╘═│═"),
-        Role.PROSPECTIVE: border("╒╕╯╰═│─"), Role.LEADING: border("╔╗╝╚═║═"), Role.SYNCHRONISING: border("╓╖╜╙─║─"),
-        Role.FOLLOWING: border("╭╮╯╰─│─"), Role.OBSERVING: border("╭╮╯╰╌┊╌"), Role.READ_ONLY: border("┌┐┘└┈┊┈"),
-        Role.ROUTING: border("╒╕╯╰═│─"), Role.WORKER: border("╭╮╯╰─│─"), Role.SPARE: border("╭╮╯╰╌┊╌"),
-        Role.UNHEALTHY: border("┌┐┘└┈┊┈"),
-    },
+    roles=_unicode_column(_ROLE_GLYPHS),
+    kinds=_unicode_column(_KIND_GLYPHS),
+    sorts=_unicode_column(_SORT_GLYPHS),
+    borders={role: border(characters.unicode) for role, characters in _ROLE_BORDERS.items()},
     panel=border("╭╮╯╰─│─"),
     selected=border("┏┓┛┗━┃━"),
     troubled=border("┌┐┘└┄┆┄"),
-    frozen="‖", isolated="◌", lost="⊗", ill="!", slash="╱", arrow="→", both="⇄",
-    bar_full="━", bar_half="╸", bar_rest="─", missing="·", block="■", open_block="□", compacted="░", sparks=" ▁▂▃▄▅▆▇█",
-    past="─", future="┄", head="◉", needle="▏", tick="┴", paused="❚❚", playing="► ", logo="◈", pointer="▸",
-    separator="│", ellipsis="…", left_end="▐", right_end="▌", thin="·", disturbed="≈", good="✓",
-    landed="★", landed_faint="☆", stripe="▞", chosen="◉",
-)  # fmt: skip
+    frozen="‖",
+    isolated="◌",
+    lost="⊗",
+    ill="!",
+    slash="╱",
+    arrow="→",
+    both="⇄",
+    bar_full="━",
+    bar_half="╸",
+    bar_rest="─",
+    missing="·",
+    block="■",
+    open_block="□",
+    compacted="░",
+    sparks=" ▁▂▃▄▅▆▇█",
+    past="─",
+    future="┄",
+    head="◉",
+    needle="▏",
+    tick="┴",
+    paused="❚❚",
+    playing="► ",
+    logo="◈",
+    pointer="▸",
+    separator="│",
+    ellipsis="…",
+    left_end="▐",
+    right_end="▌",
+    thin="·",
+    disturbed="≈",
+    good="✓",
+    landed="★",
+    landed_faint="☆",
+    stripe="▞",
+    chosen="◉",
+)
 """The glyphs for terminals that can display Unicode."""
 
 ASCII = Glyphs(
     name="ascii",
     braille=False,
-    roles={
-        Role.LEADER: "L", Role.FOLLOWER: "o", Role.PRE_CANDIDATE: "c", Role.CANDIDATE: "C", Role.LEARNER: "u",
-        Role.MEMBER: "o", Role.JOINING: "+", Role.LEAVING: "-", Role.OUTSIDE: "u", Role.CLIENT: "@", Role.OTHER: "o",
-        Role.DOWN: "x", Role.CONTROLLER: "L", Role.SERVING: "o", Role.FENCED: "%", Role.STOPPING: "-",
-        Role.STOPPED: "u", Role.PREPARING: "C", Role.PROPOSING: "$", Role.BACKING_OFF: "c", Role.ACCEPTOR: "o",
-        Role.DECIDED: "v", Role.OUTSIDER: "u", Role.LOOKING: "C", Role.PROSPECTIVE: "$", Role.LEADING: "L",
-        Role.SYNCHRONISING: "+", Role.FOLLOWING: "o", Role.OBSERVING: "u", Role.READ_ONLY: "%",
-        Role.ROUTING: "$", Role.WORKER: "o", Role.SPARE: "u", Role.UNHEALTHY: "%",
-    },
-    kinds={
-        Kind.APPEND: "A", Kind.BEAT: "b", Kind.ACK: "a", Kind.REFUSAL: "n", Kind.VOTE_REQUEST: "Q", Kind.VOTE: "q",
-        Kind.NO_VOTE: "0", Kind.SNAPSHOT: "S", Kind.CLIENT: "R", Kind.ANSWER: "r", Kind.STORE: "W", Kind.STORED: "w",
-        Kind.HINT: "H", Kind.FETCH: "F", Kind.FETCHED: "f", Kind.COMPARE: "h", Kind.KEYS: "K", Kind.PING: "i",
-        Kind.TABLE: "t", Kind.PROPOSAL: "P", Kind.AGREEMENT: "p", Kind.OTHER: "m", Kind.PRODUCE: "D",
-        Kind.PRODUCED: "d", Kind.RECORDS: "B", Kind.PULL: ",", Kind.METADATA: "M", Kind.GROUP: "G",
-        Kind.TRANSACTION: "T", Kind.LOOKUP: "U", Kind.ADMIN: "J", Kind.PREPARE: "1", Kind.PROMISE: "2",
-        Kind.ACCEPT: "3", Kind.ACCEPTED: "4", Kind.NOTIFICATION: "N", Kind.EPOCH: "E", Kind.SYNC: "Y",
-        Kind.TRANSACTION_PROPOSAL: "Z", Kind.COMMIT: "k", Kind.SESSION: "s", Kind.WATCH_EVENT: "e",
-        Kind.SEGMENT: ";", Kind.LOST: "*",
-    },
-    sorts={
-        Sort.NOTE: ".", Sort.ELECTION: "C", Sort.LEADER: "L", Sort.COMMIT: "v", Sort.EPOCH: "E", Sort.MOVE: ">",
-        Sort.SUSPICION: "?", Sort.CLIENT: "R", Sort.DOWN: "V", Sort.UP: "^", Sort.TROUBLE: "/", Sort.HEALED: "&",
-        Sort.LOST: "*", Sort.WRONG: "!", Sort.COMMAND: "R",
-    },
-    borders={
-        Role.LEADER: border("####==="), Role.FOLLOWER: border("....-|-"), Role.PRE_CANDIDATE: border("++''=|-"),
-        Role.CANDIDATE: border("++++=|="), Role.LEARNER: border("....-:-"), Role.MEMBER: border("....-|-"),
-        Role.JOINING: border("++++-I-"), Role.LEAVING: border("++..=:-"), Role.OUTSIDE: border("++++.:."),
-        Role.CLIENT: border("++++-|-"), Role.OTHER: border("....-|-"), Role.DOWN: border("++++-:-"),
-        Role.CONTROLLER: border("####==="), Role.SERVING: border("....-|-"), Role.FENCED: border("++++.:."),
-        Role.STOPPING: border("++..=:-"), Role.STOPPED: border("++++-:."), Role.PREPARING: border("++++=|="),
-        Role.PROPOSING: border("++''=|-"), Role.BACKING_OFF: border("++++-I-"), Role.ACCEPTOR: border("....-|-"),
-        Role.DECIDED: border("####==="), Role.OUTSIDER: border("++++.:."), Role.LOOKING: border("++++=|="),
-        Role.PROSPECTIVE: border("++''=|-"), Role.LEADING: border("####==="), Role.SYNCHRONISING: border("++++-I-"),
-        Role.FOLLOWING: border("....-|-"), Role.OBSERVING: border("....-:-"), Role.READ_ONLY: border("++++.:."),
-        Role.ROUTING: border("++''=|-"), Role.WORKER: border("....-|-"), Role.SPARE: border("....-:-"),
-        Role.UNHEALTHY: border("++++.:."),
-    },
+    roles=_ascii_column(_ROLE_GLYPHS),
+    kinds=_ascii_column(_KIND_GLYPHS),
+    sorts=_ascii_column(_SORT_GLYPHS),
+    borders={role: border(characters.ascii) for role, characters in _ROLE_BORDERS.items()},
     panel=border("++++-|-"),
     selected=border("@@@@#@#"),
     troubled=border("....~:~"),
-    frozen="=", isolated=")", lost="*", ill="!", slash="/", arrow=">", both="=",
-    bar_full="=", bar_half="-", bar_rest=".", missing=".", block="#", open_block="_", compacted="%", sparks=" .:-=+*%#",
-    past="-", future=".", head="O", needle="|", tick="'", paused="||", playing="> ", logo="#", pointer=">",
-    separator="|", ellipsis="~", left_end="[", right_end="]", thin=".", disturbed="~", good="v",
-    landed="*", landed_faint="+", stripe="%", chosen="@",
-)  # fmt: skip
+    frozen="=",
+    isolated=")",
+    lost="*",
+    ill="!",
+    slash="/",
+    arrow=">",
+    both="=",
+    bar_full="=",
+    bar_half="-",
+    bar_rest=".",
+    missing=".",
+    block="#",
+    open_block="_",
+    compacted="%",
+    sparks=" .:-=+*%#",
+    past="-",
+    future=".",
+    head="O",
+    needle="|",
+    tick="'",
+    paused="||",
+    playing="> ",
+    logo="#",
+    pointer=">",
+    separator="|",
+    ellipsis="~",
+    left_end="[",
+    right_end="]",
+    thin=".",
+    disturbed="~",
+    good="v",
+    landed="*",
+    landed_faint="+",
+    stripe="%",
+    chosen="@",
+)
 """The glyphs for terminals and fonts that are limited to ASCII."""
 
 SETS = {glyphs.name: glyphs for glyphs in (UNICODE, ASCII)}
 """The sets of glyphs, by name."""
 
-PLAIN = str.maketrans({
-    "→": ">", "←": "<", "⇄": "=", "–": "-", "—": "-", "×": "x", "…": "~", "·": ".", "≥": ">", "≤": "<", "µ": "u",
-    "┃": "|", "┆": ":", "║": "#",
-    "✓": "v", "✕": "x", "│": "|", "─": "-", "◆": "*", "└": "`", "┘": "'", "├": "|", "♛": "L", "∅": "0", "◉": "@",
-    "•": "#", "↑": "^", "↓": "v", "↺": "&", "◂": "<", "╳": "X", "≠": "#", "●": "o", "░": "%", "▮": "#", "╌": "-",
-    "╍": "~", "▄": "=", "▇": "#", "▆": "#", "▃": "=", "▁": "_", "╮": ".", "╭": ".", "╯": "'", "╰": "'", "┤": "+",
-    "┼": "+", "┬": "+", "┴": "+", "○": "o", "⠪": ".", "▚": "%", "╱": "/", "╲": "\\", "▲": "^", "■": "#", "□": "_",
-    "►": ">", "▸": ">", "»": ">", "◄": "<", "⋯": "~", "═": "=", "┌": ".", "┐": ".",
-})  # fmt: skip
+# ------------------------------------------------------------ other characters in text
+
+_SUBSTITUTES = {
+    ">": "→≥►▸»",
+    "<": "←≤◂◄",
+    "=": "⇄▄▃═",
+    "-": "–—─╌",
+    "x": "×✕",
+    "~": "…╍⋯",
+    ".": "·╮╭⠪┌┐",
+    "u": "µ",
+    "|": "┃│├",
+    ":": "┆",
+    "#": "║•≠▮▇▆■",
+    "v": "✓↓",
+    "*": "◆",
+    "`": "└",
+    "'": "┘╯╰",
+    "L": "♛",
+    "0": "∅",
+    "@": "◉",
+    "^": "↑▲",
+    "&": "↺",
+    "X": "╳",
+    "o": "●○",
+    "%": "░▚",
+    "_": "▁□",
+    "+": "┤┼┬┴",
+    "/": "╱",
+    "\\": "╲",
+}
+"""Each ASCII substitute, with all the characters that it stands for."""
+
+
+def _translation_table() -> dict[int, str]:
+    table: dict[int, str] = {}
+    for substitute, chars in _SUBSTITUTES.items():
+        for char in chars:
+            table[ord(char)] = substitute
+    return table
+
+
+PLAIN = _translation_table()
 """A `str.translate` table with an ASCII substitute for the non-ASCII characters that occur in text."""
 
 
@@ -358,4 +563,4 @@ def in_ascii(char: str) -> str:
     """Return a one-cell ASCII substitute for a character, or "?" if `PLAIN` has none. ASCII is returned unchanged."""
     if char.isascii():
         return char
-    return char.translate(PLAIN).encode("ascii", "replace").decode()
+    return char.translate(PLAIN).encode("ascii", errors="replace").decode()

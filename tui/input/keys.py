@@ -4,9 +4,11 @@ A `Key` binds keys to an *action*, such as "kill". Pressing one calls the method
 that has it (see `tui.control.controls`). `KEYS` is the whole table, and `LESSON_KEYS` lists what differs in a lesson.
 `rebound` applies the user's own key settings.
 
-The footer shows only the actions in `FOOTER`, and the command palette finds the others. No other module hard-codes a
-key: menus and hints take its name from here. No action is bound only to a function key or a chord, because terminals
-intercept those.
+The footer shows only the actions in `FOOTER`, and the command palette finds the others. Menus and hints should take a
+key's name from here, so that they follow the user's settings. Give a new action an ordinary key, because terminals may
+intercept function keys and chords.
+
+A *tile* is the pane that shows one service, and a *branch* is an alternative history of a run.
 """
 
 from __future__ import annotations
@@ -26,7 +28,10 @@ class Key(Struct, frozen=True):
     """One action of the dashboard, with its keys and the texts that describe it."""
 
     action: str
-    """Names the method `action_NAME` of a view or a controller. With the prefix "app.", it is an action of Textual."""
+    """Names the method `action_NAME` of a view or a controller. With the prefix "app.", it is an action of Textual.
+
+    Arguments may follow, as in "select_node(1)". The user's key settings refer to actions by these names.
+    """
     keys: str
     """Textual's names for the keys, separated by commas."""
     shown: str
@@ -38,15 +43,21 @@ class Key(Struct, frozen=True):
     opens: bool = False
     """Whether the action opens something that takes input, to which the next keys must go however fast they come."""
     is_listed: bool = True
-    """Whether the palette lists the action. Of a series of similar keys, such as the digits, it lists the first."""
+    """Whether the help and the palette list the action. Of a series, such as the digits, they list the first."""
 
     def binding(self) -> Binding:
-        """Return the Textual binding. Its id is the action, so that a keymap can rebind it."""
+        """Return the Textual binding. Its id is the action, so that a keymap can rebind it.
+
+        The binding calls the screen's `action_perform`, which passes the action on to the controllers.
+        """
         action = self.action if self.action.startswith("app.") else f"perform('{self.action}')"
         return Binding(self.keys, action, self.label, show=False, key_display=self.shown, id=self.action)
 
     def first_binding(self) -> Binding:
-        """Return a binding with priority: it runs before any widget sees the key, and before the next key is read."""
+        """Return a binding with priority: it runs before any widget sees the key, and before the next key is read.
+
+        The screens use this for the keys that have `opens` set.
+        """
         return Binding(self.keys, f"at_once('{self.action}')", show=False, priority=True, id=self.action)
 
 
@@ -54,10 +65,15 @@ def _digit_key(number: int) -> Key:
     """Return the key that selects the node with this number."""
     digit = str(number)
     help_text = "Select a node by its number, 1 to 9."
-    return Key(f"select_node({number})", digit, digit, "Node by number", help_text, is_listed=number == 1)
+    return Key(
+        f"select_node({number})", keys=digit, shown=digit, label="Node by number", help=help_text, is_listed=number == 1
+    )
 
 
 # ---------------------------------------------------------------- the table of keys
+
+# Each row is Key(action, keys as Textual names them, key as shown, label, help). Where the help differs between the
+# terminal and the browser, `hint(in_terminal, in_browser)` chooses the text.
 
 MAIN_KEYS: tuple[Key, ...] = (
     Key("forth", "right", "arrows", "Select", "Select a node, or a tile with Shift."),
@@ -156,6 +172,7 @@ LESSON_KEYS: tuple[Key, ...] = (
     Key("branches", "b", "b", "Back", 'Go back one scene. "page 3" in the console goes to an earlier page.'),
     Key("repeat", "R", "R", "Repeat", "Repeat the page, resetting the cluster to its expected state."),
     Key("commands", "X", "X", "Commands", "Show upcoming steps as commands or as descriptions."),
+    # The argument of `read` is the distance to move. A distance of 9999 reaches the end of any page.
     Key("read(1)", "pagedown", "pgdn", "More", "Show the page's next scene (also space)."),
     Key("read(-1)", "pageup", "pgup", "Up", "Show the page's previous scene."),
     Key("read(-9999)", "home", "home", "Top", "Show the page's first scene."),
@@ -212,15 +229,45 @@ FIRST_PAGE = {
 """The first page of the help: a short description of each main action, by heading. It must fit in 80 by 24 cells."""
 
 FOOTER = (
-    "forth", "kill", "partition", "links", "heal", "calm", "grow", "add_consumer", "zoom", "repeat", "what_if",
-    "overview", "jump_back", "library", "follow_write", "slower", "faster", "pause", "help", "leave",
-)  # fmt: skip
+    "forth",
+    "kill",
+    "partition",
+    "links",
+    "heal",
+    "calm",
+    "grow",
+    "add_consumer",
+    "zoom",
+    "repeat",
+    "what_if",
+    "overview",
+    "jump_back",
+    "library",
+    "follow_write",
+    "slower",
+    "faster",
+    "pause",
+    "help",
+    "leave",
+)
 """The actions that the footer can show, from left to right."""
 
 OPTIONAL = (
-    "follow_write", "slower", "faster", "add_consumer", "library", "jump_back", "calm", "overview", "zoom", "forth",
-    "grow", "repeat", "links", "partition",
-)  # fmt: skip
+    "follow_write",
+    "slower",
+    "faster",
+    "add_consumer",
+    "library",
+    "jump_back",
+    "calm",
+    "overview",
+    "zoom",
+    "forth",
+    "grow",
+    "repeat",
+    "links",
+    "partition",
+)
 """The actions that the footer drops, in this order, until the others fit into one row."""
 
 SHORT_LABELS = {"forth": "Pick", "links": "Link", "grow": "Add"}
@@ -301,6 +348,6 @@ def _textual_name(name: str) -> str:
     if name not in known_names and not is_character:
         raise BadInput(f'unknown key "{name}"{nearest(name, known_names)}')
 
-    # Textual normalizes the name when it builds a binding.
+    # Textual normalizes the name when it builds a binding, so build one with an empty action.
     bindings = Binding.make_bindings([(name, "")])
     return next(iter(bindings)).key

@@ -3,6 +3,9 @@
 The player decides what each page shows and when time may pass. It runs the pages on a *scene*, which is one simulated
 cluster, and a lesson can have several scenes. The *reader* is the person who takes the lesson.
 
+A page may set a *goal* for the reader to reach. Commands outside a goal are *free play*, which is not recorded. After a
+command of the reader, time runs through the cluster's *reaction*, and then stands still again.
+
 - `LessonScript` lasts for the whole lesson, and tells the run when to call the player and when to hold time still.
 - `LessonRun` shows one scene, passes the reader's commands to the player, and speeds up long waits.
 - `PageWalk` is the state of a *walk*, in which a page's commands are shown one step at a time.
@@ -46,9 +49,12 @@ LEISURE_OF_REACTION = 2.0
 LONGEST_WAIT = 30_000_000
 """The most virtual time that is run, with the screen blocked, to finish the reader's last command (microseconds)."""
 QUICKENING = 0.5
-"""Real seconds between two further speed increases, so that no run takes longer than about ten seconds."""
+"""Real seconds between two further speed increases, once the first has been made."""
 SKIPPED_FRAME = 0.1
 """The length, in real seconds, of the unpainted frames that lead to the next step of a walk."""
+
+_NO_VISIT = 0
+"""A value that `LessonPlayer.visits` never has, since it counts the arrival at the first page too."""
 
 
 @dataclass
@@ -78,21 +84,24 @@ class PageWalk:
 class LessonScript:
     """A lesson in the form of a `Story`, the interface through which a live run lets a script act.
 
-    It outlives the runs, since each scene has a run of its own. `log`, `watchers`, `monitor` and `experiment` belong to
-    the scene that was opened last.
+    It outlives the runs, since each scene has a run of its own. `sitting` is the reader's session with the lesson.
+
+    The player calls `_open_session` for each new scene, starting in its own constructor. That sets these attributes:
+    `log` (the event log), `watchers` (the invariant checkers), `monitor` (the narrator) and `experiment` (which
+    observes the reader's commands). They belong to the scene that was opened last.
     """
 
     def __init__(self, sitting: LessonSession) -> None:
-        self.sitting = sitting
+        self.sitting = sitting  # The player's constructor calls `_open_session`, which needs this.
         self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open_session)
         self.player.stays_for_answers = True
         self.on_screen = self.player.scene
         """The scene of the latest live run. The player may already have moved on to another."""
-        self._released_visit = 0
+        self._released_visit = _NO_VISIT
         """The value of `player.visits` when the reader let time pass, so that this applies to one page visit only."""
         self.walk: PageWalk | None = None
         self.first_slide = 0
-        """The index of the slide at which the next page opens; -1 for a reader who goes back."""
+        """The index of the slide at which the next page opens; -1 for its last slide."""
 
     def _open_session(self, spec: Spec, seed: int) -> Session:
         """Create the session for a new scene, with its observers attached.
@@ -111,7 +120,7 @@ class LessonScript:
 
     def release(self, time_passes: bool = True) -> None:
         """Let time pass while the current page's goal is open or, with `time_passes` false, stop it again."""
-        self._released_visit = self.player.visits if time_passes else 0
+        self._released_visit = self.player.visits if time_passes else _NO_VISIT
 
     def due(self) -> int | None:
         """Return the instant at which `play` must be called next, or None if there is none."""
@@ -149,7 +158,21 @@ class LessonScript:
 
 
 class LessonRun(LiveRun):
-    """The live run of a lesson's current scene. The reader's commands go through the lesson's player."""
+    """The live run of a lesson's current scene. The reader's commands go through the player of the script `taught`.
+
+    While commands are running (`is_playing`), `advance` raises the speed step by step once a few seconds have passed,
+    and `hurry` raises it immediately. When they have finished, `relax` restores `own_pace`.
+
+    A walk starts in `go_on`. It ends when the reader gives a command or follows something else, or when
+    `look_at_walk` finds that the reader has passed its last step.
+
+    Inherited from `LiveRun`:
+
+    - `pace` is the current speed, and `now` the virtual time in microseconds.
+    - `paused` stops time, and `standing` is true whenever time is stopped, for any reason.
+    - `following` collects and shows the steps of a walk, or of a followed request.
+    - `session` is the simulated cluster. `log`, `watchers`, `monitor` and `readings` (cached health) observe it.
+    """
 
     def __init__(self, taught: LessonScript, pace: Pace) -> None:
         self.taught = taught
@@ -160,11 +183,12 @@ class LessonRun(LiveRun):
         super().__init__(self.scene.session, taught.log, pace, watchers=taught.watchers, monitor=taught.monitor)
 
         self.story = taught
-        self.actor = "step"
+        self.actor = "step"  # The narration must not attribute the lesson's commands to the reader.
         taught.walk = None
         self.own_pace = pace
         """The pace that the reader chose. It is restored after the run has been sped up."""
         self._seconds_until_speedup = SECONDS_BEFORE_SPEEDUP
+        """Real seconds of playing until the next speed increase; infinite after `keep_pace`."""
         self._is_in_action = False
         """Whether a `one_action` block is open."""
         self.has_cut_walk_short = False
@@ -198,7 +222,7 @@ class LessonRun(LiveRun):
         player = self.taught.player
         self.paused = False
         page = player.number
-        service = walked_service(player.lesson, page)
+        service = walked_service(player.lesson, page)  # None if the page has no walk.
         if service is None or player.is_explaining:
             player.advance()
             return
@@ -207,9 +231,9 @@ class LessonRun(LiveRun):
         following = Following(self.session, service=service)
         self.following = following
         self.taught.walk = PageWalk(following, page, began=self.now, commands=len(self.session.interventions))
-        player.advance()
+        player.advance()  # This starts the page's commands, so the walk must already exist to see their steps.
 
-        following.look()
+        following.look()  # Collect the steps that have happened in this instant.
         if following.has_unseen:
             following.show_next()
             self.paused = True
@@ -252,7 +276,7 @@ class LessonRun(LiveRun):
         """Execute a script step that the reader typed. A plain `wait` runs at full speed. Raises BadInput."""
         with self._reader_action():
             self.taught.player.step(text, at_once=True)
-        if self.scene.reaction is None:
+        if self.scene.reaction is None:  # The step started no reaction that the reader could watch.
             self.hurry()
 
     @contextmanager
@@ -300,7 +324,7 @@ class LessonRun(LiveRun):
         super().arrive(within)
         self.settle()
         if self.taught.player.is_reacting and not (self.closed or self._is_in_action):
-            self.run_to(self.now + LONGEST_WAIT)
+            self.run_to(self.now + LONGEST_WAIT)  # This returns early once the lesson holds time still again.
 
     def pace_words(self) -> str:
         """Describe the pace for the header: the step of a walk, a wait for the reader, or else the speed."""
@@ -308,8 +332,8 @@ class LessonRun(LiveRun):
         if self.walk is not None and self.walk.step:
             return player.say("walk-step", self.walk.step)
         if self.taught.holds():
-            phrase = "time-stands" if player.has_manual_time else "time-waits"
-            return player.say(phrase)
+            phrase_id = "time-stands" if player.has_manual_time else "time-waits"
+            return player.say(phrase_id)  # This looks the phrase up in the lesson's language.
         return super().pace_words()
 
     def hurry(self) -> None:
@@ -361,12 +385,12 @@ class LessonRun(LiveRun):
 
     def as_of_step(self, walk: PageWalk) -> LessonRun:
         """Return a copy of this run at the step that the reader has gone back to, by replaying the walk."""
-        past = self.as_of(walk.began, walk.commands)
+        past = self.as_of(walk.began, commands=walk.commands)
         past.following = Following(past.session, service=walk.following.service)
 
         step = walk.following.steps[walk.step - 1]
         replay(past.session, self.session.recording(), [past.following], step.at, stops_at_end=False)
-        past.following.most_shown = walk.step
+        past.following.most_shown = walk.step  # Later steps of the same instant must stay hidden.
         past.following.show_passed()
         return past
 

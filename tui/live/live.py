@@ -11,8 +11,11 @@ At each horizon, these may act or stop time:
 - `following`, which shows one request, or the reaction to one action, step by step;
 - breakpoints, and the `stops` of presentation mode.
 
-The run also saves *keyframes*, snapshots from which an earlier instant can be rebuilt quickly. Instants are in virtual
-microseconds, and parameters named `seconds` in real seconds. This module does not depend on Textual.
+The run also saves *keyframes*, snapshots from which an earlier instant can be rebuilt quickly. A command that is given
+after going back starts a new *branch*, an alternative history. A *turn* is one event handled by one state machine.
+
+Instants are in virtual microseconds, and parameters named `seconds` in real seconds. This module does not depend on
+Textual.
 """
 
 from __future__ import annotations
@@ -63,11 +66,11 @@ BLANK_STEPS = 1_000
 """A step skips at most this many agenda items without a visible effect, such as timers that were reset."""
 
 TIME_PER_KEYFRAME = 7
-"""The interval between two keyframes, as a multiple of the real time that it took to save the first."""
+"""The least real time between two keyframes, as a multiple of the time that it took to save the earlier one."""
 QUICK_REPLAY = 0.11
 """Real seconds of simulation between two keyframes, where there is time for them. Going back repeats that work."""
 FEWEST_TURNS = 500
-"""The fewest turns (handled events) between two keyframes. A slow-motion run mostly idles, which needs no keyframes."""
+"""The fewest turns between two keyframes. A slow-motion run mostly idles, which needs no keyframes."""
 LONG_JUMP = 3_000_000
 """A jump of at least this length saves a keyframe near its goal, since it has time for few others (microseconds)."""
 LANDING = 350_000
@@ -76,13 +79,55 @@ UNPICKLABLE = (PicklingError, TypeError, AttributeError)
 """The errors that pickling a third-party watcher may raise. Without keyframes, going back replays from time 0."""
 
 
+class _KeyframeSchedule:
+    """Decides when a keyframe is due, so that saving keyframes takes only a small share of the real time.
+
+    One is due when both countdowns have expired, or when a long jump has almost reached its goal.
+    """
+
+    def __init__(self) -> None:
+        self.time_left = 0.0
+        """Real seconds until the next keyframe. Simulation counts, and so do frames that had time to spare."""
+        self.work_left = 0.0
+        """Real seconds of simulation until the next keyframe; infinite once the run has failed to pickle."""
+        self.landing_at: int | None = None
+        """The instant at which a long jump saves a keyframe; None if no such keyframe is planned."""
+
+    def pop_is_due(self, now: int) -> bool:
+        """Return whether a keyframe is due at the instant `now`, and clear `landing_at` if it has been reached."""
+        if self.landing_at is not None and now >= self.landing_at:
+            self.landing_at = None
+            return self.work_left < inf
+        return self.time_left <= 0 and self.work_left <= 0
+
+    def charge(self, seconds: float) -> None:
+        """Postpone the next keyframe in proportion to the `seconds` just spent on saving one."""
+        self.time_left += TIME_PER_KEYFRAME * seconds
+        self.work_left = min(QUICK_REPLAY, self.time_left)
+
+
 class LiveRun:
-    """A simulation on the screen. Call `advance` once per frame, `work` between frames, and `close` at the end."""
+    """A simulation on the screen. Call `advance` once per frame, `work` between frames, and `close` at the end.
+
+    `advance` chooses each frame's goal from the first of these states that applies:
+
+    1. *Standing* (`paused`, `is_covered` or `is_held`): the goal is the horizon, so no time passes.
+    2. *Rushing* (`rushing_to`, set by `rush_to`): the goal is that instant, and the run pauses on arrival.
+    3. *Seeking* (`seeking`, set by the caller): there is no goal, and the run continues until a breakpoint is hit.
+    4. *Playing*: `following` or else `pace` decides how far the goal lies ahead.
+
+    A *jump* is a rush or a call of `run_to`. It ignores breakpoints, `stops` and the steps of `following`.
+
+    Between two calls of `work`, the world may be short of its horizon. Call `settle` before changing or recording it,
+    as `do` and `note_branch` do. A thread can have only one pump, so close a run before another one starts its pump.
+
+    `tui.live.served` subclasses this class, and uses its private fields for the goal and for saving keyframes.
+    """
 
     max_blocking_time = MOMENT
     """Real seconds for which a jump in time may block the screen."""
     actor = ""
-    """The source of commands other than the user's, such as "step", if the run's scenario is not in `branches`."""
+    """The source of commands not typed here, if `branches` has no scenario: "step", "chaos", or "" for nobody."""
     is_covered = False
     """Whether a window is open over the screen, so that nobody would see what happens."""
 
@@ -131,7 +176,9 @@ class LiveRun:
         self.monitor.attach()
 
         self._pacer = Pacer(self.monitor, session.world)
+        """Chooses the speed at the automatic pace. After its `skip`, it does not slow down for earlier events."""
         self.readings = self._pacer.readings
+        """The cache of each service's health, which the pacer and the dashboard share."""
 
     def _init_narration(self, session: Session) -> None:
         """Start with every service on the screen, and with nothing scripted, followed or awaited."""
@@ -150,16 +197,11 @@ class LiveRun:
         """Start with one branch, and with no keyframe to go back to."""
         self.branches = Branches(session.spec)
         self._keyframe_contents: Contents = {}
-        self._time_until_keyframe = 0.0
-        """Real seconds until the next keyframe is due."""
-        self._work_until_keyframe = 0.0
-        """Real seconds of simulation until the next keyframe is due; infinite if the run cannot be pickled."""
+        self._keyframe_schedule = _KeyframeSchedule()
         self._keeping: Iterator[bool] | None = None
         """The remaining steps of the keyframe that is being saved, if any."""
-        self._landing_keyframe_at: int | None = None
-        """The instant at which a long jump saves a keyframe."""
         self._is_jumping = False
-        """Whether the run is heading for a requested instant, and so ignores the stops on the way."""
+        """Whether a jump is in progress. `_begin_jump` sets this, and each `advance` derives it from `rushing_to`."""
 
     def _init_stopping(self, paused: bool) -> None:
         """Start with no breakpoint, and no instant to stop at."""
@@ -171,7 +213,7 @@ class LiveRun:
         self.seeking = False
         """Whether the run is fast-forwarding until a breakpoint is hit."""
         self.hit = ""
-        """The breakpoint that has paused the run, until the screen has reported it."""
+        """The description of the breakpoint that has paused the run, or "". The screen clears it once reported."""
         self._breaking = False
         """Whether breakpoints are active. They are ignored during a jump."""
 
@@ -265,7 +307,7 @@ class LiveRun:
     # ------------------------------------------------------------ branches and keyframes
 
     def note_branch(self) -> None:
-        """Bring the current branch up to date with what has happened."""
+        """End the frame with `settle`, and copy the narration, commands and any violation into the current branch."""
         self.settle()
         branch = self.branches.current
         if self.now >= branch.seen.until:
@@ -276,10 +318,7 @@ class LiveRun:
 
     def _begin_keyframe(self) -> None:
         """Start saving a keyframe if one is due."""
-        is_due = self._time_until_keyframe <= 0 and self._work_until_keyframe <= 0
-        if self._landing_keyframe_at is not None and self.now >= self._landing_keyframe_at:
-            self._landing_keyframe_at = None
-            is_due = self._work_until_keyframe < inf
+        is_due = self._keyframe_schedule.pop_is_due(self.now)
         if not is_due or not self.can_go_back:
             return
 
@@ -291,7 +330,7 @@ class LiveRun:
             return
 
         self._keeping = self._keyframe_steps()
-        self._time_until_keyframe = 0.0
+        self._keyframe_schedule.time_left = 0.0  # A countdown that is overdue must not shorten the next interval.
         self._continue_keyframe(self._keeping)
 
     def _continue_keyframe(self, steps: Iterator[bool]) -> None:
@@ -301,12 +340,11 @@ class LiveRun:
             has_more_steps = next(steps, False)
         except UNPICKLABLE:
             self._keeping = None
-            self._work_until_keyframe = inf
+            self._keyframe_schedule.work_left = inf
             return
 
         self._keeping = steps if has_more_steps else None
-        self._time_until_keyframe += TIME_PER_KEYFRAME * (perf_counter() - started_at)
-        self._work_until_keyframe = min(QUICK_REPLAY, self._time_until_keyframe)
+        self._keyframe_schedule.charge(perf_counter() - started_at)
 
     def _keyframe_steps(self) -> Iterator[bool]:
         """Save a keyframe, yielding True after each step of a few milliseconds.
@@ -336,12 +374,12 @@ class LiveRun:
     def put_off_keyframes(self, seconds: float) -> None:
         """Abandon any keyframe in progress, and postpone the next one by `seconds` of simulation work."""
         self._keeping = None
-        self._work_until_keyframe += seconds
+        self._keyframe_schedule.work_left += seconds
 
     def save_keyframe(self) -> bool:
         """Save a keyframe of this instant immediately. Return False if the run cannot be pickled."""
         try:
-            return all(self._keyframe_steps())
+            return all(self._keyframe_steps())  # Every step yields True, so this runs them all.
         except UNPICKLABLE:
             return False
 
@@ -358,7 +396,7 @@ class LiveRun:
         self.real_speed = virtual_time / (seconds * 1e6) if seconds > 0 else 0.0
 
         if self.following is not None:
-            target_speed = 0.0
+            target_speed = 0.0  # No particular speed is requested.
         elif self.pace.automatic:
             target_speed = self._pacer.tempo.speed
         else:
@@ -375,7 +413,7 @@ class LiveRun:
         self.behind = not self.standing and self._goal is not None and now < self._goal
         had_time_to_spare = not self.behind and self._goal is not None
         if had_time_to_spare:
-            self._time_until_keyframe -= seconds
+            self._keyframe_schedule.time_left -= seconds
         self._frame_began_at = now
 
         if self.rushing_to is not None and now >= self.rushing_to:
@@ -408,9 +446,9 @@ class LiveRun:
         return self.story is not None and self.story.holds()
 
     def _next_goal(self, seconds: float) -> int | None:
-        """Return the goal for a frame of `seconds`, or None for no limit. Also update `seeking` and `_hurrying`."""
+        """Update `seeking` and `_hurrying` for a frame of `seconds`, and return its goal, or None for no limit."""
         if not self._breaking:
-            self.seeking = False
+            self.seeking = False  # There is no breakpoint that could end the search.
         if self.seeking:
             self._hurrying = False
             return None
@@ -420,20 +458,21 @@ class LiveRun:
             if following.sets_the_pace:
                 self._hurrying = False
                 return self.horizon + following.distance(seconds)
-            if following.present is not None and self.now < following.present.at:
+            replay_end = following.present  # The moment that the user left to watch a replay, if this is one.
+            if replay_end is not None and self.now < replay_end.at:
                 self._hurrying = False
-                return following.present.at  # A replay skips the time between its steps.
+                return replay_end.at  # A replay skips the time between its steps.
 
         if self.pace.automatic:
-            return self._automatic_goal(seconds)
+            return self._apply_automatic_pace(seconds)
 
         is_waiting = self.waiting
         self._hurrying = is_waiting and self.pace.waiting_speed() > self.pace.speed
         distance = self.pace.distance(seconds, is_waiting)
         return None if distance is None else self.horizon + distance
 
-    def _automatic_goal(self, seconds: float) -> int:
-        """Return the goal for a frame of `seconds`, at the speed that the pacer chooses."""
+    def _apply_automatic_pace(self, seconds: float) -> int:
+        """Adopt the speed that the pacer chooses, and return the goal for a frame of `seconds`."""
         story_has_more_steps = self.story is not None and self.story.due() is not None
         speed = self._pacer.decide(seconds, self.watched, story_has_more_steps).speed
         self._hurrying = True
@@ -513,26 +552,23 @@ class LiveRun:
         elapsed = perf_counter() - real_start
 
         self._stride.learn(self.now - virtual_start, elapsed, is_jump=is_jump)
-        self._work_until_keyframe -= elapsed
-        self._time_until_keyframe -= elapsed
+        self._keyframe_schedule.work_left -= elapsed
+        self._keyframe_schedule.time_left -= elapsed
         return is_at_horizon
 
     def _act_at_horizon(self) -> bool:
-        """Let the story act, check every reason to stop, and raise the horizon. Return False at the goal.
+        """Let the story act, check every reason to stop, and raise the horizon. Return whether work remains.
 
         The world must have reached its horizon. Setting the goal to the horizon ends the frame here.
         """
-        if self.story and self._story_due_at is not None and self._story_due_at <= self.horizon:
-            self._story_due_at = None
-            self.story.play()
-            if self.finale is not None and self.finale.notice(self.branches, self.now, self.monitor):
-                self._stop_at_the_end()
+        self._play_story_if_due()  # This comes first, so that the checks below see the effect of its commands.
 
         if self.following is not None:
             self._update_following(self.following)
         has_own_stops = self.following is not None and self.following.sets_the_pace
         services_to_stop_for = () if has_own_stops else self.watched
-        if self.stops.is_reached(self.monitor.story, services_to_stop_for, self.now):
+        narration = self.monitor.story
+        if self.stops.is_reached(narration, services_to_stop_for, self.now):
             self._pause_unless_jumping()
 
         self._story_due_at = self.story.due() if self.story else None
@@ -551,6 +587,14 @@ class LiveRun:
         self._raise_horizon(self._next_horizon())
         is_story_due = self._story_due_at is not None and self._story_due_at <= old_horizon
         return self.horizon > old_horizon or is_story_due
+
+    def _play_story_if_due(self) -> None:
+        """Let the story give the commands that are due, and stop if that has ended the scenario."""
+        if self.story and self._story_due_at is not None and self._story_due_at <= self.horizon:
+            self._story_due_at = None
+            self.story.play()
+            if self.finale is not None and self.finale.notice(self.branches, self.now, self.monitor):
+                self._stop_at_the_end()
 
     def _pause_unless_jumping(self) -> None:
         """Pause at the horizon, unless the run is heading for a requested instant."""
@@ -571,7 +615,8 @@ class LiveRun:
         if self._is_jumping:
             following.show_passed()
             return
-        if following.look() and following.sets_the_pace:
+        has_new_message = following.look()
+        if has_new_message and following.sets_the_pace:
             self._goal = self.horizon
         if following.has_unseen and not self.paused:
             following.show_next()
@@ -604,8 +649,9 @@ class LiveRun:
 
         candidates = (self._goal, self._story_due_at, next_event_at, self.stops.next_after(self.horizon))
         limits = [at for at in candidates if at is not None]
-        if self._landing_keyframe_at is not None and self._landing_keyframe_at > self.horizon:
-            limits.append(self._landing_keyframe_at)
+        landing_at = self._keyframe_schedule.landing_at
+        if landing_at is not None and landing_at > self.horizon:
+            limits.append(landing_at)
 
         earliest = min([self.horizon + self._stride.length, *limits])
         return max(self.horizon, earliest)
@@ -651,10 +697,13 @@ class LiveRun:
         self._breaking = False
         self._is_jumping = True
         if at - self.now >= LONG_JUMP:
-            self._landing_keyframe_at = at - LANDING
+            self._keyframe_schedule.landing_at = at - LANDING
 
     def run_to(self, at: int) -> None:
-        """Run up to and including the instant `at`, however long that takes. Raises `failure`, if there is one."""
+        """Run up to and including the instant `at`, however long that takes. Raises `failure`, if there is one.
+
+        The run stops earlier if the story starts to wait for the user.
+        """
         self._begin_jump(at)
         while not self.work(1.0):
             pass
@@ -670,15 +719,17 @@ class LiveRun:
         """
         self._begin_jump(at)
         self.rushing_to = at
-        self.paused = self.work(self.max_blocking_time)
-        self.rushing_to = None if self.paused else at
+        has_arrived = self.work(self.max_blocking_time)
+        self.paused = has_arrived
+        self.rushing_to = None if has_arrived else at
         if self.failure is not None:
             raise self.failure
 
     def arrive(self, within: int = 0) -> None:
         """Complete a fast-forward in progress if it has at most `within` microseconds to go.
 
-        A longer one is only taken out of the past, where a command would start a new branch, and then continues.
+        A longer one continues. If it is still in the past, it is first run to the end of the branch (or to its goal, if
+        that comes first), because a command given in the past would start a new branch.
         """
         goal = self.rushing_to
         if goal is None:
@@ -700,7 +751,7 @@ class LiveRun:
         `where` names the source of the command. If the command sends a request, `answers` returns its result later.
         """
         self.arrive()
-        self.settle()
+        self.settle()  # A command given in an incomplete instant would not replay identically.
         done = self.session.do(command, where)
         if done.request_id is not None:
             self.awaited[done.request_id] = done.text
@@ -730,7 +781,7 @@ class LiveRun:
         yield
 
     def answers(self) -> list[tuple[int, str, Record]]:
-        """Return the id, text and outcome of each user request that has completed since the last call."""
+        """Remove the completed requests from `awaited`, and return the id, text and outcome of each."""
         outcomes = {request_id: self.session.outcome(request_id) for request_id in self.awaited}
         return [
             (request_id, self._pop_request_text(request_id), outcome)
