@@ -121,6 +121,8 @@ OF_1_2_0 = {
     "playground.runs.reports.on_screen.ending:as_sentence": "cluster_playground.compat.earlier_words",
     "playground.runs.reports.sentences:MOST_SHORTFALLS": ":MAX_STEP_WARNINGS",
     "playground.runs.reports.sentences:shortfall_lines": ":step_warning_lines",
+    "playground.runs.scenarios.chaos_script:NumberedText": "playground.runs.scenarios.script_header",
+    "playground.runs.scenarios.chaos_script:SETTLE": "playground.runs.scenarios.script_header",
     "playground.runs.steps.evaluated_steps:Reading": ":EvaluatedStep",
     "playground.runs.steps.loops_and_triggers:Watchful": ":ObservingFaults",
     "playground.runs.steps.readings": "playground.runs.steps.evaluated_steps",

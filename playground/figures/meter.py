@@ -6,10 +6,12 @@ handles, with its effects). A `Tally` counts the requests, and `Outages` finds t
 combines the results into the *figures* (metrics) of a report, and the dashboard reads live values from the same meter.
 
 A *plain* request is one that a healthy service completes promptly, unlike a wait for a lock (see `requests.Kind`). It
-is *slow* once it has taken `slow_threshold`. A request that is still pending when the figures are read, or when its
-client is killed or paused, counts as waiting if it is slow by then. Otherwise it is excluded.
+is *slow* once it has taken `slow_threshold`. A plain request that is still pending when the figures are read, or when
+its client is killed or paused, counts as waiting if it is slow by then. Any other pending request is excluded.
 
-A *history* is the log of client operations that the consistency checkers read. Times are microseconds.
+A *history* is the log of client operations that the consistency checkers read. A *shard* is a part of the data that can
+be down by itself, such as a Kafka partition. A *timeline* holds the servers' present state and past leaders. Times are
+microseconds.
 """
 
 from __future__ import annotations
@@ -33,7 +35,8 @@ from playground.figures.measure.load import LoadLog, LoadMeter
 from playground.figures.measure.outages import Outages
 from playground.figures.measure.requests import End, Kind, OpenRequest, Request
 from playground.figures.measure.server_watch import ServerWatch
-from playground.figures.measure.summary import OutageLog, is_further, longest_of, peak_of, present_outage, summary
+from playground.figures.measure.summary import OutageLog, is_further, peak_of, present_outage, summary
+from playground.figures.measure.waits import with_latencies, with_longest_outages, with_longest_wait
 from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.server_load import is_worth_showing, with_load, with_throughput
 from playground.figures.startup import Startup
@@ -76,8 +79,15 @@ class ServiceMeter:
     nothing, so the dashboard and a report show the same figures for the same run. It keeps no list of finished
     requests, so it can run indefinitely.
 
-    The number and total duration of outages exclude the service's `Startup`. With `skips_start`, all figures do.
-    If the cluster's `limits` include a capacity, the meter also measures the servers' `load`.
+    A meter has two phases. The `Startup` lasts until the service is ready, or is disturbed by a fault or a command.
+    After that, `has_started` is true. The number and total duration of outages exclude the startup. With `skips_start`,
+    an undisturbed startup that caused an outage also resets the request counts (see `_on_ready`).
+
+    `_begin` puts a request into `open` or `open_non_plain`, and its response removes it. If the client stops first,
+    the request moves to `_abandoned` instead. So do the requests in `open` when the counts are reset.
+
+    The meter also measures the servers' `load`, if the cluster's `limits` include a capacity or the system has its own
+    queues.
     """
 
     def __init__(
@@ -85,13 +95,15 @@ class ServiceMeter:
     ) -> None:
         self._system = system_of(timeline.spec.kind)
         self._timeline = timeline
-        self._kind = timeline.kind
+        self._state_class = timeline.kind
+        """The system's state class, which declares how its operations, rejections and shards are to be interpreted."""
         self._history_reader = self._system.requests.reading
+        """Translates commands and their results into the operations and outcomes of a history."""
         self._clients = frozenset(timeline.servers.clients)
         self._workload_clients = workload.clients if workload else ()
         self._skips_start = skips_start
         self.slow_threshold = timeline.slow_threshold
-        self.shard_noun = self._kind.shard_noun
+        self.shard_noun = self._state_class.shard_noun
 
         self.open_non_plain: dict[_RequestKey, OpenRequest] = {}
         """The pending requests that are not plain."""
@@ -118,7 +130,10 @@ class ServiceMeter:
         self._measure_from(0)
 
     def _measure_from(self, since: int) -> None:
-        """Reset all counts, so that the figures cover only the requests that start at or after `since`."""
+        """Create or reset the request counts and outages, so that they cover only requests from `since` on.
+
+        Stale reads and `load` are not reset.
+        """
         self.since = since
         self.open: dict[_RequestKey, OpenRequest] = {}
         """The pending plain requests, oldest first."""
@@ -146,18 +161,19 @@ class ServiceMeter:
         """Record one observation, and return the requests that have ended with it."""
         # This runs for every turn of the service, so the common path makes as few calls as it can.
         servers = self._servers
+        # `ends_with` may call `_on_ready`, which resets the counts. So it must precede the counting below.
         if not servers.has_started and self._startup.ends_with(seen):
             servers.end_start(seen.at)
         if self.load is not None and seen.at >= self.load.next_sample:
             self.load.sample(seen.at)
 
-        if type(seen) is not Turn:
+        if type(seen) is not Turn:  # A fault, a crash or a boot.
             self._notify_load_meter(seen.at)
             servers.disturb(seen.at, is_fault=type(seen) is Injected)
             return self._abandon_if_stopped(seen)
 
         if seen.at >= servers.next_look:
-            servers.look(seen.at)
+            servers.look(seen.at)  # The periodic diagnosis.
         if seen.node not in self._clients:
             return ()
 
@@ -173,7 +189,7 @@ class ServiceMeter:
             if type(effect) is Invoke:
                 self._begin(seen, effect.request_id, effect.command, is_external=False)
             elif type(effect) is Answer:
-                request = self._take_answer(seen, effect)
+                request = self._end_answered(seen, effect)
                 if request is not None:
                     ended.append(request)
         return ended
@@ -223,24 +239,24 @@ class ServiceMeter:
                 self.open_non_plain[key] = OpenRequest(client, request_id, turn.at, command, Kind.UNCOUNTED)
             return
 
-        operation = call[0]
-        if operation in self._kind.background and not is_external:
+        operation, data_key, argument = call
+        if operation in self._state_class.background and not is_external:
             return  # No caller is waiting for a client's background work.
 
         if self._first_request_at is None:
             self._first_request_at = turn.at
         is_read = operation in READING
         self.has_written |= operation in WRITES
-        self._stale_detector.begin(key, *call)
+        self._stale_detector.begin(key, operation, data_key, argument)
 
-        if operation in self._kind.blocking:
+        if operation in self._state_class.blocking:
             self.open_non_plain[key] = OpenRequest(client, request_id, turn.at, command, Kind.BLOCKING)
             return
         if is_external and self._succeeds_locally(turn, request_id):
             self.open_non_plain[key] = OpenRequest(client, request_id, turn.at, command, Kind.LOCAL, is_read=is_read)
             return
 
-        shards = self._kind.shards_of(self._timeline, client, request_id, command)
+        shards = self._state_class.shards_of(self._timeline, client, request_id, command)
         request = OpenRequest(client, request_id, turn.at, command, shards=shards, is_read=is_read)
         self.open[key] = request
         if self.load is not None:
@@ -258,11 +274,11 @@ class ServiceMeter:
         answers = (effect for effect in turn.effects if type(effect) is Answer)
         return any(answer.request_id == request_id and type(answer.result) is Ok for answer in answers)
 
-    def _take_answer(self, turn: Turn, answer: Answer) -> Request | None:
+    def _end_answered(self, turn: Turn, answer: Answer) -> Request | None:
         """End the request that `answer` responds to, and return it; None if that request was not pending."""
         key = (turn.node, answer.request_id)
         result = answer.result
-        if key in self._abandoned:
+        if key in self._abandoned:  # A late response only matters for detecting stale reads.
             outcome, value = self._history_reader.outcome(self._abandoned.pop(key), result)
             self.stale_reads += self._stale_detector.end(key, outcome, value)
 
@@ -280,7 +296,8 @@ class ServiceMeter:
             self.has_read |= request.is_read and outcome == "ok"
 
         error = result.reason if type(result) is Failed or type(result) is Unknown else ""
-        if outcome == "fail" and self._kind.is_served(outcome, error):  # A valid rejection, such as "no such key".
+        # A valid rejection, such as "no such key", counts as served.
+        if outcome == "fail" and self._state_class.is_served(outcome, error):
             return self._end(request, turn.at, End.REFUSED)
         return self._end(request, turn.at, ENDS[outcome], error)
 
@@ -320,7 +337,7 @@ class ServiceMeter:
 
     def _end(self, pending: OpenRequest, at: int, end: End, error: str = "") -> Request:
         """Record the end of a request in the outages and in the tally, and return the finished request."""
-        ended_outage = 0
+        ended_outage = 0  # The length of the full outage that this request's success ends, if any.
         if pending.kind is Kind.PLAIN:
             latency = at - pending.began
             is_served = end in (End.OK, End.REFUSED)
@@ -364,7 +381,7 @@ class ServiceMeter:
         """The service's name in sentences: "Raft", "the ring", or the name that the user gave it."""
         spec = self._timeline.spec
         has_default_name = spec.name == self._system.name
-        if has_default_name and (title := self._kind.title_with(spec.settings)):
+        if has_default_name and (title := self._state_class.title_with(spec.settings)):
             return title
         return str(spec.name)
 
@@ -395,7 +412,7 @@ class ServiceMeter:
 
         Empty if each shard has its own leader, because clients then do not notice a change of the service's leader.
         """
-        return [] if self._kind.has_shards else self._timeline.elected[1:]
+        return [] if self._state_class.has_shards else self._timeline.elected[1:]
 
     def overdue(self, now: int) -> list[Request]:
         """Return the pending requests that are already slow, as if they ended `now`."""
@@ -427,7 +444,7 @@ class ServiceMeter:
         """Return how long the oldest unconsumed record has waited; 0 if that is normal for a healthy consumer group."""
         if not self.backlog:
             return 0
-        lag_threshold = PAUSE * self.slow_threshold
+        lag_threshold = PAUSE * self.slow_threshold  # `PAUSE` is a factor, not a duration.
         open_waits = (wait.length for wait in self.backlog.waits(now) if wait.is_open)
         longest = max(open_waits, default=0)
         return longest if longest >= lag_threshold else 0
@@ -440,8 +457,9 @@ class ServiceMeter:
 
     def present_outage(self, now: int) -> Outage | None:
         """Return what is down now, and since when all of it has been; None if nothing is, or traffic has stopped."""
+        # A client counts as idle once it has had no pending request for the duration `SILENCE`.
         recent = self.outages.all(now, now - SILENCE)
-        return present_outage(recent, len(self.outages.sent))
+        return present_outage(recent, kinds_sent=len(self.outages.sent))
 
     def shards_down(self, now: int) -> frozenset[str]:
         """Return the shards with an ongoing outage, by the same rule that a report's timeline uses."""
@@ -528,9 +546,11 @@ class ServiceMeter:
         """
         log = self.final_log(now)
         figures = self._figures_since(Mark(at=0, ends=Counter(), slow=0), log)
-        figures = self._with_outages(figures, log)
-        figures = self._with_latencies(figures, now)
-        figures = self._with_longest_wait(figures, now)
+        figures = with_longest_outages(figures, log, self.outages, self.client_outages)
+        figures = replace(figures, served_in_time=self._tally.percent_in_time(self.overdue(now)))
+        figures = with_latencies(figures, self.percentiles(now, 50, 99))
+        # This reads the clients' outages from `figures`, so it must follow `with_longest_outages`.
+        figures = with_longest_wait(figures, self._tally.longest_wait, self._pending_waits(now))
         figures = with_consumer_lag(figures, self.backlog, now)
         figures = with_throughput(figures, self._first_request_at, now)
         figures = with_load(figures, self.load_log(now), self._limits)
@@ -554,6 +574,11 @@ class ServiceMeter:
         shows_load = is_worth_showing(self.load_log(log.until), self._limits)
         return replace(figures, title=self.title, further_stoppages=further, shows_load=shows_load)
 
+    def _pending_waits(self, now: int) -> list[int]:
+        """Return how long each pending request has waited so far, except for those that the figures never count."""
+        requests = (*self.open.values(), *self.open_non_plain.values())
+        return [now - request.began for request in requests if request.kind is not Kind.UNCOUNTED]
+
     def _figures_since(self, mark: Mark, log: OutageLog) -> ServiceFigures:
         """Count the outages and the finished or overdue requests since `mark`."""
         now = log.until
@@ -564,63 +589,6 @@ class ServiceMeter:
         ends[End.WAITING] += len(self.overdue(now))
         figures = summary(log, mark.at, now, ends, self._tally.slow - mark.slow)
         return replace(figures, unread_for=longest_unread(self.backlog, mark.at, now))
-
-    def _with_outages(self, figures: ServiceFigures, log: OutageLog) -> ServiceFigures:
-        """Return `figures` with the longest full outage and each client's longest outage added."""
-        now = log.until
-        longest_full = self.outages.full.longest(now)
-        longest_by_client = {}
-        for client, outages in sorted(self.client_outages.items()):
-            longest_by_client[client] = longest_of(outages.all(now), log)
-
-        at_least = list(figures.at_least)
-        if figures.outage and figures.outage.is_open:
-            at_least.append("longest_outage")
-        if any(outage.is_open for outage in log.outages):
-            at_least.append("total_outage")
-        if longest_full and longest_full == len(self.outages.full.unfinished(now)):
-            at_least.append("longest_full_outage")
-
-        return replace(
-            figures,
-            longest_full_outage=longest_full if figures.requests else None,
-            client_outages=longest_by_client,
-            at_least=tuple(at_least),
-        )
-
-    def _with_latencies(self, figures: ServiceFigures, now: int) -> ServiceFigures:
-        """Return `figures` with the percentage of requests served in time and the p50 and p99 latencies added."""
-        figures = replace(figures, served_in_time=self._tally.percent_in_time(self.overdue(now)))
-        percentiles = self.percentiles(now, 50, 99)
-        if not percentiles:
-            return figures
-
-        p50, p99 = percentiles
-        at_least = list(figures.at_least)
-        if p50.is_lower_bound:
-            at_least.append("latency_p50")
-        if p99.is_lower_bound:
-            at_least.append("latency_p99")
-        return replace(figures, latency_p50=p50.value, latency_p99=p99.value, at_least=tuple(at_least))
-
-    def _with_longest_wait(self, figures: ServiceFigures, now: int) -> ServiceFigures:
-        """Return `figures` with the longest wait of any client added. Call `_with_outages` first."""
-        open_requests = (*self.open.values(), *self.open_non_plain.values())
-        open_waits = [now - request.began for request in open_requests if request.kind is not Kind.UNCOUNTED]
-        longest = self._tally.longest_wait
-
-        # A client that retries has many short requests in one long wait, so its outages count as waits too.
-        for outage in figures.client_outages.values():
-            if outage:
-                longest = max(longest, outage.length)
-                if outage.is_open:
-                    open_waits.append(outage.length)
-
-        if open_waits and max(open_waits) >= longest:
-            return replace(figures, longest_wait=max(open_waits), at_least=(*figures.at_least, "longest_wait"))
-        if open_waits or figures.requests:
-            return replace(figures, longest_wait=longest)
-        return figures
 
 
 def with_outage_causes(figures: ServiceFigures, log: OutageLog) -> ServiceFigures:

@@ -5,5 +5,6 @@
 `diagnosis` of the servers, which `server_watch` keeps up to date. `unavailability` follows the work that no request
 shows, such as commits.
 
-`summary` counts any window of time, `history` has its strip, and `latencies` the percentiles. Start with `intervals`.
+`summary` counts any window of time, `history` has its strip, and `latencies` the percentiles. `waits` adds those and
+the longest outages to the figures of a run. Start with `intervals`.
 """

@@ -5,7 +5,9 @@ TigerBeetle's simulator. From the profile, each seed *draws* (picks at random) t
 run. Most profiles use *swarm testing*: a seed enables only a few kinds of faults, because faults can mask one another.
 The profiles for *programs* target the user's own code, running on simulated nodes.
 
-`PROFILES` lists all profiles by name, and `with_profile` parses the argument of `--profile`.
+This module holds only data. `PROFILES` lists all profiles by name, and `with_profile` parses the argument of
+`--profile`. Among the sibling modules, `fault_kinds` defines the kinds of faults that are named here (such as `bounce`
+or `halves`), `drawing` makes a seed's draws, and `schedule` generates the faults from them.
 
 Never change a released profile: a seed must keep producing the same run. Add an improved mix under a new name.
 """
@@ -24,6 +26,7 @@ from playground.runs.chaos.fault_kinds import OF_ALL
 from playground.runs.chaos.nemesis import Nemesis
 from playground.session.language.names import no_such
 
+# Names of profiles. `PROFILES` describes each one.
 UNIFORM = "uniform"
 SWARM = "swarm"
 PROGRAMS = "programs"
@@ -39,9 +42,22 @@ RETRIES = "retries"
 ROUNDS = "rounds"
 
 CHOICES = (
-    "nodes", "clients", "network", "disk", "workload", "settings", "kinds", "victims", "gap", "longest", "aim", "core",
-    "duration",
-)  # fmt: skip
+    # The cluster and its load.
+    "nodes",
+    "clients",
+    "network",
+    "disk",
+    "workload",
+    "settings",
+    # The faults. Each comment names the field of `Profile` that controls the draw.
+    "kinds",  # kinds
+    "victims",  # victims
+    "gap",  # gaps
+    "longest",  # shorter_faults
+    "aim",  # aims
+    "core",  # core
+    "duration",  # shorter_runs
+)
 """The aspects of a run that a seed can draw. A scenario can pin any of them with `Chaos.fixed`."""
 VICTIMS = ("one", "leader", "minority", "majority", "all")
 """The groups of servers that a fault can target."""
@@ -51,7 +67,10 @@ class Chaos(Record, frozen=True):
     """A scenario's settings for random faults. Times are microseconds.
 
     Faults start at random times, on average one per `gap`, and each lasts up to `longest`. Injection starts at `start`
-    and continues for `duration`. `kinds` lists the permitted kinds of faults.
+    and continues for `duration`. `kinds` lists the permitted kinds of faults, by default those that any cluster allows.
+
+    Three fields refer to `CHOICES`. `fixed` prevents a draw, `varied` permits one that the system would prevent, and
+    `stated` records what the scenario's file has set.
     """
 
     start: int = 1 * SECOND
@@ -98,6 +117,8 @@ class WeightedFault(NamedTuple):
     - `in turn`: one server after another, as in a rolling restart;
     - `service`: a system's own topics or groups, with faults that the system defines;
     - `minority`: where the servers are programs, a minority that includes the `leader`.
+
+    `kind` is empty for the target `service`, because the system chooses the fault.
     """
 
     kind: str
@@ -121,7 +142,8 @@ class Profile(NamedTuple):
     """A recipe for random faults: which kinds occur, how often, and for how long. Times are microseconds.
 
     For tuples of alternatives, such as `gaps` and `sizes`, each seed draws one value. A value that is listed twice is
-    twice as likely. Fields that end in `_runs`, except `shorter_runs`, are fractions between 0 and 1.
+    twice as likely. Fields that end in `_runs`, except `shorter_runs`, are fractions between 0 and 1. *Own* kinds
+    of faults are those that a system defines for itself, such as a membership change.
     """
 
     summary: str
@@ -137,31 +159,36 @@ class Profile(NamedTuple):
 
     # What a seed draws. Faults mask one another, so each seed omits most kinds.
     kinds: tuple[str, ...] = ()
-    """The kinds to draw from; empty for all that the scenario permits."""
+    """The general kinds to draw from; empty for all that the scenario permits. It does not restrict own kinds."""
     sure_kinds: tuple[str, ...] = ()
-    """The kinds that are enabled in every seed."""
+    """The kinds that are enabled in every seed, provided that the scenario permits them."""
     own_runs: float = 0.65
-    """The fraction of seeds that include system-specific faults, such as a membership change."""
+    """The fraction of seeds that may include own kinds."""
     own_kinds: float = 0.7
-    """The fraction of the system-specific kinds that such a seed enables."""
+    """The probability with which such a seed enables each own kind."""
     calm_runs: float = 0.0
-    """The fraction of seeds that only delay messages. Some races need a cluster that works at full speed."""
+    """The fraction of seeds that only delay or repeat messages. Some races need a cluster that works at full speed."""
     victims: tuple[str, ...] = (
-        "one", "leader", "leader one", "leader minority", "leader one one majority", " ".join(VICTIMS),
-    )  # fmt: skip
+        "one",
+        "leader",
+        "leader one",
+        "leader minority",
+        "leader one one majority",
+        " ".join(VICTIMS),
+    )
     """Space-separated lists of `VICTIMS`. A seed draws one list (the first, if fixed), and each fault one entry."""
     gaps: tuple[int, ...] = (10 * MS, 30 * MS, 60 * MS, 100 * MS, 100 * MS, 200 * MS, 300 * MS, 1 * SECOND)
     """The mean time between two faults."""
     shorter_faults: tuple[int, ...] = (1, 1, 2, 2, 2, 4, 4, 8, 8, 100)
-    """Divisors for the scenario's `longest`."""
+    """Divisors for the scenario's `longest`: with 4, the faults of a seed last at most a quarter of that time."""
     shorter_runs: tuple[int, ...] = (1,)
     """Divisors for the period during which faults are injected."""
     aims: tuple[int, ...] = (3, 10, 20, 30, 50)
-    """The percentage of critical moments at which a fault strikes."""
+    """The percentage of critical moments, such as the start of an election, at which a fault strikes."""
     sizes: tuple[int, ...] = (3, 3, 3, 3, 5, 5, 5, 7)
     """The number of servers."""
     sizes_for_changes: tuple[int, ...] = ()
-    """Replaces `sizes` in seeds with system-specific faults, since a membership change needs over three servers."""
+    """Replaces `sizes` in seeds with own kinds, since a membership change needs over three servers."""
     light_loads: tuple[bool, ...] = (False,)
     """Whether a light workload replaces the scenario's. Requests cost more to simulate than faults."""
     core: Literal["never", "in the end", "between rounds"] = "never"
@@ -181,10 +208,11 @@ class Profile(NamedTuple):
     targets: tuple[WeightedFault, ...] = ()
     """The faults to choose from. Empty unless the profile is for programs."""
     counts: tuple[int, ...] = ()
-    """The number of faults in a run."""
+    """The basic number of faults in a run, or of rounds of faults for `peers`. The schedule may multiply it."""
     wide_runs: float = 0.0
     """The fraction of seeds in which several servers may be down together, and `wide_targets` are enabled."""
     wide_targets: tuple[WeightedFault, ...] = ()
+    """The additional faults of those seeds."""
     race_runs: float = 0.0
     """The fraction of seeds that stage one of the general races among the servers, instead of other faults."""
     varied_runs: float = 0.0
@@ -201,7 +229,10 @@ class Profile(NamedTuple):
     commit_fault: str = "kill"
     """The kind of fault in those seeds. A power loss also discards writes that were flushed but not synced."""
     lease_every: int = 0
-    """If nonzero, multiples of this seed pause lock holders until their leases expire, instead of other faults."""
+    """If nonzero, seeds that are multiples of this pause lock holders until their leases expire.
+
+    That replaces the other faults. `commit_every` takes precedence if both apply to a seed.
+    """
 
     @property
     def is_for_programs(self) -> bool:
@@ -221,29 +252,30 @@ class Profile(NamedTuple):
 
 def _focused_swarm(summary: str, kinds: str) -> Profile:
     """Create a swarm profile that is restricted to a few related `kinds`, given as a space-separated list."""
-    return Profile(summary, "swarm", kinds=tuple(kinds.split()), own_runs=0.0, core="in the end")
+    return Profile(summary, schedule="swarm", kinds=tuple(kinds.split()), own_runs=0.0, core="in the end")
 
 
 _SEQUENCES = Profile(summary="", schedule="recovery", light_loads=(True, False), is_thorough=True)
 """The common base of the profiles `recovery`, `outages`, `retries` and `rounds`."""
 
+# Except for `peers`, the profiles for programs all derive from this one. Each `_replace` lists only the differences.
 _PROGRAMS = Profile(
-    "A few long faults hit your programs, their links and one server at a time.",
-    "programs",
+    summary="A few long faults hit your programs, their links and one server at a time.",
+    schedule="programs",
     # Faults begin within `duration`, and may last beyond it.
     times=Chaos(start=2 * SECOND, duration=5 * SECOND, longest=300 * SECOND),
     counts=(1, 2, 2, 3, 3, 4),
     targets=(
-        WeightedFault("kill", "program", 3),
-        WeightedFault("power-loss", "program", 2),
-        WeightedFault("pause", "program", 3),
-        WeightedFault("cut", "program", 2),
-        WeightedFault("one-way-cut", "link", 3),
-        WeightedFault("slow-link", "link", 1),
-        WeightedFault("kill", "peer", 5),
-        WeightedFault("power-loss", "peer", 1),
-        WeightedFault("pause", "peer", 1),
-        WeightedFault("isolate", "peer", 1),
+        WeightedFault("kill", hits="program", weight=3),
+        WeightedFault("power-loss", hits="program", weight=2),
+        WeightedFault("pause", hits="program", weight=3),
+        WeightedFault("cut", hits="program", weight=2),
+        WeightedFault("one-way-cut", hits="link", weight=3),
+        WeightedFault("slow-link", hits="link", weight=1),
+        WeightedFault("kill", hits="peer", weight=5),
+        WeightedFault("power-loss", hits="peer", weight=1),
+        WeightedFault("pause", hits="peer", weight=1),
+        WeightedFault("isolate", hits="peer", weight=1),
     ),
 )
 
@@ -253,13 +285,13 @@ _BLACKOUTS = _PROGRAMS._replace(
     race_runs=0.15,
     varied_runs=0.3,
     wide_targets=(
-        WeightedFault("kill", "majority", 3),
-        WeightedFault("kill", "servers", 5),
-        WeightedFault("power-loss", "servers", 4),
-        WeightedFault("power-loss", "everything", 3),
-        WeightedFault("kill", "everything", 2),
-        WeightedFault("kill", "in turn", 3),
-        WeightedFault("", "service", 4),
+        WeightedFault("kill", hits="majority", weight=3),
+        WeightedFault("kill", hits="servers", weight=5),
+        WeightedFault("power-loss", hits="servers", weight=4),
+        WeightedFault("power-loss", hits="everything", weight=3),
+        WeightedFault("kill", hits="everything", weight=2),
+        WeightedFault("kill", hits="in turn", weight=3),
+        WeightedFault("", hits="service", weight=4),
     ),
 )
 
@@ -277,37 +309,43 @@ _SINKS = _DEPLOYMENTS._replace(
 
 PROFILES: dict[str, Profile] = {
     SWARM: Profile(
-        "Each seed picks a few kinds of faults, and its own cluster.",
-        "swarm",
+        summary="Each seed picks a few kinds of faults, and its own cluster.",
+        schedule="swarm",
         weight=2,
         calm_runs=0.1,
         core="in the end",
     ),
     "calm": _focused_swarm(
-        "Messages are delayed, duplicated and reordered. Nothing crashes.",
-        "delay duplicate reorder slow-disk slow-kind hold-kind echo",
+        summary="Messages are delayed, duplicated and reordered. Nothing crashes.",
+        kinds="delay duplicate reorder slow-disk slow-kind hold-kind echo",
     )._replace(core="never"),
     "leaders": _focused_swarm(
-        "Faults hit the leader, so that a new one must be elected.",
-        "kill bounce power-loss pause halves isolate mute deafen",
+        summary="Faults hit the leader, so that a new one must be elected.",
+        kinds="kill bounce power-loss pause halves isolate mute deafen",
     )._replace(victims=("leader",)),
     "partitions": _focused_swarm(
-        "The network splits, and nodes become unable to send or to receive.",
-        "halves bridge isolate cut one-way-cut mute deafen swizzle lose-kind hold",
+        summary="The network splits, and nodes become unable to send or to receive.",
+        kinds="halves bridge isolate cut one-way-cut mute deafen swizzle lose-kind hold",
     ),
     "disks": _focused_swarm(
-        "Nodes lose power. Disks become slow, fill up, fail, or lie about syncing.",
-        "power-loss bounce slow-disk failing-disk lying-disk full-disk",
+        summary="Nodes lose power. Disks become slow, fill up, fail, or lie about syncing.",
+        kinds="power-loss bounce slow-disk failing-disk lying-disk full-disk",
     ),
-    "clocks": _focused_swarm("Clocks drift and jump, among pauses and partitions.", "skew drift strobe pause halves"),
+    "clocks": _focused_swarm(
+        summary="Clocks drift and jump, among pauses and partitions.",
+        kinds="skew drift strobe pause halves",
+    ),
     "clients": _focused_swarm(
-        "Clients crash, pause or are cut off.", "client-crash client-pause client-cut duplicate bounce"
+        summary="Clients crash, pause or are cut off.",
+        kinds="client-crash client-pause client-cut duplicate bounce",
     )._replace(crashes_tests=True),
     "membership": _focused_swarm(
-        "Members change and partitions of topics move, among crashes and network partitions.", "kill halves"
+        summary="Members change and partitions of topics move, among crashes and network partitions.",
+        kinds="kill halves",
     )._replace(own_runs=1.0, own_kinds=1.0),
     RECOVERY: _SEQUENCES._replace(
-        summary="Bursts of faults alternate with restarts that expose lost data, also of the whole cluster.", weight=2
+        summary="Bursts of faults alternate with restarts that expose lost data, also of the whole cluster.",
+        weight=2,
     ),
     OUTAGES: _SEQUENCES._replace(
         summary="Like `recovery`, but nodes also stay away until a timeout has expired.",
@@ -318,7 +356,15 @@ PROFILES: dict[str, Profile] = {
         summary="Faults hit a client or its server just when the client retries or gives up.",
         schedule="retries",
         kinds=(
-            "client-crash", "client-pause", "client-cut", "kill", "bounce", "duplicate", "delay", "lose", "echo",
+            "client-crash",
+            "client-pause",
+            "client-cut",
+            "kill",
+            "bounce",
+            "duplicate",
+            "delay",
+            "lose",
+            "echo",
             "slow-kind",
         ),
         sure_kinds=("client-crash",),
@@ -336,7 +382,10 @@ PROFILES: dict[str, Profile] = {
         light_loads=(True,),
         core="between rounds",
     ),
-    UNIFORM: Profile("Every run has all kinds of faults at random times, on the scenario's own cluster.", "uniform"),
+    UNIFORM: Profile(
+        summary="Every run has all kinds of faults at random times, on the scenario's own cluster.",
+        schedule="uniform",
+    ),
     PROGRAMS: _PROGRAMS,
     BLACKOUTS: _BLACKOUTS,
     DEPLOYMENTS: _DEPLOYMENTS,
@@ -350,32 +399,32 @@ PROFILES: dict[str, Profile] = {
         lease_every=3,
     ),
     PEERS: Profile(
-        "Faults hit servers that are your programs, their leader most of all, and last until the others react.",
-        "peers",
+        summary="Faults hit servers that are your programs, their leader most of all, and last until the others react.",
+        schedule="peers",
         times=Chaos(start=2 * SECOND, duration=2 * SECOND, longest=600 * SECOND),
         counts=(2, 3, 4, 6),
         graceful_runs=0.25,
         targets=(
-            WeightedFault("isolate", "leader", 6),
-            WeightedFault("isolate", "program", 3),
-            WeightedFault("halves", "minority", 2),
-            WeightedFault("cut", "leader", 2),
-            WeightedFault("one-way-cut", "leader", 2),
-            WeightedFault("kill", "leader", 5),
-            WeightedFault("kill", "program", 3),
-            WeightedFault("kill", "servers", 2),
-            WeightedFault("bounce", "leader", 3),
-            WeightedFault("power-loss", "program", 1),
-            WeightedFault("power-loss", "servers", 1),
-            WeightedFault("pause", "leader", 3),
-            WeightedFault("pause", "followers", 2),
-            WeightedFault("reorder", "servers", 4),
-            WeightedFault("reorder", "program", 2),
-            WeightedFault("slow-link", "servers", 2),
-            WeightedFault("lose", "servers", 1),
+            WeightedFault("isolate", hits="leader", weight=6),
+            WeightedFault("isolate", hits="program", weight=3),
+            WeightedFault("halves", hits="minority", weight=2),
+            WeightedFault("cut", hits="leader", weight=2),
+            WeightedFault("one-way-cut", hits="leader", weight=2),
+            WeightedFault("kill", hits="leader", weight=5),
+            WeightedFault("kill", hits="program", weight=3),
+            WeightedFault("kill", hits="servers", weight=2),
+            WeightedFault("bounce", hits="leader", weight=3),
+            WeightedFault("power-loss", hits="program", weight=1),
+            WeightedFault("power-loss", hits="servers", weight=1),
+            WeightedFault("pause", hits="leader", weight=3),
+            WeightedFault("pause", hits="followers", weight=2),
+            WeightedFault("reorder", hits="servers", weight=4),
+            WeightedFault("reorder", hits="program", weight=2),
+            WeightedFault("slow-link", hits="servers", weight=2),
+            WeightedFault("lose", hits="servers", weight=1),
         ),
     ),
-}  # fmt: skip
+}
 """All profiles, by the name that `--profile` and `Chaos.profile` use."""
 
 
@@ -391,7 +440,7 @@ def with_profile(chaos: Chaos, text: str) -> Chaos:
     """
     name, *options = text.split(",")
     if name not in PROFILES:
-        raise BadInput(no_such("profile", name, list(PROFILES), list(PROFILES)))
+        raise BadInput(no_such("profile", name, words=list(PROFILES), known=list(PROFILES)))
     profile = PROFILES[name]
     if profile.is_for_programs and options:
         raise BadInput(f'the profile "{name}" has no options')
@@ -419,4 +468,4 @@ def _with_option(chaos: Chaos, option: str) -> Chaos:
         return replace(chaos, fixed=(*chaos.fixed, option.removeprefix("fixed=")))
 
     valid_options = ["unfair", "like=SEED", *fixed_options]
-    raise BadInput(no_such("profile option", option, valid_options, valid_options))
+    raise BadInput(no_such("profile option", option, words=valid_options, known=valid_options))

@@ -6,7 +6,12 @@ Such a function is called a *question*, and `Inquiry.answer` is the entry point 
 - `history_questions`, for the run so far;
 - the catalogue of systems, for the questions that one system, such as Raft, declares in its own package.
 
-Evaluating a question never changes the simulation.
+In `expect role(n1) == leader`, for example, the question is `role` and its only argument is `n1`.
+
+A *service* is one running instance of a system in the cluster. Each system has an `inspection`, which reads roles,
+terms and the like from the simulated `world`.
+
+Evaluating a question never changes the simulation. It may only update the session's cache of request outcomes.
 """
 
 from __future__ import annotations
@@ -62,7 +67,14 @@ def format_answer(value: Value) -> str:
 
 
 class Inquiry(Subjects):
-    """The context in which questions are evaluated: a session, optionally narrowed to one of its services."""
+    """The context in which questions are evaluated: a session, optionally narrowed to one of its services.
+
+    The base class provides `session`, `world`, `_kinds` (the system of each service, by service name) and `system`.
+    It also validates names, and raises BadInput for an unknown one:
+
+    - `node`, `service` and `subject` (a node or a service) return the validated name;
+    - `services(name)` returns that one service. For an empty name, it returns all services that the inquiry covers.
+    """
 
     def answer(self, function: str, arguments: list[Value]) -> Value:
         """Evaluate the question named `function`, and return its current value; None if it has none.
@@ -73,16 +85,15 @@ class Inquiry(Subjects):
         # A plug-in may override a built-in question, and the parser may not have known the cluster's plug-ins.
         function = question_meant(function, words, self._kinds)
 
+        # These functions take values, such as the results of other questions. All others take text.
         if function == "count":
-            nodes = arguments[0]
-            return len(nodes.names) if isinstance(nodes, Nodes) else None
+            return _count_nodes(arguments[0])
         if function in EXTREMES:
-            numbers = [argument for argument in arguments if isinstance(argument, int | float)]
-            return EXTREMES[function](numbers) if len(numbers) == len(arguments) else None
+            return _extreme(function, arguments)
 
         question = question_for(function, words)
-        if question is None:
-            _, _, unqualified_name = function.rpartition(":")
+        if question is None:  # Not declared in the language: a role, as in `leader(raft)`, or an inspection's question.
+            _, _, unqualified_name = function.rpartition(":")  # Drops the prefix of `PLUGIN:NAME`.
             return self._answer_by_inspection(unqualified_name, *words)
         if _is_system_specific(question):
             return self._answer_from_catalogue(function, question, words)
@@ -91,14 +102,17 @@ class Inquiry(Subjects):
 
     def _answer_from_catalogue(self, function: str, question: Question, words: list[str]) -> Value:
         """Evaluate a system-specific question. An extra last argument selects the service."""
-        has_extra_argument = len(words) > question.most
-        ends_with_service = len(words) > question.least and words[-1] in self._kinds
+        min_arguments = question.least
+        max_arguments = question.most
+        has_extra_argument = len(words) > max_arguments
+        # In the place of an optional argument, the name of a service also selects that service.
+        ends_with_service = len(words) > min_arguments and words[-1] in self._kinds
 
         inquiry = self
         if has_extra_argument or ends_with_service:
             *words, service = words
             inquiry = Inquiry(self.session, self.service(service))
-        implementation: Answer = answer_to(function)
+        implementation: Answer = answer_to(function)  # Imports the system's module on first use.
         return implementation(inquiry, *words)
 
     def _answer_by_inspection(self, function: str, service: str) -> Value:
@@ -106,13 +120,27 @@ class Inquiry(Subjects):
         inspection = self.system(self.service(service)).inspection
         if function in inspection.questions:
             return inspection.questions[function](self.world, service)
-        names = inspection.meant_by(self.world, service, function)
-        return Nodes(names, single=function == "leader")
+        nodes_in_role = inspection.meant_by(self.world, service, function)
+        return Nodes(nodes_in_role, single=function == "leader")
 
 
 @cached_per_language
 def _is_system_specific(question: Question) -> bool:
+    """Return whether a system declares the question. The result is cached until another plug-in is loaded."""
     return question in language().of_systems
+
+
+def _count_nodes(value: Value) -> int | None:
+    """Return the number of nodes in `value`; None if it is not a set of nodes."""
+    return len(value.names) if isinstance(value, Nodes) else None
+
+
+def _extreme(function: str, arguments: list[Value]) -> int | float | None:
+    """Apply one of `EXTREMES` to the arguments. Return None if any of them is not a number."""
+    numbers = [argument for argument in arguments if isinstance(argument, int | float)]
+    if len(numbers) != len(arguments):
+        return None
+    return EXTREMES[function](numbers)
 
 
 # ---------------------------------------------------------------- questions about any cluster
@@ -145,17 +173,20 @@ def _term(inquiry: Inquiry, subject: str, service: str = "") -> int | None:
 def _health(inquiry: Inquiry, service: str = "") -> str:
     """Return the health of `service`, or by default the worst health of any service."""
     healths = (inquiry.session.state(name).status.health for name in inquiry.services(service))
-    return max(healths, key=list(Health).index).value
+    best_to_worst = list(Health)
+    return max(healths, key=best_to_worst.index).value
 
 
 def _up(inquiry: Inquiry, node: str) -> bool:
     """Return whether the node is up."""
-    return inquiry.world.node(inquiry.node(node)).up
+    name = inquiry.node(node)
+    return inquiry.world.node(name).up
 
 
 def _paused(inquiry: Inquiry, node: str) -> bool:
     """Return whether the node is paused."""
-    return inquiry.world.node(inquiry.node(node)).paused
+    name = inquiry.node(node)
+    return inquiry.world.node(name).paused
 
 
 def _linked(inquiry: Inquiry, source: str, target: str) -> bool:
@@ -164,16 +195,24 @@ def _linked(inquiry: Inquiry, source: str, target: str) -> bool:
 
 
 def _peers(inquiry: Inquiry, node: str, service: str = "") -> int:
-    """Return the number of other servers with which the node can exchange messages in both directions."""
+    """Return the number of other running servers with which the node can exchange messages in both directions.
+
+    The servers are those of `service`, or by default those of the first service.
+    """
     inquiry.node(node)  # Raises BadInput for an unknown node.
-    servers = Servers(inquiry.world, inquiry.services(service)[0], inquiry.session.spec.clients)
-    return sum(servers.talk(node, other) for other in servers if other != node)
+    service_name = inquiry.services(service)[0]
+    servers = Servers(inquiry.world, service_name, inquiry.session.spec.clients)
+    reachable = [other for other in servers if other != node and servers.talk(node, other)]
+    return len(reachable)
 
 
 def _acknowledged(inquiry: Inquiry, key: str) -> kv.Value:
-    """Return the value of the session's latest successful write to `key`; None if there is none."""
+    """Return the value of the last-sent write to `key` that has succeeded; None if there is none.
+
+    Only requests that were sent by commands count, and not those of a workload.
+    """
     answers = inquiry.session.answers
-    answers.look(inquiry.world)
+    answers.look(inquiry.world)  # Collects the outcomes that have arrived since the last call.
     for request_id, ask in reversed(answers.requests.items()):
         match ask.request, answers.outcome(request_id):
             case kv.Put(written_key, value), Ok() if written_key == key:
@@ -191,7 +230,10 @@ def _latest_request(inquiry: Inquiry, client: str) -> tuple[Ask | None, Record |
 
 
 def _answer(inquiry: Inquiry, client: str = "") -> kv.Value:
-    """Return the result of the latest request: a value, `done`, `failed` or `unknown`; None if there is none yet."""
+    """Return the result of the latest request: a value, `done`, `failed` or `unknown`.
+
+    Return None if there is no request, if it is still pending, or if it was a read that found nothing.
+    """
     ask, outcome = _latest_request(inquiry, client)
     if ask is None or ask.service is None or outcome is None:
         return None
@@ -199,7 +241,7 @@ def _answer(inquiry: Inquiry, client: str = "") -> kv.Value:
 
 
 def _reason(inquiry: Inquiry, client: str = "") -> str | None:
-    """Return why the latest request failed, or why its outcome is unknown."""
+    """Return why the latest request failed or has an unknown outcome; None in all other cases."""
     _, outcome = _latest_request(inquiry, client)
     return reason_of(outcome)
 

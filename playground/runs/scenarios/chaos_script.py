@@ -5,9 +5,11 @@
     kill leader         # The steps.
     wait 2s
 
-In the header, `use` chooses the cluster, `set` changes a setting and `seed` fixes the seed. `compare` gives a setting
-several values. `read_script` builds the cluster's `Spec` from the header, parses the steps against that cluster, and
-adds the waits that a script may omit. It rejects steps that could never work, so that errors appear before the run.
+`read_script` builds the cluster's `Spec` from the header (see `script_header`), parses the steps against that cluster,
+and adds the waits that a script may omit. It rejects steps that could never work, so errors appear before the run.
+
+A step that starts with `follow` is also explained in detail in the report. `Names` holds the names of nodes and
+services that a step may use. The *real timings* are the timeouts of the real systems, instead of the short defaults.
 
 `read_steps` also parses the `steps` of a TOML scenario, with fewer conveniences unless its cluster has `script_rules`.
 Throughout, `where` and `place` are locations for error messages, and times are microseconds.
@@ -16,18 +18,15 @@ Throughout, `where` and `place` are locations for error messages, and times are 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.io.errors import BadInput, together
-from playground.io.escaping import brief
 from playground.io.full_width import ascii_setting, to_ascii
-from playground.io.ranges import NODES, STEPS, WHOLE
-from playground.io.tables import Table
+from playground.io.ranges import NODES, STEPS
 from playground.runs.commands.add_and_remove_nodes import adds_node
 from playground.runs.conditions.evaluation import asks_for_figures
 from playground.runs.conditions.impossible import asks_nothing, wrong_kinds
@@ -35,12 +34,19 @@ from playground.runs.conditions.unit_mistakes import misread
 from playground.runs.conditions.unknown_names import unknown_names, words_of_requests
 from playground.runs.conditions.wrong_arguments import wrong_arguments
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX as SCRIPT_SUFFIX
-from playground.runs.scenarios.compared_designs import Alternatives, first_design, read_alternatives, undecided
+from playground.runs.scenarios.compared_designs import Alternatives, first_design, undecided
 from playground.runs.scenarios.planned_load import capacity_hint, why_impossible
+from playground.runs.scenarios.script_header import (
+    NumberedText,
+    build_cluster,
+    check_bare_sets,
+    is_header_line,
+    read_header,
+)
 from playground.runs.scenarios.single_fault import FAULT, with_fault, without_fault
 from playground.runs.steps.follow import followed_lines, with_time_to_follow, without_follow
 from playground.runs.steps.line import Line
-from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
+from playground.session.default_cluster import FOR_SCRIPTS
 from playground.session.language import Names, Step, introduced, names_of, parse_step, write_duration
 from playground.session.language.names import next_name
 from playground.session.language.requests import nodes_of
@@ -61,20 +67,15 @@ from playground.session.language.steps import (
     requests,
 )
 from playground.session.language.values import Named
-from playground.session.product_names import without_products
 from playground.session.production import longest_reaction
 from playground.session.real_names import conflicts_in
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, REAL_START
 from playground.session.variation import (
-    MOST_EXAMINED,
     USE,
     format_for_title,
-    is_other_name_of_setting,
-    is_setting,
     remarks_on,
     values_by_key,
-    varied,
 )
 
 MOST_MISTAKES = 5
@@ -83,33 +84,23 @@ WARM_UP = 1 * SECOND
 """The wait added before a script that starts without one. At time 0 there is no leader to kill, and no traffic."""
 AFTERMATH = 2 * SECOND
 """The wait added after a script that ends without one. Otherwise its last fault would be healed immediately."""
-SETTLE = "expect.settle"
-"""The setting for the time that the healed cluster has to recover. It belongs to the scenario, not to the cluster."""
-
-_HEADER = re.compile(r"\s*(use|seed|compare|set(?=\s+[\w.-]+\s*=))[\s=:]+(.*?)(?:\s#.*)?", re.IGNORECASE)
-"""A line of the header. The groups are its keyword and the rest, without a comment."""
-_BARE_SET = re.compile(
-    r'\s*set\s+([\w.-]+)(?:\s*:)?\s+(?:to\s+)?("[^"]*"|\[[^\]]*\]|[^\s=]\S*)\s*(?:\s#.*)?', re.IGNORECASE
-)
-"""A `set` without `=`, such as `set nodes 3` or `set nodes to 3`. The groups are the name and the value."""
-_STEPS_FOR_SETTINGS = {"traffic": "load 3", "capacity": "capacity all 200"}
-"""For settings that a step can change during the run, an example of that step."""
-_SEED = re.compile(r"-?[0-9]{1,20}")
 
 _STEP_SEPARATOR = re.compile(
     r"(?:(?<!\s)\s++)?;\s*"  # a semicolon
     r"|,?(?<!\s)\s++then\s+(?=(?:wait|expect)\b)"  # `then` before `wait` or `expect`
     r"|(?:(?<=\ds)|(?<=\dms)),?\s+then\s+"  # `then` after a time
 )
-"""The separators between several steps on one line."""
+r"""The separators between several steps on one line.
+
+`(?<!\s)\s++` matches a whole run of white space, and only from its start. That avoids rescanning a long run.
+"""
 _WHOLE_LINE_KEYWORD = re.compile(r"\b(every|when|whenever)\b", re.IGNORECASE)
 """Keywords that apply to the rest of their line, which must therefore not be split into steps."""
 
 _TOML_TITLE = re.compile(r"""^[ \t]*["']?title["']?[ \t]*=""", re.MULTILINE)
+"""The key `title`, which every TOML scenario must have."""
 _TOML_OR_JSON_START = re.compile(r"\s*([\[{]|[\w.-]+\s*=)")
-
-NumberedText = tuple[int, str]
-"""The number of a line in its file, and its text."""
+"""The start of a TOML table, of a JSON value, or of a TOML assignment."""
 
 
 class ChaosScript(NamedTuple):
@@ -155,38 +146,35 @@ def is_script(source: str, path: str) -> bool:
 def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosScript:
     """Parse the cluster, the seed and the steps of a script. `settings` override those in its header.
 
-    `where` names the file in error messages. Raises BadInput, with the line number of the first error.
+    `where` names the file in error messages. Raises BadInput, with line numbers for errors in particular lines.
     """
     settings = list(map(ascii_setting, settings))
     texts = list(_lines_of(source))
-    if len(texts) not in STEPS:
+    if len(texts) not in STEPS:  # `STEPS` is the permitted range.
         raise BadInput(f"{where}: a script can have at most {STEPS.most} lines of steps, not {len(texts)}")
 
-    # The setting `fault`, which `--each-fault` uses, supplies a step of its own.
     step_texts = _without_header(texts)
-    has_single_fault = FAULT in values_by_key(settings)
+    has_single_fault = FAULT in values_by_key(settings)  # This setting, which `--each-fault` uses, supplies a step.
     if not step_texts and not has_single_fault:
-        advice = 'write one per line, such as "kill leader" followed by "wait 2s"'
-        if texts:
-            advice += ", or run it with --each-fault"
-        raise BadInput(f"{where} has no commands; {advice}")
+        raise _no_commands_error(where, has_header=bool(texts))
 
-    bare_set_remarks = tuple(_check_bare_sets(texts, where, is_strict=has_single_fault))
+    bare_set_remarks = tuple(check_bare_sets(texts, where, is_strict=has_single_fault))
     if step_texts:
         first_step_line, _ = step_texts[0]
     else:
         first_step_line = source.count("\n") + 1  # The last line, so that the whole file counts as header.
-    header = _read_header(texts, first_step_line, where)
+    header = read_header(texts, first_step_line, where)
 
+    # Each `compare` setting that the caller has not fixed takes its first value.
     alternatives = undecided(header.alternatives, settings)
     overrides = (*first_design(alternatives), *without_fault(settings))
     place = f"{where} (with {format_for_title(overrides)})" if overrides else where
-    spec, all_settings = _build_cluster(header, overrides, place)
+    spec, all_settings = build_cluster(header, overrides, place)
 
     lines = tuple(read_steps(step_texts, spec, place))
     lines = with_fault(lines, spec, settings, where)
     lines = tuple(with_time_to_follow(lines, spec))
-    lines = with_waits(lines, spec)
+    lines = with_waits(lines, spec)  # Must follow the two calls above, which can change how the script ends.
     _reject_unknown_names(lines, spec, place)
     refuse_unevaluable(lines, spec, place)
 
@@ -214,6 +202,14 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     )
 
 
+def _no_commands_error(where: str, *, has_header: bool) -> BadInput:
+    """Build the error for a script that has nothing to run."""
+    advice = 'write one per line, such as "kill leader" followed by "wait 2s"'
+    if has_header:
+        advice += ", or run it with --each-fault"
+    return BadInput(f"{where} has no commands; {advice}")
+
+
 def without_comments(texts: Iterable[str], first: int = 1) -> Iterator[NumberedText]:
     """Number the lines from `first`, and yield those that are neither empty nor comments."""
     for number, text in enumerate(texts, first):
@@ -231,7 +227,8 @@ def _lines_of(source: str) -> Iterator[NumberedText]:
 
 
 def _is_full_width_header(text: str) -> bool:
-    return not _HEADER.fullmatch(text) and bool(_HEADER.fullmatch(to_ascii(text)))
+    """Return whether the line is a header line only once its full-width (East Asian) characters become ASCII."""
+    return not is_header_line(text) and is_header_line(to_ascii(text))
 
 
 def _full_width_remarks(step_texts: Iterable[NumberedText]) -> Iterator[str]:
@@ -242,144 +239,7 @@ def _full_width_remarks(step_texts: Iterable[NumberedText]) -> Iterator[str]:
 
 
 def _without_header(texts: Iterable[NumberedText]) -> list[NumberedText]:
-    return [(number, text) for number, text in texts if not _HEADER.fullmatch(text)]
-
-
-# ---------------------------------------------------------------- the header
-
-
-class _Header(NamedTuple):
-    """The parsed contents of the lines before the first step."""
-
-    cluster: str
-    spec: Spec
-    """The preset cluster, before `settings` are applied."""
-    seed: int
-    settle: int | None
-    settings: dict[int, str]
-    """The text of each `set`, by the number of its line."""
-    alternatives: tuple[Alternatives, ...]
-
-
-def _read_header(texts: list[NumberedText], first_step_line: int, where: str) -> _Header:
-    """Parse the header lines among `texts`. Raises BadInput if one is invalid, or comes after the first step."""
-    cluster = FOR_SCRIPTS
-    specs = {cluster: named_cluster(cluster, where)}
-    seed = 1
-    settle = None
-    settings: dict[int, str] = {}
-    comparisons: dict[int, str] = {}
-
-    for number, text in texts:
-        header_line = _HEADER.fullmatch(text)
-        if not header_line:
-            continue
-        keyword = header_line[1].lower()
-        argument = header_line[2].strip()
-        place = f"{where}, line {number}"
-        name, _, value = argument.partition("=")
-        if number > first_step_line:
-            raise _misplaced_header_line(keyword, name.strip(), place, first_step_line)
-
-        if keyword == "use":
-            cluster = argument.strip('"')
-            if cluster not in specs:
-                specs[cluster] = named_cluster(cluster, place)
-        elif keyword == "set" and name.strip() == SETTLE:
-            settle = _read_settle(value, place)
-        elif keyword == "set":
-            settings[number] = argument
-        elif keyword == "compare":
-            comparisons[number] = argument
-        else:
-            seed = _read_seed(argument, place)
-
-    alternatives: tuple[Alternatives, ...] = ()
-    if comparisons:
-        alternatives = read_alternatives(comparisons.values(), _format_line_range(comparisons, where))
-    return _Header(cluster, specs[cluster], seed, settle, settings, alternatives)
-
-
-def _misplaced_header_line(keyword: str, name: str, place: str, first_step_line: int) -> BadInput:
-    """Build the error for a header line that comes after the first step, with advice on what to write instead."""
-    message = f'{place}: "{keyword}" applies to the whole run, so move it above line {first_step_line}'
-    if step := _STEPS_FOR_SETTINGS.get(name):
-        message += f'. To change the {name} during the run, use a step such as "{step}".'
-    elif keyword == "set":
-        message += '. To write a key instead, use "put x 1".'
-    return BadInput(message)
-
-
-def _read_settle(text: str, place: str) -> int:
-    """Read the value of `expect.settle` by the same rules as in a TOML scenario."""
-    table = Table({"settle": text.strip().strip('"')}, place, path=("expect",))
-    return table.duration("settle")
-
-
-def _read_seed(text: str, place: str) -> int:
-    """Parse the argument of `seed`. Raises BadInput unless it is a 64-bit integer."""
-    if _SEED.fullmatch(text) and int(text) in WHOLE:
-        return int(text)
-    raise BadInput(f'{place}: the seed must be a 64-bit integer, as in "seed 7"')
-
-
-def _format_line_range(numbers: Collection[int], where: str) -> str:
-    """Format the location of a range of lines for an error message."""
-    first = min(numbers)
-    last = max(numbers)
-    return f"{where}, line {first}" if first == last else f"{where}, lines {first} to {last}"
-
-
-def _build_cluster(header: _Header, overrides: Sequence[str], place: str) -> tuple[Spec, tuple[str, ...]]:
-    """Apply the header's settings and then the `overrides` to its cluster. Return the spec and the applied settings."""
-    settings = (*header.settings.values(), *overrides)
-    if not settings:
-        return header.spec, ()
-
-    # Settings depend on each other, as a ring's n and w do, so they are checked together.
-    place_by_setting = {setting: f"{place}, line {number}" for number, setting in header.settings.items()}
-    overall_place = place if overrides else _format_line_range(header.settings, place)
-    spec = varied(header.spec, settings, overall_place, place_by_setting)
-    return spec, tuple(without_products(spec, settings))
-
-
-def _check_bare_sets(texts: Sequence[NumberedText], where: str, *, is_strict: bool) -> Iterator[str]:
-    """Detect settings that are missing their `=`. Raise BadInput for a definite error, and yield a warning otherwise.
-
-    `set` is also a synonym of `put`, so `set nodes 3` would write a key and leave the cluster unchanged. Such a line is
-    accepted as a write if it follows another step, or if no setting has that name. A native setting name is rejected.
-    An alias such as `retention.ms` may be a key in an older script, so it is rejected only if `is_strict`.
-    """
-    leading_lines: list[NumberedText] = []
-    bare_sets: list[tuple[int, str, str]] = []
-    for number, text in texts:
-        if bare_set := _BARE_SET.fullmatch(text):
-            name, value = bare_set.groups()
-            bare_sets.append((number, name, value))
-        elif not _HEADER.fullmatch(text):
-            break
-        leading_lines.append((number, text))
-    if not bare_sets:
-        return
-
-    # Which settings exist depends on the cluster that the header describes.
-    last_leading_line, _ = leading_lines[-1]
-    header = _read_header(leading_lines, last_leading_line, where)
-    spec = header.spec
-    with suppress(BadInput):  # An invalid setting is reported later, with its line number.
-        spec = varied(spec, tuple(header.settings.values()))
-
-    for number, name, value in bare_sets[:MOST_EXAMINED]:
-        setting_value = to_ascii(value).removeprefix("=")
-        as_setting = f'"set {name}={brief(setting_value)}"'
-        as_request = f'"put {name} {brief(value)}"'
-        is_alias = is_other_name_of_setting(spec, name)
-        is_native_name = name == SETTLE or is_setting(spec, name, value)
-        if is_native_name or (is_alias and is_strict):
-            advice = f"missing equals sign; use {as_setting} to change the setting, or {as_request} to write a key"
-            raise BadInput(f"{where}, line {number}: {advice}")
-        if is_alias:
-            yield f"Line {number} writes a key. To change the setting, use {as_setting}"
+    return [(number, text) for number, text in texts if not is_header_line(text)]
 
 
 # ---------------------------------------------------------------- the steps
@@ -388,8 +248,9 @@ def _check_bare_sets(texts: Sequence[NumberedText], where: str, *, is_strict: bo
 def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Names | None = None) -> Iterator[Line]:
     """Parse lines of steps. A step may use `names` (by default the cluster's) and any that earlier steps introduce.
 
-    Raises BadInput. With `script_rules`, parsing continues after an error and up to `MOST_MISTAKES` errors are raised
-    together, so that the user can fix them in one pass.
+    Raises BadInput, possibly after valid lines have been yielded, so consume the whole iterator before using any.
+    With `script_rules`, parsing continues after an error and up to `MOST_MISTAKES` errors are raised together, so
+    that the user can fix them in one pass.
     """
     __tracebackhide__ = True  # Makes pytest omit this frame from tracebacks.
     if names is None:
@@ -434,6 +295,7 @@ def _parse_line(text: str, spec: Spec, where: str, number: int, names: Names) ->
             raise
         steps: list[Step] = []
         for part in parts:
+            # Each part is known to parse as a single step.
             (step,), names = _parse_line(part, spec, where, number, names)
             steps.append(step)
         return steps, names
@@ -500,6 +362,8 @@ def _semantic_error(step: Step, spec: Spec) -> str:
         duration = write_duration(step.duration)
         reason = f"this loop never runs because its interval ({period}) is longer than its duration ({duration})"
         return f'{reason}. Put the duration of a fault after the fault, as in "every 2s for 10s kill n1 for 1s".'
+
+    # `misread` yields a message for each mistake in the units of a condition.
     if isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
         return next(misread(step.condition, spec), "")
     if isinstance(step, Show):
@@ -548,12 +412,15 @@ def with_waits(lines: tuple[Line, ...], spec: Spec | None = None) -> tuple[Line,
         aftermath = max(AFTERMATH, longest_reaction(spec))
 
     first_step = lines[0].step if lines else None
-    if isinstance(first_step, Now | RollingRestart | Let | Expect | ExpectFor | Show):
+    starts_immediately = isinstance(first_step, Now | RollingRestart | Let | Expect | ExpectFor | Show)
+    if starts_immediately:
         lines = (_generated_wait(WARM_UP), *lines)
 
+    # `let`, `expect` and `show` only read the state, so they do not decide how the script ends.
     timed_steps = [line.step for line in lines if not isinstance(line.step, Let | Expect | Show)]
     last_step = timed_steps[-1] if timed_steps else None
-    if isinstance(last_step, Now | At | After | Changes | RollingRestart):
+    ends_with_command = isinstance(last_step, Now | At | After | Changes | RollingRestart)
+    if ends_with_command:
         return (*lines, _generated_wait(aftermath))
     if isinstance(last_step, Every):
         return _with_wait_for_loop(lines, last_step)

@@ -7,6 +7,10 @@ start from a preset. The preset `production` has *editions*: numbered versions t
 `load` is the entry point. It locates the text for a name, and `read_file` detects the format. A script goes to
 `script_scenario` (see `chaos_script`), and a TOML file to `read_scenario` (see `toml_tables`).
 
+A *lab* is a programming exercise in which the user's own code runs as the servers; `hosting()` returns the module that
+supports this. Text from a user's file passes through `visible`, which escapes unprintable characters, or through
+`as_argument`, which quotes it for a shell.
+
 The whole file is validated before anything runs. Errors are raised as `BadInput`, with their location in the file.
 """
 
@@ -92,6 +96,9 @@ SETTLE = 5_000_000
 SIMILAR = 0.65
 """The minimum similarity for suggesting a scenario name. With so many names, a lower cutoff matches almost any word."""
 
+_LAB_TEST_NAME = re.compile(r"[\w-]+(/[\w-]+)+")
+"""The name of a test in a built-in lab: a relative path with at least two parts, and without dots."""
+
 
 class Expectations(Record, frozen=True):
     """The expected verdict. Times are microseconds.
@@ -120,7 +127,7 @@ class ScriptSource(Record, frozen=True):
 
 
 class Change(Record, frozen=True):
-    """One edit of a scenario, by `--profile` or `--set`."""
+    """One edit of a scenario: by `--profile` if `profile` is not None, and otherwise by `--set`."""
 
     profile: str | None = None
     settings: tuple[str, ...] = ()
@@ -146,6 +153,9 @@ class Recipe(Record, frozen=True):
 class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """A cluster, the steps and random faults that happen to it, and the verdict that is expected.
 
+    A scenario is immutable, and is refined in stages that each return a copy: `load` reads it, `with_profile` and
+    `what_if` apply command-line options, and a run finally calls `drawn_for_seed`.
+
     `name` is the scenario's name on the command line, `where` the name of its file in error messages. `typed` is the
     argument with which `playground run` finds it: the name of a built-in scenario, or the path of a file.
     """
@@ -167,7 +177,10 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """Whether the report has a table that compares all services."""
     typed: str = ""
     swarm_draw: SwarmDraw | None = field(default=None, name="climate")
-    """The settings and kinds of faults that a seed has drawn; None until `drawn_for_seed` has been called."""
+    """The settings and kinds of faults that a seed has drawn. It is serialized under its former name, `climate`.
+
+    None before `drawn_for_seed`, and also afterwards if the seed draws nothing.
+    """
     is_edited: bool = False
     """Whether the settings differ from those for which the scenario's labels and reasons were written."""
     source: ScriptSource | None = None
@@ -210,6 +223,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         if profile is None:
             return self
 
+        # This `with_profile` is the imported function, which parses the option's text.
         chaos = _new_chaos(self, profile) if self.chaos is None else with_profile(self.chaos, profile)
         if profile_of(chaos).is_for_programs and not runs_programs(self.spec):
             raise BadInput(f"{self.name}: {NO_PROGRAMS}")
@@ -244,19 +258,30 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         step_requests: list[Ask] = []
         for line in self.lines:
             step_requests += requests(line.step)
-        return random_faults(self.chaos, seed, self.spec, tuple(step_requests), self.drawn_for_seed(seed).swarm_draw)
+        swarm_draw = self.drawn_for_seed(seed).swarm_draw
+        return random_faults(self.chaos, seed, self.spec, tuple(step_requests), swarm_draw)
 
 
 def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
     """Create the random-fault settings for `--profile`, fitted to a scenario that has none of its own."""
     spec = scenario.spec
+    # The argument can include options, so it is parsed once only to look up the profile and its default times.
     profile = profile_of(with_profile(Chaos(), profile_name))
+    # Programs face every possible kind of fault, and simulated servers only those that they are built to survive.
     kinds = kinds_for(spec) if profile.is_for_programs else survived_kinds(spec)
     chaos = with_profile(replace(profile.times, kinds=kinds), profile_name)
-    if spec.production and not spec.rules.fits_profile:
+    if spec.production and not spec.rules.fits_profile:  # An older edition, which must keep its runs.
         return chaos
 
-    # The profile's draws must not override a setting that the scenario specifies, apart from these keys.
+    chaos = keeping(chaos, _pinned_settings(scenario))  # Disables the draws that could override these settings.
+    if spec.production and not profile_of(chaos).is_for_programs:
+        return for_production(chaos, spec, scenario.lines)  # Adapts the faults to the cluster's timeouts.
+    return chaos
+
+
+def _pinned_settings(scenario: Scenario) -> list[str]:
+    """Return the scenario's own settings that a profile's random draws must not override."""
+    spec = scenario.spec
     ignored_keys = [USE, "services"]
     if spec.production:
         ignored_keys.append(PRODUCTION_EDITION)
@@ -265,12 +290,7 @@ def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
         ignored_keys.append(FAULT_EDITION)
     if spec.zone_edition != ZONES_1:
         ignored_keys.append(ZONE_EDITION)
-    pinned_settings = [setting for setting in scenario.stated if key_of(setting) not in ignored_keys]
-    chaos = keeping(chaos, pinned_settings)
-
-    if spec.production and not profile_of(chaos).is_for_programs:
-        return for_production(chaos, spec, scenario.lines)
-    return chaos
+    return [setting for setting in scenario.stated if key_of(setting) not in ignored_keys]
 
 
 def typed_with(scenario: Scenario, options: str, spec: Spec) -> str:
@@ -310,8 +330,8 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
     they are used only to parse a script that refers to nodes or zones which they create. Raises BadInput.
     """
     options = OPTIONS.get()
-    node = options.node
-    changes = options.changes
+    node = options.node  # `--node`: the file or command that provides the servers' code.
+    changes = options.changes  # `--with`: comma-separated changes, such as `nodes=25,faults=partition`.
 
     if name.lower().endswith(".py"):
         # The Python file declares a scenario, and its code replaces that scenario's servers.
@@ -328,7 +348,7 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
         scenario = hosting().varied(scenario, changes, node)
     spec = scenario.spec
     if node:
-        spec = hosting().with_node(spec, node, None, options.lockstep, options.real_time)
+        spec = hosting().with_node(spec, node, source=None, lockstep=options.lockstep, real_time=options.real_time)
 
     recipe = None if node or changes else scenario.recipe  # The file alone cannot rebuild a modified cluster.
     return replace(scenario, spec=spec, recipe=recipe, typed=typed_with(scenario, str(options), spec))
@@ -337,19 +357,21 @@ def load(name: str, settings: Sequence[str] = ()) -> Scenario:
 def _find(name: str, settings: Sequence[str] = ()) -> Scenario:
     """Locate and read the scenario for a name. Raises BadInput.
 
-    In order of precedence, the name can be `-` for standard input, the path of a test in a lab (a programming
-    exercise), a built-in scenario, a system (meaning its introductory scenario), or a file.
+    The name can be `-` for standard input, the path of a test in a lab, a built-in scenario, an example, a system
+    (meaning its introductory scenario), or a file. They are tried in that order, except that an existing file takes
+    precedence over an example or a system.
     """
     if name == "-":
         return _from_standard_input(settings)
 
     lab_test = LABS / f"{name}{SUFFIX}"
-    if re.fullmatch(r"[\w-]+(/[\w-]+)+", name) and os.path.isfile(lab_test):
-        scenario = read_scenario(read_text(lab_test), name, lab_test.name)
-        return _with_lab_rules(replace(scenario, typed=name), folder=name.rpartition("/")[0])
+    if _LAB_TEST_NAME.fullmatch(name) and os.path.isfile(lab_test):
+        scenario = read_scenario(read_text(lab_test), name, where=lab_test.name)
+        folder, _, _ = name.rpartition("/")
+        return _with_lab_rules(replace(scenario, typed=name), folder)
 
     if name in built_in():
-        scenario = read_scenario(source_of(name), name, name + SUFFIX)
+        scenario = read_scenario(source_of(name), name, where=name + SUFFIX)
         return replace(scenario, typed=name)
     if is_built_in(name):  # An example, which is a chaos script.
         scenario = read_file(source_of(name), name, settings)
@@ -389,7 +411,7 @@ def _from_standard_input(settings: Sequence[str]) -> Scenario:
     path = "-"
     if is_script(source, path):
         scenario = replace(scenario, title=scenario.question or "A chaos script")
-        with suppress(BadInput):
+        with suppress(BadInput):  # If the script cannot be saved, it still runs, under the name "-".
             path = str(keep_new(state_folder() / "saved", "stdin", SCRIPT_SUFFIX, source.encode()))
     return replace(scenario, typed=as_argument(path))
 
@@ -423,6 +445,7 @@ def _spelling_hint(name: str) -> str:
         return did_you_mean(rest)
 
     # A name that contains the typed words is a better guess than one with similar letters.
+    # The surrounding dashes make only whole words match.
     candidates = [candidate for candidate in known_names if f"-{normalized}-" in f"-{candidate}-"]
     if not candidates:
         candidates = get_close_matches(brief(normalized), known_names, cutoff=SIMILAR)
@@ -456,13 +479,16 @@ def read_file(source: str, path: str, settings: Sequence[str] = (), edition: int
 
 
 def _read_script_file(source: str, path: str, settings: Sequence[str], edition: int | None) -> Scenario:
-    """Parse a script, without the `settings` if possible, since the caller applies them later."""
+    """Parse a script, without the `settings` if possible, since the caller applies them later.
+
+    If the script can only be parsed with them, the result's `source` keeps the text and does not list them as applied.
+    """
     name = visible(Path(path).name)
     where = visible(path)
     edition_settings = () if edition is None else (f"{PRODUCTION_EDITION}={edition}",)
 
     try:
-        # With `use`, even the script's own settings apply to another cluster. With `fault`, it needs other waits.
+        # Two settings always change the parse: `use` selects another cluster, and `fault` needs other waits.
         requested = values_by_key(settings)
         needs_settings = USE in requested or FAULT in requested
         if not needs_settings:
@@ -474,7 +500,7 @@ def _read_script_file(source: str, path: str, settings: Sequence[str], edition: 
 
     scenario = script_scenario(source, name, where, (*settings, *edition_settings))
     alternatives = scenario.source.alternatives if scenario.source else ()
-    return replace(scenario, source=ScriptSource(source, edition_settings, alternatives))
+    return replace(scenario, source=ScriptSource(text=source, settings=edition_settings, alternatives=alternatives))
 
 
 def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = ()) -> Scenario:
@@ -504,15 +530,20 @@ def script_scenario(text: str, name: str, where: str, settings: Sequence[str] = 
 
 
 def read_scenario(source: str, name: str, where: str, edition: int | None = None) -> Scenario:
-    """Parse a TOML scenario, as if it specified this `edition` of `production` if one is given. Raises BadInput."""
+    """Parse a TOML scenario, as if it specified this `edition` of `production` if one is given. Raises BadInput.
+
+    A `Table` remembers which keys have been read, and its `finish` rejects all others. So every key must be read before
+    that call.
+    """
     root = read_toml(source, where)
     if edition is not None:
         root.values = merged(root.values, {"cluster": {PRODUCTION_EDITION: edition}})
     title = root.line("title")
-    description = visible_lines(root.text("story", "")).strip()
-    seed = root.whole("seed", 1)
+    description = visible_lines(root.text("story", default="")).strip()
+    seed = root.whole("seed", default=1)
 
     # Translate product and setting names to the playground's own, and fill in defaults from the preset in `use`.
+    # These calls modify `root`, so they must precede `_read_cluster`.
     preset = named_cluster(root.one_of("use", CLUSTERS), where) if root.has("use") else None
     translate_products(root, preset)
     stated = translate_table(root.table("cluster"), preset)
@@ -526,10 +557,10 @@ def read_scenario(source: str, name: str, where: str, edition: int | None = None
     default_settle = REAL_SETTLE if starts_slowly else time_to_settle(spec, SETTLE)
     expect = _read_expectations(root.table("expect"), checks_of(spec), default_settle)
     steps_may_fail = "steps" in (*expect.fails, *expect.may_fail)
-    if not steps_may_fail:
+    if not steps_may_fail:  # Otherwise a step that can never pass may be intended.
         refuse_unevaluable(lines, spec, where)
 
-    compare = root.flag("compare", False)
+    compare = root.flag("compare", default=False)
     root.finish()
     return Scenario(
         name=name,

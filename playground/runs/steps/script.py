@@ -12,7 +12,8 @@ faults, usually random) runs concurrently in its own thread. Threads that are du
 in which they were queued.
 
 A step that can fail, such as an `expect`, records its result as a *claim*. The run's `steps` check passes if all claims
-hold. `ScriptState` holds the data, and the sibling modules implement the different kinds of step.
+hold. `ScriptState` holds the data. The sibling modules implement the different kinds of step, as functions that take
+the script as their first argument: `act` executes a step's commands, for example, and `claim` records a claim.
 """
 
 from __future__ import annotations
@@ -64,6 +65,18 @@ class Script(ScriptState):
 
     The schedule must be sorted by time. `where` identifies the script in error messages. If a dict is passed as
     `names`, the script adds the names that `let` steps define to that dict.
+
+    Drive the script with `play`, with `play_to`, or with `next_at` and `advance`. Once it has finished, call
+    `fail_unfired_triggers` before reading `checked_claims`.
+
+    The class uses these parts of `ScriptState`:
+
+    - `threads`: a heap of (due time, sequence number, thread). `begin` queues a thread, whether new or resumed.
+    - `start`: the time at which the script was created. The times of `at` steps are relative to it.
+    - `left`: the steps that have not ended. `since` and `actions_done` track the progress of the first of them.
+    - `undone_at`: the time at which the last fault with a duration ends.
+    - `awaited`: the `when` commands that have been executed, each with its line.
+    - `claims`, `asked` (the steps' client requests), `shown` and `note_reading`: the results for the report.
     """
 
     def __init__(
@@ -97,7 +110,7 @@ class Script(ScriptState):
 
     @property
     def is_alone(self) -> bool:
-        """Whether the sequence of steps is the only thread, so that no loop or random fault can outlast it."""
+        """Whether only one thread is queued. While steps are left, this means that no loop or random fault remains."""
         return len(self.threads) == 1
 
     def advance(self) -> None:
@@ -108,7 +121,7 @@ class Script(ScriptState):
                 break
             heappop(self.threads)
             resume_at = next(thread, None)
-            if resume_at is not None:
+            if resume_at is not None:  # Otherwise the thread has finished.
                 self.begin(resume_at, thread)
 
     def end_wait(self) -> None:
@@ -124,7 +137,7 @@ class Script(ScriptState):
 
     def move_to(self, session: Session) -> None:
         """Continue in another session, which must have replayed everything that happened in the current one."""
-        session.choose_like(self.session)
+        session.choose_like(self.session)  # A replay has not advanced the random streams that selectors draw from.
         self.session = session
         self._show_evaluator.session = session
         self.schedule.session = session
@@ -170,11 +183,13 @@ class Script(ScriptState):
         self.since = self.now
 
     def _run_step(self, line: Line) -> Thread:
-        """Run one step. A loop or a trigger only starts its own thread, so the next step follows immediately."""
+        """Run one step. `Every` and `Changes` only start their own threads, so the next step follows immediately."""
         match line.step:
             case Now(actions):
                 yield from act(self, actions, self.names, line)
-                yield from until_answered(self, actions[-1].command)
+                # In a chaos script, a `get` must not overtake the `put` in the step above it.
+                last_command = actions[-1].command
+                yield from until_answered(self, last_command)
             case At(at, actions):
                 yield from self._sleep_until(line, at)
                 yield from act(self, actions, self.names, line)
@@ -184,7 +199,7 @@ class Script(ScriptState):
             case Every() as loop:
                 self.latest_loop = range(self.now, self.now + loop.length)
                 self.begin(self.now, repeat(self, line, loop))
-            case Changes() as trigger:
+            case Changes() as trigger:  # Acts when a selector, such as `leader`, starts to match another node.
                 self.begin(self.now, watch(self, line, trigger))
             case RollingRestart(nodes):
                 yield from self._restart_one_by_one(line, nodes)
@@ -204,7 +219,7 @@ class Script(ScriptState):
                 expect(self, line, condition)
             case ExpectFor(condition, duration):
                 yield from expect_for(self, line, condition, duration)
-            case Sometimes():
+            case Sometimes():  # Records, in its own thread, whether a condition ever holds.
                 self.begin(self.now, sometimes(self, line, step))
             case Let(name, who):
                 self._name_node(line, name, who)
@@ -235,16 +250,17 @@ class Script(ScriptState):
         """Execute a `let`: bind `name` to the node that the selector `who`, such as `leader`, currently matches."""
         node = self.node_meant_by(who)
         self.session.note_name(name, bind_node(who, self.names), node)
-        self.names[name] = (Named(node),)
+        self.names[name] = (Named(node),)  # A name stands for a group of nodes, which here has one member.
         self.note_reading(line)
 
     def _show(self, line: Line, step: Show) -> None:
         """Execute a `show`: store its result for the report and, if it fits in one line, for the timeline too."""
-        self.shown += self._show_evaluator.show(step, self.now - self.start, self.bound)
+        elapsed = self.now - self.start
+        self.shown += self._show_evaluator.show(step, elapsed, self.bound)
 
         block = self.shown[-1]
         is_table = bool(block.columns)
-        is_sentence = GAP in step.label  # The label has a placeholder for the value.
+        is_sentence = GAP in step.label  # `GAP` is the placeholder "{}", which the value replaces.
         if block.summary:
             self.note_reading(line, shown=block.summary)
         elif not is_table and not is_sentence:
@@ -262,7 +278,10 @@ class Script(ScriptState):
                 claim(self, line, held=False, detail="the trigger never fired")
 
     def reconsider(self, line: Line) -> None:
-        """Evaluate an `expect` again after all faults have been healed, and fail it if it no longer holds."""
+        """Evaluate an `expect` again after all faults have been healed, and add a failed claim if it no longer holds.
+
+        An `expect` that has already failed gets no second claim.
+        """
         assert isinstance(line.step, Expect), f"Only an expectation can be evaluated again, not {line.step}."
         condition = line.step.condition
         held_earlier = all(earlier.held for earlier in self.claims if earlier.line == line.number)
@@ -279,6 +298,7 @@ class Script(ScriptState):
     def not_done(self) -> tuple[NotDone, ...]:
         """Return the client requests that were issued by steps and did not succeed."""
         answers = self.session.answers
-        answers.look(self.session.world)
+        answers.look(self.session.world)  # Collects the outcomes that have arrived since the last call.
+        # This calls the imported function, which returns None for a request that has nothing to report.
         failures = (not_done(request, answers) for request in self.asked)
         return tuple(failure for failure in failures if failure is not None)

@@ -6,6 +6,12 @@ one `SeedResult` per seed. The result of a seed does not depend on the other see
 
 A failure is only useful if it can be reproduced elsewhere. So a worker first verifies that it has the same code as the
 sweep: `version` identifies the playground, and `identity` the scenario and the user's programs.
+
+Errors are handled at two levels. A bug in the playground (`RunFailed`) ends only its own seed, which gets the verdict
+`error`. `BadInput`, such as a version mismatch, ends the whole batch. A batch is unpickled without any check of its
+origin, so a worker must trust the sweep.
+
+A *profile* is a recipe for random faults, and a *check* verifies one guarantee of a run.
 """
 
 from __future__ import annotations
@@ -45,6 +51,8 @@ from playground.session.plugin.registry import system_of
 
 _IDENTITY_LENGTH = 16
 """The number of characters that `identity` keeps of its hash."""
+_CACHED_SCENARIOS = 256
+"""How many unpacked scenarios a worker keeps."""
 
 
 class Details(NamedTuple):
@@ -53,6 +61,7 @@ class Details(NamedTuple):
     causes: tuple[str, ...] = ()
     """The causes of the failed checks, most informative first."""
     evidence: Evidence = Evidence()
+    """What the run actually exercised, from which the summary judges how much a pass means."""
     virtual_time: int = 0
     """The simulated duration of the run, in microseconds."""
     sometimes: tuple[tuple[str, bool], ...] = ()
@@ -72,7 +81,11 @@ class Details(NamedTuple):
 
 
 class SeedResult(NamedTuple):
-    """The result of running one seed. The verdict is `error` if a bug in the playground ended the run."""
+    """The result of running one seed.
+
+    The verdict is `fail` if any check did not pass, even if that check is only undecided (see `Details.is_undecided`).
+    It is `error` if a bug in the playground ended the run.
+    """
 
     scenario: str
     """The argument with which `playground run` finds the scenario (see `Scenario.typed`)."""
@@ -88,8 +101,9 @@ class SeedResult(NamedTuple):
     python: str = ""
     """The worker's Python version."""
     host: str = ""
+    """The worker's host name."""
     missed: str = ""
-    """The `sometimes` steps that did not hold, one per line."""
+    """The situations in `Details.sometimes` that did not occur, one per line."""
     profile: str = ""
     """The fault profile that the sweep chose for this seed, as `--profile` takes it; empty for the scenario's own."""
     details: Details = Details()
@@ -117,13 +131,16 @@ def run_batch(packed: bytes, seeds: range, wanted: str, runner: SeedRunner | Non
 
 
 def run_mixed(packed: bytes, seeds: range, wanted: str, profiles: Sequence[str]) -> list[tuple[SeedResult, Reach]]:
-    """Run a batch like `run_batch`, with one profile per seed. Return each result with the behaviours it reached."""
+    """Run a batch like `run_batch`, but call `run_profile` for each seed, with the corresponding profile."""
     scenario = _prepare_worker(packed, wanted)
     return [run_profile(scenario, seed, profile) for seed, profile in zip(seeds, profiles, strict=True)]
 
 
 def _prepare_worker(packed: bytes, expected_version: str) -> Scenario:
-    """Check this worker's version, unpack the scenario, and apply the sweep's environment variables to this process."""
+    """Check this worker's version, unpack the scenario, and apply the sweep's environment variables to this process.
+
+    The variables stay set after the batch.
+    """
     if version() != expected_version:
         raise BadInput(f"a worker on {gethostname()} has the playground {version()}, and this is {expected_version}")
     scenario, variables = _unpack(packed)
@@ -134,16 +151,19 @@ def _prepare_worker(packed: bytes, expected_version: str) -> Scenario:
 def pack(scenario: Scenario) -> bytes:
     """Serialize a scenario for `run_batch`.
 
-    The `PLAYGROUND_` environment variables are included, except for the secret, because they control whose code the
-    scenario may run.
+    The `PLAYGROUND_` environment variables are included, because they control whose code the scenario may run.
+    The exception is `SECRET`, from which graded exercises derive their hidden seeds.
     """
     variables = {name: value for name, value in os.environ.items() if name.startswith("PLAYGROUND_") and name != SECRET}
     return pickle.dumps((scenario, identity(scenario), variables))
 
 
-@lru_cache(maxsize=256)
+@lru_cache(maxsize=_CACHED_SCENARIOS)
 def _unpack(packed: bytes) -> tuple[Scenario, dict[str, str]]:
-    """Return the scenario and the environment variables from `pack`. Raises BadInput if the local programs differ."""
+    """Return the scenario and the environment variables from `pack`. Raises BadInput if the local programs differ.
+
+    The result is cached, so the programs' files are verified only once, until `forget_scenarios` is called.
+    """
     scenario, expected_identity, variables = pickle.loads(packed)
     if identity(scenario) != expected_identity:
         where = f"the worker on {gethostname()}, in {os.getcwd()},"
@@ -158,13 +178,17 @@ def forget_scenarios() -> None:
 
 
 def run_profile(scenario: Scenario, seed: int, profile: str) -> tuple[SeedResult, Reach]:
-    """Run and check one seed with a fault profile (if empty, the scenario's own), and record the behaviours reached."""
+    """Run and check one seed with a fault profile, or with the scenario's own if `profile` is empty.
+
+    Return the result and the run's *reach*: which behaviours of the system it exercised.
+    """
     behaviours = Behaviours(scenario.spec)
-    result = run_seed(scenario.with_profile(profile or None), seed, (behaviours,))
+    result = run_seed(scenario.with_profile(profile or None), seed, observers=(behaviours,))
+    # `with_profile` appends `--profile` to the scenario's argument. Undo that, or `repeat` would print it twice.
     return result._replace(scenario=scenario.typed, profile=profile), behaviours.reach()
 
 
-@with_lazy_collector()
+@with_lazy_collector()  # Runs Python's garbage collector less often, as most objects of a run are short-lived.
 def run_seed(
     scenario: Scenario, seed: int, observers: Sequence[Observer] = (), on_start: Callable[[Run], None] | None = None
 ) -> SeedResult:
@@ -176,21 +200,32 @@ def run_seed(
     try:
         result = _run_and_check(scenario, seed, observers, on_start)
     except RunFailed as failure:
-        result = SeedResult(scenario.typed, seed, "error", complaint=f"{failure}\n  {failure.again}")
-        if isinstance(failure, Crash):
-            cause = f"{EXCEPTION}: {failure.as_check().rule}"
-            result = result._replace(details=Details(causes=(cause,)))
+        result = _error_result(scenario, seed, failure)
 
-    cpu_seconds = round(process_time() - cpu_start, 6)
+    cpu_seconds = round(process_time() - cpu_start, ndigits=6)
     return result._replace(cpu_seconds=cpu_seconds, python=platform.python_version(), host=gethostname())
+
+
+def _error_result(scenario: Scenario, seed: int, failure: RunFailed) -> SeedResult:
+    """Build the result of a run that a bug in the playground has ended."""
+    how_to_repeat = failure.again
+    result = SeedResult(scenario.typed, seed, verdict="error", complaint=f"{failure}\n  {how_to_repeat}")
+    if not isinstance(failure, Crash):
+        return result
+    cause = f"{EXCEPTION}: {failure.as_check().rule}"
+    return result._replace(details=Details(causes=(cause,)))
 
 
 def _run_and_check(
     scenario: Scenario, seed: int, observers: Sequence[Observer], on_start: Callable[[Run], None] | None = None
 ) -> SeedResult:
-    """Run one seed, and condense its result. A run that ended early and went wrong is repeated in full."""
+    """Run one seed, and condense its result.
+
+    A scenario with a `brief_fault` may end early, once the cluster has reached a steady state. If such a run goes
+    wrong, it is repeated in full. The repetition feeds the same `observers`, but does not call `on_start`.
+    """
     with Run.guarded(scenario, seed, observers=observers) as run:
-        programs = ProgramWatcher(run)
+        programs = ProgramWatcher(run)  # Observes the run, so it must exist before `play`.
         if on_start is not None:
             on_start(run)
         result = run.play().result()
@@ -199,12 +234,13 @@ def _run_and_check(
     has_lost_writes = any(metrics.lost_writes for metrics in result.figures.values())
     if run.has_ended_early and (failed or has_lost_writes):
         # The printed command takes no shortcuts, and must reproduce exactly the failure that is reported.
+        # Without `brief_fault` the run cannot end early again, so this recurses only once.
         full_scenario = msgspec.structs.replace(scenario, is_lean=False, brief_fault=None)
         return _run_and_check(full_scenario, seed, observers)
 
     details = _collect_details(run, result, failed, programs)
     complaints = "\n  ".join(map(complaint_of, failed))
-    missed_steps = [step for step, held in result.sometimes if not held]
+    missed_situations = [situation for situation, occurred in result.sometimes if not occurred]
     failed_names = [check.name for check in failed]
     return SeedResult(
         scenario=scenario.typed,
@@ -213,7 +249,7 @@ def _run_and_check(
         digest=result.digest,
         checks=" ".join(failed_names),
         complaint=visible_lines(complaints),
-        missed="\n".join(missed_steps),
+        missed="\n".join(missed_situations),
         details=details,
     )
 
@@ -250,7 +286,7 @@ def version() -> str:
 
 
 def identity(scenario: Scenario) -> str:
-    """Return a hash of everything that determines a scenario's runs, including the files that its services execute."""
+    """Return a hash of a scenario's cluster, steps, random faults and settle time, and of the user's code in it."""
     steps = [line.step for line in scenario.lines]
     definition = (scenario.spec, steps, scenario.chaos, scenario.expect.settle)
     files_by_service = (system_of(service.kind).user_code.files(service) for service in scenario.spec.services)

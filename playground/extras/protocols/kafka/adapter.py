@@ -67,16 +67,20 @@ LONGEST_CLIENT_ID = 100
 REQUEST_PREFIX = struct.Struct(">hhi")
 """Every request begins with its API key, its version and its correlation id."""
 FIRST_REPEAT = 500_000
-"""The initial backoff before a message is resent. It doubles until it reaches `SLOWEST_REPEAT`."""
+"""The initial backoff before a message is resent."""
 SLOWEST_REPEAT = 4_000_000
+"""The backoff doubles at each timeout, until it has reached or passed this value."""
 RESPONSE_TIMEOUT = 30_000_000
 """How long a response may be overdue before its connection is closed."""
 MOST_FORWARDS = 3
-"""How many times a call may be redirected to the controller, per message."""
+"""How many redirects to the controller are allowed per message. The messages of one round share the total."""
 SHORTEST_SESSION = REAL_TIMINGS.settings["group_min_session_timeout"]
 """The shortest session timeout that a real Kafka broker accepts."""
 UNANSWERED = 0
 """The correlation id of messages with acks=0. A response to one means that it was rejected."""
+
+_TIMER_PREFIX = "connection "
+"""Each connection has one timer, whose name is this prefix followed by the connection's number."""
 
 
 class ApiVersions(Call[Response]):
@@ -85,6 +89,7 @@ class ApiVersions(Call[Response]):
     key = 18
     versions = (0, 4)
     newest_of_2_3 = 3
+    """The newest version that is offered when the gateway poses as Kafka 2.3."""
 
     def ask(self) -> Sequence[Request]:
         return ()
@@ -114,6 +119,7 @@ EDITIONS = {
     editions.PROTOCOL_3: Edition(CALLS, config_of, shares_broker_settings=False),
     editions.LATEST_PROTOCOL: Edition(CALLS, config_of),
 }
+"""The behaviour of each edition, by its number."""
 
 
 def _supported_versions(call_type: type[Call[Any]], kafka_version: str) -> tuple[int, int] | None:
@@ -122,7 +128,8 @@ def _supported_versions(call_type: type[Call[Any]], kafka_version: str) -> tuple
         return call_type.versions
     if call_type.newest_of_2_3 is None:
         return None
-    return call_type.versions[0], call_type.newest_of_2_3
+    oldest, _ = call_type.versions
+    return oldest, call_type.newest_of_2_3
 
 
 def _api_versions_fields(edition: Edition, kafka_version: str) -> Fields:
@@ -150,7 +157,7 @@ class _Exchange:
     slot: Slot
     """The place that is reserved for the reply on the connection."""
     backoff: int
-    """How long to wait for responses beyond the call's `usual_wait`, before resending."""
+    """How long to wait before resending, beyond the call's `usual_wait` (the time that a healthy broker holds it)."""
     waiting: dict[int, Request] = field(default_factory=dict)
     """The messages that have no response yet, by their correlation ids."""
     responses: dict[int, Response] = field(default_factory=dict)
@@ -163,24 +170,44 @@ class KafkaConnection(Connection):
     """A client's connection, which has at most one request in flight."""
 
     exchange: _Exchange | None = None
+    """The call in flight; None while the connection is idle."""
     delay = 0
     """How late the last response was. On a slow link, resending records early would only lengthen the queue."""
 
 
 class KafkaGateway(Gateway[KafkaConnection]):
-    """The machine that serves all Kafka connections on one node. Each has one timer, named `connection NUMBER`."""
+    """The machine that serves all Kafka connections on one node.
+
+    A broker sends *responses* to the gateway, and the gateway sends a *reply* to the client. A call goes through:
+
+    1. `take` decodes it. `_begin` gets its messages from `Call.ask`, and stores an `_Exchange` on the connection.
+    2. `_start_round` sends the messages (a *round*). `on_message` collects the responses, and `on_timer` resends.
+    3. `_finish_round` starts another round if `Call.follow_up` has more messages. Otherwise it builds the reply with
+       `Call.answer`, and the connection is idle again.
+
+    The base class buffers the sockets' bytes, and calls `take` whenever a connection is idle. It provides:
+
+    - `now`, and `effects`: the output of the event that is being handled;
+    - `epoch`: the Unix time at virtual time 0, or 0 if that is unknown;
+    - `expect`, which reserves a slot for a reply, and `reply`, which fills the slot;
+    - `admit`, which applies the injected faults in `self.faults` (the module `faults` has their Kafka-specific parts);
+    - records for the run's report: `lacks` (unsupported requests), `without_effect` (ignored settings), `experiences`
+      (what happened to each client) and `intake` (what the clients read).
+    """
 
     most_drift = 1_000_000
-    """Leaders compare the timestamps of records with the date."""
+    """How far `epoch` may drift before it is set again. Leaders compare the timestamps of records with the date."""
 
     def __init__(self, name: str, nodes: tuple[str, ...], kafka_version: str = "4.0") -> None:
         super().__init__(name)
         self.kafka_version = kafka_version
         self.memory = Memory()
+        """The ids that clients were given and will use in later requests, such as those of topics."""
         self.brokers = Brokers(nodes, self.ports)
         self.operations = Operations()
+        """The calls' reads and writes, for the checkers. Run `_flush_operations` after a call has added to them."""
         self._correlation = UNANSWERED
-        """The correlation id of the latest message to a broker."""
+        """The correlation id of the latest message. It is incremented before use, so it never yields `UNANSWERED`."""
 
     def accept(self, opened: SocketOpened) -> KafkaConnection:
         """Create the state of a new connection."""
@@ -192,7 +219,10 @@ class KafkaGateway(Gateway[KafkaConnection]):
         return self.operations.first_batches
 
     def view(self) -> BrokerClientView:
-        """Summarize the activity of all connections as if they were one simulated client."""
+        """Summarize the activity of all connections as if they were one simulated client.
+
+        Fields that only make sense for a single producer or consumer are empty, or -1 for numbers that identify one.
+        """
         exchanges = (connection.exchange for connection in self.connections.values())
         calls = [exchange.call for exchange in exchanges if exchange is not None]
         produces_in_flight = sum(isinstance(call, data.Produce) for call in calls)
@@ -245,7 +275,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
         elif call_type is ApiVersions:
             # Every client can read version 0, and finds in it the version to try next (KIP-511).
             fields = {**_api_versions_fields(edition, self.kafka_version), "error_code": Error.UNSUPPORTED_VERSION}
-            self.write(connection, _encode_reply(key, 0, correlation_id, fields))
+            self.write(connection, _encode_reply(key, version=0, correlation_id=correlation_id, fields=fields))
         else:
             api_name = call_type.__name__
             client = "a newer client" if version < oldest else "a client that asks for the versions"
@@ -263,7 +293,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
         reader = Reader(frame)
         schema = _request_schema(call_type.key, version)
         header = reader.read(schema.__header_schema__)
-        newest_schema = _request_schema(call_type.key, call_type.versions[1])
+        _, newest_version = call_type.versions
+        newest_schema = _request_schema(call_type.key, newest_version)
         body = reader.read(schema, newest_schema)
 
         client_name = (header.client_id or "")[:LONGEST_CLIENT_ID]
@@ -292,13 +323,14 @@ class KafkaGateway(Gateway[KafkaConnection]):
         if not _expects_reply(call):
             for message in messages:
                 self.effects.append(Send(connection.server, _with_header(message, call, UNANSWERED)))
-            call.answer(())
+            call.answer(())  # Completes the call without responses. The reply is discarded.
             self._flush_operations()
             return
 
         delay = connection.delay if isinstance(call, data.Produce | data.Fetch) else 0
         backoff = min(FIRST_REPEAT + delay, RESPONSE_TIMEOUT // 2)
-        exchange = _Exchange(call, correlation_id, self.expect(connection), backoff)
+        reply_slot = self.expect(connection)
+        exchange = _Exchange(call, correlation_id, reply_slot, backoff)
         connection.exchange = exchange
         faults.before_request(exchange.slot, call)
         self._start_round(connection, exchange, messages)
@@ -334,8 +366,10 @@ class KafkaGateway(Gateway[KafkaConnection]):
             return _encode_reply(call.key, call.version, correlation_id, fields)
 
         refusal = reject if _expects_reply(call) else None
+        api_name = type(call).__name__
+        # The topics only serve to match a pending fault.
         topic_names = faults.topics_of(call) if self.faults.waiting else ()
-        admitted = self.admit(connection, type(call).__name__, refusal, faults.subjects_of(call), topics=topic_names)
+        admitted = self.admit(connection, api_name, refusal, subjects=faults.subjects_of(call), topics=topic_names)
         return bool(admitted)
 
     def _send(self, connection: KafkaConnection, exchange: _Exchange) -> None:
@@ -344,7 +378,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
         self._set_timer(connection, exchange.call.usual_wait + exchange.backoff)
 
     def _set_timer(self, connection: KafkaConnection, wait: int) -> None:
-        self.effects.append(SetTimer(f"connection {connection.number}", wait, wait))
+        self.effects.append(SetTimer(_timer_name(connection), shortest=wait, longest=wait))
 
     def note_intake(self, kind: str, reply: bytes) -> None:
         """Record in `intake` which topics the clients poll, and whether they have consumed or produced records."""
@@ -394,12 +428,13 @@ class KafkaGateway(Gateway[KafkaConnection]):
         if exchange.call.reply_delay:
             self._set_timer(connection, exchange.call.reply_delay)
         else:
-            self.effects.append(CancelTimer(f"connection {connection.number}"))
+            self.effects.append(CancelTimer(_timer_name(connection)))
             self._finish_round(connection, exchange)
 
     def _finish_round(self, connection: KafkaConnection, exchange: _Exchange) -> None:
         """End a round of messages: start the next round if the call needs one, and otherwise reply to the client."""
         call = exchange.call
+        # Correlation ids increase, so sorting restores the order of the call's messages.
         responses = [exchange.responses[correlation_id] for correlation_id in sorted(exchange.responses)]
         if follow_ups := call.follow_up(responses):
             self._start_round(connection, exchange, follow_ups)
@@ -409,10 +444,14 @@ class KafkaGateway(Gateway[KafkaConnection]):
         faults.before_reply(exchange.slot, call, responses)
         fields = call.answer(responses)
         self._flush_operations()
-        connection.delay = max(0, self.now - call.context.now - call.usual_wait)
+        elapsed = self.now - call.context.now
+        connection.delay = max(0, elapsed - call.usual_wait)
         self._record_session_timeout(connection, call.session_timeout)
         self.reply(connection, exchange.slot, _encode_reply(call.key, call.version, exchange.correlation_id, fields))
+        self._after_reply(connection, call)
 
+    def _after_reply(self, connection: KafkaConnection, call: Call[Any]) -> None:
+        """Record what a finished call used that is not simulated, and close the connection if the call requires it."""
         self.without_effect |= dict.fromkeys(call.ignored)
         if call.gap:
             missing_feature, workaround = call.gap
@@ -427,9 +466,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
         if 0 < timeout < SHORTEST_SESSION:
             requested = write_duration(timeout)
             minimum = write_duration(SHORTEST_SESSION)
-            self.experiences[
-                connection.client
-            ].unreal_timeout = (
+            experience = self.experiences[connection.client]
+            experience.unreal_timeout = (
                 f"a session timeout of {requested}, but Kafka rejects values below {minimum} (INVALID_SESSION_TIMEOUT)"
             )
 
@@ -437,7 +475,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
 
     def on_timer(self, timer: str) -> None:
         """Handle a connection's timer: send a delayed reply, resend messages, keep waiting, or time out."""
-        connection = self.connections.get(int(timer.removeprefix("connection ")))
+        connection = self.connections.get(int(timer.removeprefix(_TIMER_PREFIX)))
         if connection is None or connection.exchange is None:
             return
 
@@ -450,11 +488,12 @@ class KafkaGateway(Gateway[KafkaConnection]):
         if not exchange.waiting:  # The timer was set for the call's `reply_delay`.
             self._finish_round(connection, exchange)
         elif connection.has_ended or elapsed > call.longest_wait + RESPONSE_TIMEOUT:
+            # `has_ended` means that the client has closed its side of the connection.
             self._hang_up(connection, f"has not answered {type(call).__name__}")
         elif call.is_repeatable:
             call.repeated()
             self._send(connection, exchange)
-        else:
+        else:  # A duplicate could do harm, so only keep waiting.
             self._set_timer(connection, FIRST_REPEAT)
 
     def _hang_up(self, connection: KafkaConnection, reason: str) -> None:
@@ -468,6 +507,10 @@ class KafkaGateway(Gateway[KafkaConnection]):
         if connection.exchange is not None:
             connection.exchange.call.abandoned()
             self._flush_operations()
+
+
+def _timer_name(connection: KafkaConnection) -> str:
+    return f"{_TIMER_PREFIX}{connection.number}"
 
 
 def _expects_reply(call: Call[Any]) -> bool:
@@ -513,26 +556,36 @@ _CALLS_BY_NAME = {call_type.__name__: call_type for call_type in CALLS.values()}
 def _can_return_error(api_name: str) -> bool:
     """Return whether the newest version of an API's response can carry an error."""
     call_type = _CALLS_BY_NAME[api_name]
-    return faults.has_error(_response_schema(call_type.key, call_type.versions[1]))
+    _, newest_version = call_type.versions
+    return faults.has_error(_response_schema(call_type.key, newest_version))
 
 
 VOCABULARY = Vocabulary(_CALLS_BY_NAME, faults.ERRORS, _can_return_error, with_topics=faults.WITH_TOPICS)
 """The names of the requests and errors that injected request faults can refer to."""
 
 ADAPTER = Adapter(
-    "Kafka",
-    9092,
-    gateway,
-    "kcat -b {addresses} -L",
+    protocol="Kafka",
+    port=9092,
+    gateway=gateway,
+    example="kcat -b {addresses} -L",
     settings=SETTINGS,
     is_serving=is_serving,
     vocabulary=VOCABULARY,
     variables={"KAFKA_BOOTSTRAP_SERVERS": "{addresses}"},
     witness=KafkaObserver,
+    # Broker settings that depend on the edition, so that stored runs replay identically.
     first_edition={"strict_sequences": "all"},
-    third_edition={"retention_rolls_segment": True, "offsets_commit_timeout": 500_000, "full_commit_validation": True},
+    third_edition={
+        "retention_rolls_segment": True,
+        "offsets_commit_timeout": 500_000,
+        "full_commit_validation": True,
+    },
     before_fourth_edition={"flush_on_roll": False},
-    fourth_edition={"strict_min_isr": True, "exact_cleaning": True, "static_rejoin_ignores_topics": True},
+    fourth_edition={
+        "strict_min_isr": True,
+        "exact_cleaning": True,
+        "static_rejoin_ignores_topics": True,
+    },
     remedies={
         "duplicate": "set enable.idempotence=true in the producer",
         "nonmonotonic-send": "set enable.idempotence=true in the producer",

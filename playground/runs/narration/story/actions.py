@@ -5,7 +5,8 @@ decides which consecutive faults belong together, and `action_line` turns such a
 off from n2 and n3." Most sentences come from the template that `wording_of` returns for the fault. Partitions, cuts and
 triggers (faults that wait for an event on a node) are formatted here.
 
-`Monitor` and the followers call this module. `servers` always lists the nodes that are not clients.
+`Monitor` calls this module for the event log, and the `follow` command for its steps. `servers` always lists the nodes
+that are not clients. `listed(names, limit)` joins names as in "n1, n2 and n3", and abbreviates a list beyond the limit.
 """
 
 from __future__ import annotations
@@ -25,6 +26,12 @@ from playground.status.words import lasting, listed
 
 LONGEST_SIDE = 6
 """The size above which the nodes on one side of a partition may be summarized instead of listed."""
+_MAX_SIDE_PHRASES = LONGEST_SIDE + 1
+"""How many items of a side are listed: its servers, and one more for its clients."""
+_MAX_NAMED_CLIENTS = 2
+"""How many clients are listed after "the other servers", before they are summarized as "their clients"."""
+_LINKS_PER_PAIR = 2
+"""Two nodes are joined by one link in each direction."""
 _MAX_NAMED_NODES = 6
 """How many targets of a node fault are listed before the list is abbreviated."""
 
@@ -36,16 +43,26 @@ _Link = tuple[str, str]
 
 
 def can_share_line(earlier: Fault, fault: Fault) -> bool:
-    """Return whether two simultaneous faults can share a sentence, because they differ only in their targets."""
+    """Return whether two simultaneous faults can share a sentence, because they differ only in their targets.
+
+    The test is whether their sentences are equal when the targets are left blank.
+    """
     if isinstance(earlier, LinkFault) and isinstance(fault, LinkFault):
-        return _describe_link_fault(earlier, "") == _describe_link_fault(fault, "")
-    if type(earlier) is not type(fault) or isinstance(fault, faults.When | faults.Mute | faults.Deafen):
+        return _describe_link_fault(earlier, links="") == _describe_link_fault(fault, links="")
+    if type(earlier) is not type(fault):
         return False
-    return hasattr(fault, "node") and _fill_template(earlier, node="") == _fill_template(fault, node="")
+
+    is_never_merged = isinstance(fault, faults.When | faults.Mute | faults.Deafen)
+    if is_never_merged or not hasattr(fault, "node"):
+        return False
+    return _fill_template(earlier, node="") == _fill_template(fault, node="")
 
 
 def attribute_to_trigger(line: Line, trigger: faults.When | None) -> Line:
-    """Return the line reworded to attribute its faults to `trigger`, or unchanged if `trigger` is None."""
+    """Return the line reworded to attribute its faults to `trigger`, or unchanged if `trigger` is None.
+
+    The line's sentence must start with its verb, which becomes the verb of "..., so the trigger ...".
+    """
     if trigger is None:
         return line
     cause = f"{trigger.node} {TRIGGERS[trigger.trigger]} {trigger.what}"
@@ -72,7 +89,8 @@ def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
 def _build_line(at: int, group: Sequence[Fault], servers: Sequence[str]) -> Line:
     """Build the line for a group of similar faults, with its text, its tone and the nodes that it concerns."""
     first = group[0]
-    is_repair = fault_line(first)[0] in (Sort.UP, Sort.HEALED)
+    category, _, _ = fault_line(first)
+    is_repair = category in (Sort.UP, Sort.HEALED)
     tone = Health.OK if is_repair else Health.DEGRADED
 
     nodes: tuple[str, ...] = ()
@@ -90,6 +108,7 @@ def _build_line(at: int, group: Sequence[Fault], servers: Sequence[str]) -> Line
     else:
         nodes = _target_nodes(group)
         text = _describe_node_fault(first, nodes)
+    # An action of the user or the scenario belongs to no service.
     return Line(at=at, service="", text=text, nodes=nodes, health=tone)
 
 
@@ -112,7 +131,9 @@ def _describe_node_fault(fault: Fault, nodes: Sequence[str]) -> str:
 
 def _fill_template(fault: Fault, **overrides: str) -> str:
     """Fill in the fault's sentence template with its own values, except for those in `overrides`."""
-    return wording_of(fault).story.format_map(values_of(fault, lasting) | overrides)
+    template = wording_of(fault).story
+    values = values_of(fault, in_words=lasting)  # `lasting` formats a duration, as in "190 ms".
+    return template.format_map(values | overrides)
 
 
 # ---------------------------------------------------------------- partitions
@@ -139,9 +160,9 @@ def _describe_partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[s
 
 def _describe_two_way_partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
     """Describe a partition into two groups, starting with the one that has fewer servers."""
-    smaller, larger = sorted(groups, key=lambda group: sum(name in servers for name in group))
+    smaller, larger = sorted(groups, key=lambda group: len(_servers_among(group, servers)))
 
-    bridges = [name for name in smaller if name in larger]
+    bridges = [name for name in smaller if name in larger]  # A node in both groups stays connected to both.
     if bridges:
         near_side = _side([name for name in smaller if name not in bridges], servers)
         far_side = _side([name for name in larger if name not in bridges], servers)
@@ -152,12 +173,16 @@ def _describe_two_way_partition(groups: tuple[tuple[str, ...], ...], servers: Se
     return f"Cut {_side(smaller, servers)} off from {far_side}."
 
 
+def _servers_among(names: Sequence[str], servers: Sequence[str]) -> list[str]:
+    return [name for name in names if name in servers]
+
+
 def _format_rest_of_cluster(isolated: Sequence[str], rest: Sequence[str], servers: Sequence[str]) -> str:
     """Format the side that has all servers except the `isolated` ones, as in "the other servers and c1"."""
     isolates_server = any(name in servers for name in isolated)
     server_phrase = "the other servers" if isolates_server else "the servers"
     clients = [name for name in rest if name not in servers]
-    if len(clients) > 2:
+    if len(clients) > _MAX_NAMED_CLIENTS:
         return listed([server_phrase, "their clients"])
     return listed([server_phrase, *clients])
 
@@ -167,16 +192,16 @@ def _side(names: Sequence[str], servers: Sequence[str]) -> str:
 
     On a large side the clients are summarized, because most are spare ones that the dashboard does not show.
     """
-    side_servers = [name for name in names if name in servers]
+    side_servers = _servers_among(names, servers)
     client_count = len(names) - len(side_servers)
     if len(names) <= LONGEST_SIDE or client_count < 2:
-        return listed(names, LONGEST_SIDE + 1)
+        return listed(names, _MAX_SIDE_PHRASES)
     if not side_servers:
         return f"{len(names)} clients"
 
     server_phrases = side_servers if len(side_servers) <= LONGEST_SIDE else [f"{len(side_servers)} servers"]
     client_phrase = "their clients" if len(side_servers) > 1 else "its clients"
-    return listed([*server_phrases, client_phrase], LONGEST_SIDE + 1)
+    return listed([*server_phrases, client_phrase], _MAX_SIDE_PHRASES)
 
 
 # ---------------------------------------------------------------- links
@@ -184,7 +209,7 @@ def _side(names: Sequence[str], servers: Sequence[str]) -> str:
 
 def _describe_link_fault(fault: LinkFault, links: str) -> str:
     """Describe a fault on the links that the phrase `links` names."""
-    if isinstance(fault, faults.OfKind):
+    if isinstance(fault, faults.OfKind):  # Wraps another fault, and restricts it to one kind of message.
         without_full_stop = _fill_template(fault.fault, links=links)[:-1]
         return f"{without_full_stop}, for {fault.kind} only."
     return _fill_template(fault, links=links)
@@ -193,7 +218,7 @@ def _describe_link_fault(fault: LinkFault, links: str) -> str:
 def _describe_cut(links: Sequence[_Link], servers: Sequence[str]) -> str:
     """Describe cut links, as a partition if they separate two groups and are more than one pair."""
     sides = _find_two_sides(links)
-    if sides and len(links) > 2:
+    if sides and len(links) > _LINKS_PER_PAIR:
         near_side, far_side = sides
         return f"Cut {_side(near_side, servers)} off from {_side(far_side, servers)}."
     return f"Cut {_format_links(links, servers)}."
@@ -202,15 +227,18 @@ def _describe_cut(links: Sequence[_Link], servers: Sequence[str]) -> str:
 def _find_two_sides(links: Sequence[_Link]) -> tuple[list[str], list[str]] | None:
     """Return two groups such that `links` are exactly all links between them, in both directions; otherwise None."""
     distinct = dict.fromkeys(links)  # An ordered set.
+
+    # If two such groups exist, the targets of any one node are exactly the other group.
     first_source, _ = links[0]
     sources = dict.fromkeys(source for source, _ in distinct)
     far_side = [target for source, target in distinct if source == first_source]
     near_side = [name for name in sources if name not in far_side]
 
+    # Verify that guess: no link between the groups is missing, and there are no others.
     for near, far in product(near_side, far_side):
         if (near, far) not in distinct or (far, near) not in distinct:
             return None
-    if len(distinct) != 2 * len(near_side) * len(far_side):
+    if len(distinct) != _LINKS_PER_PAIR * len(near_side) * len(far_side):
         return None
     return near_side, far_side
 
@@ -220,7 +248,7 @@ def _format_links(links: Sequence[_Link], servers: Sequence[str]) -> str:
     distinct = dict.fromkeys(links)  # An ordered set.
     if sides := _find_two_sides(links):
         near_side, far_side = (_side(side, servers) for side in sides)
-        if len(distinct) == 2:
+        if len(distinct) == _LINKS_PER_PAIR:
             return f"the link between {near_side} and {far_side}"
         return f"the links that join {near_side} to {far_side}"
 

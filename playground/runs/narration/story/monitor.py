@@ -4,6 +4,9 @@
 `ServiceMonitor` per service, and those add their own lines through `Monitor.tell`. The log is called the *story*. A
 service's health over time is its *lane*, and an `Episode` tracks the reaction to recent actions.
 
+A *command* is one action of the user or the scenario, such as `isolate n1`, and can expand into many faults. A
+*trigger* (`When`) is a fault that waits for an event on a node, and then injects further faults.
+
 What is recorded depends only on the observations, never on when it is read. A replay therefore has the same story and
 the same lanes at any speed. Times are microseconds.
 """
@@ -36,11 +39,22 @@ from playground.status.values import Health, Line, LineKind, RequestCounts, Stat
 MAX_LINES = 1_000
 """The capacity of the story. Older lines are dropped."""
 
+_CLUSTER_WIDE = ""
+"""The `service` of a line that does not belong to any one service."""
+
 
 class Monitor:
     """The status and event log of a simulated cluster, from the moment when the monitor is created.
 
-    After unpickling, call `attach` to resume observing.
+    The constructor subscribes to the world. After unpickling, call `attach` to subscribe again, and repeat any earlier
+    call of `follow`.
+
+    The world calls `_on_fault` before each fault takes effect, and `_end_command` after a command's last fault. Similar
+    faults end up in one line in two ways:
+
+    - The link faults of a command collect in `_pending_link_faults`, and `_end_command` logs them together.
+    - Other faults, and those of a trigger, are logged immediately. `_log_fault` may then replace the story's last line
+      by one that includes the new fault.
     """
 
     def __init__(
@@ -56,16 +70,21 @@ class Monitor:
         self._world = world
         self._spec = spec
         self.is_production = spec.production
+        """Whether the cluster is the preset `production`."""
         self.skips_start = spec.script_rules
+        """Whether the services' metrics omit their startup."""
         self.limits = spec.load
+        """The load settings, such as the servers' capacity."""
         self.first_nodes = world.names
+        """The nodes that existed when the monitor was created."""
 
-        # These three are populated by `follow`.
+        # These three are populated by `follow`: the crashes, and each service's recovery work and data movement.
         self.halts: Halts | None = None
         self.recovery: dict[str, RecoveryWork] = {}
         self.balance: dict[str, BalanceMeter] = {}
 
         self._load_factor = load_of(world, spec)
+        """The load after the latest command, as a multiple of the usual load."""
         self._clients = list(spec.clients)
         self._lines: deque[Line] = deque(maxlen=MAX_LINES)
         self.told = 0
@@ -77,6 +96,7 @@ class Monitor:
         self._last_line_trigger: When | None = None
         """The trigger that fired those faults, if any."""
 
+        # Each `ServiceMonitor` reads `skips_start` and `limits` when it is created, so they must be set by now.
         names = [service.name for service in spec.services]
         watcher_by_name = dict(zip(names, watchers, strict=False))
         self.services = {
@@ -95,9 +115,10 @@ class Monitor:
         for monitor in self.services.values():
             self._world.remove_observer(monitor.observe)
 
+        # With `nodes=()`, the observer gets faults, crashes and boots, but none of the events that nodes handle.
         self._world.add_observer(Watch(self._observe, nodes=(), after_faults=self._end_command))
         for name, monitor in self.services.items():
-            self._world.add_observer(Watch(monitor.observe, name, after_faults=monitor.after_faults))
+            self._world.add_observer(Watch(monitor.observe, service=name, after_faults=monitor.after_faults))
 
     def follow(self, session: Session) -> None:
         """Also track the crashes, recovery work and data movement for an overview. Call this again after unpickling."""
@@ -131,8 +152,10 @@ class Monitor:
         monitor = self.services[service]
         recorded = monitor.timeline.healths
         current_health = monitor.status().health
-        if recorded and recorded[-1][1] is current_health:
-            return tuple(recorded)
+        if recorded:
+            _, last_health = recorded[-1]
+            if last_health is current_health:
+                return tuple(recorded)
 
         # The timeline is out of date. Extend it to the present, and keep the first sample of each run of equal health.
         samples = (*recorded, *monitor.while_idle(), (self._world.now, current_health))
@@ -159,7 +182,7 @@ class Monitor:
 
         payload = monitor.system.messaging.payload(packet.message) or packet.message
         activity = monitor.narrator.episode_of(packet, payload)
-        if activity and monitor.timeline.servers.hears(packet.target, packet.source):
+        if activity and monitor.timeline.servers.hears(listener=packet.target, speaker=packet.source):
             return activity
         return ""
 
@@ -183,7 +206,7 @@ class Monitor:
             if previous.service == line.service and previous.text == line.text:
                 return
         self._lines.append(line)
-        self._last_line_faults = []
+        self._last_line_faults = []  # Nothing can be merged into this line, unless `_log_fault` added it.
         self.told += 1
 
     # ------------------------------------------------------------ cluster-wide events
@@ -202,7 +225,7 @@ class Monitor:
         world = self._world
         if world.is_exiting:  # The fault is part of a node's own shutdown, not a new action.
             if type(fault) is Kill:
-                self.tell(Line(at, "", f"{fault.node} has shut down.", (fault.node,), actor="node"))
+                self.tell(Line(at, _CLUSTER_WIDE, f"{fault.node} has shut down.", nodes=(fault.node,), actor="node"))
             return
 
         # A fault without effect, such as a needless `heal`, must not reset the metrics on the dashboard.
@@ -212,23 +235,25 @@ class Monitor:
 
         if type(fault) is StopService and (reason := self._halt_reason(fault)):
             text = f"The {fault.service} on {fault.node} has halted: {reason}."
-            self.tell(Line(at, "", text, (fault.node,), Health.DOWN, actor="node"))
-        elif isinstance(fault, LinkFault) and not world.firing:
+            self.tell(Line(at, _CLUSTER_WIDE, text, nodes=(fault.node,), health=Health.DOWN, actor="node"))
+        elif isinstance(fault, LinkFault) and not world.firing:  # `firing` is the trigger that injects it, if any.
             self._pending_link_faults.setdefault(fault, has_no_effect)
         elif isinstance(fault, LinkFault) or not has_no_effect:
+            # A link fault is logged even without effect, or a cut might seem to be in one direction only.
             if ends_partition(fault, world):
-                line = Line(at, "", "Ended the earlier partition.", faults=(fault,))
+                line = Line(at, _CLUSTER_WIDE, "Ended the earlier partition.", faults=(fault,))
                 self.tell(attribute_to_trigger(line, world.firing))
             self._log_fault(at, fault)
 
     def _on_crash(self, crash: Crashed) -> None:
         self.episode.note_action(crash.at, restarts_recovery=True)
         text = f"{crash.node} crashed: {crash.reason}."
-        self.tell(Line(crash.at, "", text, (crash.node,), Health.DOWN, actor="node"))
+        self.tell(Line(crash.at, _CLUSTER_WIDE, text, nodes=(crash.node,), health=Health.DOWN, actor="node"))
 
     def _on_boot(self, boot: Booted) -> None:
         """Log a node that was added during the run. Restarts and the initial boot at time 0 are ignored."""
-        is_new_node = boot.life == 1 and boot.at > 0 and boot.at == self._world.node(boot.node).booted_at
+        is_first_boot = boot.life == 1  # `life` counts a node's incarnations.
+        is_new_node = is_first_boot and boot.at > 0 and boot.at == self._world.node(boot.node).booted_at
         if not is_new_node:
             return
 
@@ -236,7 +261,7 @@ class Monitor:
         has_cut_links = any(link.blocked for link in self._world.network.links())
         connectivity = ", connected to all nodes" if has_cut_links else ""
         text = f"Added node {boot.node}{connectivity}."
-        self.tell(Line(boot.at, "", text, (boot.node,), kind=LineKind.MACHINE_ADDED))
+        self.tell(Line(boot.at, _CLUSTER_WIDE, text, nodes=(boot.node,), kind=LineKind.MACHINE_ADDED))
 
     def _halt_reason(self, fault: StopService) -> str:
         """Return why a service stopped by itself (a full disk or a failed start); empty if neither applies."""
@@ -271,6 +296,7 @@ class Monitor:
             self.told -= 1
 
         self.tell(attribute_to_trigger(action_line(at, group, self._servers()), trigger))
+        # This must follow `tell`, which clears `_last_line_faults`.
         self._last_line_faults = group
         self._last_line_trigger = trigger
 
@@ -291,4 +317,4 @@ def _load_change_line(at: int, previous_factor: float, factor: float) -> Line:
     """Describe a change of load. The factors are multiples of the usual load."""
     level = "the usual level" if factor == 1 else f"{factor:g} times the usual level"
     verb, direction = ("Raised", "up") if factor > previous_factor else ("Lowered", "down")
-    return Line(at, "", f"{verb} the load to {level}.", brief=f"load {direction} to {factor:g}x")
+    return Line(at, _CLUSTER_WIDE, f"{verb} the load to {level}.", brief=f"load {direction} to {factor:g}x")
