@@ -165,7 +165,7 @@ WITHOUT_EXEMPTION = {
         'before the watch event "data changed" for /a',
     ),
     "broker-consumer-gets-no-fetch-through": (
-        ("broker.checks.stalled_readers:Readers._is_apart", "way.undelivered", "way.loss"),
+        ("broker.checks.stalled_readers:Readers._is_apart", "way.undelivered_probability", "way.loss"),
         "no-stalled-reader",
         "c2 has been at offset 0",
     ),
@@ -210,7 +210,7 @@ WITHOUT_EXEMPTION = {
         "after hearing from 0 replicas",
     ),
     "ring-unacknowledged-delete-is-collected": (
-        ("ring.checks.durable:DurableCopies._look", "self._was_deleted_and_collected(written)", "False"),
+        ("ring.checks.durable:DurableCopies._check_durable", "self._was_deleted_and_collected(written)", "False"),
         "durable-copies",
         "since n1 lost power",
     ),

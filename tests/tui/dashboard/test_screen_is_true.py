@@ -138,7 +138,7 @@ def test_a_crown_on_a_leader_that_cannot_commit_is_noticed(monkeypatch):
 
 @pytest.mark.slow
 def test_a_count_that_is_cut_short_is_noticed(monkeypatch):
-    monkeypatch.setattr(card, "fitting", clip)
+    monkeypatch.setattr(card, "abbreviate", clip)
     with alone("raft") as board:
         truth = Truth(board.run.session)
         board.do(THREE_SIDES, then=1_000 * MS)
