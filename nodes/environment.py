@@ -329,7 +329,7 @@ class Environment:
             if timer is None:
                 timer = node.cancelled.pop(key, None)
             if timer is not None and timer.item_at <= due:  # The old item is early enough to reuse.
-                timer.ticket = self.agenda.ticket(due, timer.item)
+                timer.ticket = self.agenda.reserve_ticket(due, timer.item)
                 timer.looked_at = due
             else:
                 item = TimerDue(node.name, service, effect.name)

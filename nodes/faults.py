@@ -16,7 +16,7 @@ A new fault declares its `TOUCH`, and joins the union of its group. `SlowDisk` a
 | group | is carried out in | `Calm` ends it in |
 | --- | --- | --- |
 | `DiskFault` | `Disk.disturb`; `Disk.attempt` decides what becomes of a write | `Disk.mend` |
-| `LinkFault` | `Link.disturb`, which sets a slot, and `Link._carry`, which reads it | `Link.mend` |
+| `LinkFault` | `Link.disturb`, which sets a slot, and `Link._carry`, which reads it | `Link.clear_faults` |
 | `ClockFault` | `FaultInjector._disturb_timing` and `Clock.disturb` | `FaultInjector._calm` |
 | `LifeFault` | `FaultInjector._disturb_process` | `FaultInjector._calm` |
 

@@ -101,8 +101,9 @@ class Link:
 
     The state has three parts:
 
-    - The faults, which `disturb` sets and `mend` resets. Their attributes are declared in `mend`.
-    - The packets in flight: the order of each lane, and the bandwidth queue. `empty` resets them, and `mend` does not.
+    - The faults, which `disturb` sets and `clear_faults` resets. Their attributes are declared in `clear_faults`.
+    - The packets in flight: the order of each lane, and the bandwidth queue. `forget_packets` resets them, and
+      `clear_faults` does not.
     - `plain` and `is_disturbed`, which are cached summaries of the faults. Code that sets a fault's attribute directly
       must call `update_plain`, or packets will take the fast path past the fault.
 
@@ -153,12 +154,12 @@ class Link:
         """Whether random loss has ever dropped a packet."""
         self.last_exposed_at = _NEVER
         """The last time at which a packet was exposed to this link's faults."""
-        self.empty()
-        self.mend()
+        self.forget_packets()
+        self.clear_faults()
 
     # ------------------------------------------------------------ faults and packet order
 
-    def mend(self) -> None:
+    def clear_faults(self) -> None:
         """Lift all faults, including those for single kinds of messages."""
         self.cut = False
         """Whether a `Cut` blocks this direction."""
@@ -183,7 +184,7 @@ class Link:
         """The capacity of the bandwidth queue, in bytes."""
         self.set_latency(self.usual)
 
-    def empty(self) -> None:
+    def forget_packets(self) -> None:
         """Record that no packets are in flight or queued any more, so that the next packet does not wait for any."""
         self.sent_until = LONG_AGO
         """The time at which the last queued byte leaves, if the bandwidth is limited."""
@@ -191,7 +192,7 @@ class Link:
         """The packets in the bandwidth queue, possibly including some that have already left it."""
         self.forget_order()
         for link in self.kinds.values():
-            link.empty()
+            link.forget_packets()
 
     def forget_order(self) -> None:
         """Let the next packet of each lane arrive as if no others were in flight."""
@@ -255,7 +256,7 @@ class Link:
             case Hold() | Release():
                 self._set_held(fault)
             case HealLink():
-                self.mend()
+                self.clear_faults()
             case OfKind(kind, kind_fault):
                 self._disturb_kind(kind, kind_fault)
             case _:
@@ -666,7 +667,7 @@ class Network:
     def heal(self) -> None:
         """Lift the faults of all links."""
         for link in self.links():
-            link.mend()
+            link.clear_faults()
 
     def blocked(self, source: str, target: str) -> bool:
         """Return whether a cut or a partition blocks the link from `source` to `target`."""

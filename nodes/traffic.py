@@ -52,7 +52,7 @@ class Traffic(Environment):
 
     def _partition(self, groups: tuple[tuple[str, ...], ...]) -> None:
         for link in self.network.partition(groups):
-            link.empty()
+            link.forget_packets()
             self._lose_packets(partial(is_between, link.source, link.target), WAS_PARTITIONED)
 
     def _silence(self, name: str, fault: Mute | Deafen) -> None:
@@ -73,7 +73,7 @@ class Traffic(Environment):
         match fault.fault if isinstance(fault, OfKind) else fault:
             case Cut():
                 if not isinstance(fault, OfKind):
-                    link.empty()
+                    link.forget_packets()
                 met = self._lose_packets(concerned, WAS_CUT)
             case Hold():
                 met = self.agenda.take_arrivals(concerned)

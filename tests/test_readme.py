@@ -28,7 +28,7 @@ from helpers.tiers import cases
 from algorithms.machine import Record
 from nodes.network import Link
 from nodes.world import World
-from playground.cli.handlers.docs.tables import BLOCK, TABLES, stale
+from playground.cli.handlers.docs.tables import BLOCK, TABLES, regenerate_stale_pages
 from playground.cli.main import app
 from playground.runs.chaos.schedule import Chaos, kinds_for
 from playground.runs.playing.evidence import run_scenario
@@ -163,7 +163,7 @@ def test_there_are_transcripts_for_the_commands_that_need_no_screen() -> None:
 
 def test_the_generated_tables_are_up_to_date() -> None:
     with click.Context(app):
-        names = [str(path.relative_to(ROOT)) for path in stale(ROOT / "docs")]
+        names = [str(path.relative_to(ROOT)) for path in regenerate_stale_pages(ROOT / "docs")]
     assert names == [], "run: playground docs --write"
 
 
@@ -177,7 +177,7 @@ def test_a_stale_table_is_found_and_written_anew(tmp_path: Path) -> None:
     page.write_text("By hand.\n<!-- generated: steps -->\nOutdated.\n<!-- end -->\nBy hand.\n", encoding="utf-8")
     assert run("playground docs .", tmp_path).returncode == 1
     assert run("playground docs . --write", tmp_path).returncode == 0
-    assert stale(tmp_path) == {}
+    assert regenerate_stale_pages(tmp_path) == {}
     text = page.read_text(encoding="utf-8")
     assert "Outdated." not in text
     assert "wait until CONDITION" in text

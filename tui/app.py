@@ -47,7 +47,7 @@ from tui.config import USUAL, Config, load, over
 from tui.drawing.stylesheet import QuickStylesheet
 from tui.drawing.theme import OWN
 from tui.live.pace import AUTOMATIC, Pace, gentle
-from tui.live.runs import fresh, go_through, go_to_result, loaded, presented, run_at_moment
+from tui.live.runs import go_to_result, loaded, new_cluster_run, replay_to_end, run_at_moment, scenario_run_for_viewer
 from tui.live.signals import Ending
 from tui.screens.main import MainScreen
 from tui.screens.restarting import MOST_EARLIER, Replaced, Shown
@@ -232,7 +232,7 @@ class PlaygroundApp(App[int]):
         while len(self.screen_stack) > 1:
             await self.pop_screen()
         self.main.farewell()  # A lesson saves its progress.
-        self.main.run.note_branch()
+        self.main.run.update_branch()
         self.main.run.close()
         if not self.main.tools.irreplaceable:
             self.earlier.append(self.main.shown)
@@ -257,7 +257,7 @@ class PlaygroundApp(App[int]):
             scenario_pace = pace(source.spec, old_main.config, STORY_SPEED)
             if _uses_automatic_pace(source.spec, self.speed):
                 scenario_pace = AUTOMATIC
-            run = presented(source, source.seed, scenario_pace)
+            run = scenario_run_for_viewer(source, source.seed, scenario_pace)
         else:
             run = loaded(source, old_main.run.pace)
 
@@ -311,8 +311,8 @@ class PlaygroundApp(App[int]):
         elif is_new:
             spec = run.session.spec
             run.pace = AUTOMATIC if _uses_automatic_pace(spec, self.speed) else pace(spec, old_main.config)
-            service_with_elections = main.selection.able("elect")
-            main.selection.look_at(service_with_elections)
+            service_with_elections = main.selection.service_for_action("elect")
+            main.selection.select_service(service_with_elections)
         main.selection.select_leader()
         await self._open_main(main, event.words)
 
@@ -455,7 +455,7 @@ def prepared(
     heading = what_if.heading if what_if else _recording_heading(recording, saved_run)
     with crash_handler(spec, seed) as handler, ending.watched():
         if starts_when_ready:
-            run = fresh(spec, seed, pace(spec, config), paused=config.paused, defers_host=True)
+            run = new_cluster_run(spec, seed, pace(spec, config), paused=config.paused, defers_host=True)
             main = MainScreen(run, config, heading)
         else:
             main = _new_main_screen(spec, seed, config, scenario, lesson, title=heading, from_zero=from_zero)
@@ -472,7 +472,7 @@ def prepared(
         if recording is not None and recording.until and has_nothing_to_explain:
             go_to_result(app.main.run, recording, origin)
         elif recording is not None:
-            go_through(app.main.run, recording)
+            replay_to_end(app.main.run, recording)
             app.main.inquiry.fatal = violation
         elif starts_when_ready:
             app.main.start_when_ready(coach and config.coach)
@@ -623,9 +623,9 @@ def _new_main_screen(
     if lesson is not None:
         return lesson_screen(lesson, config)
     if scenario is not None:
-        run = presented(scenario, seed, pace(scenario.spec, config, STORY_SPEED), from_zero=from_zero)
+        run = scenario_run_for_viewer(scenario, seed, pace(scenario.spec, config, STORY_SPEED), from_zero=from_zero)
         return MainScreen(run, config, scenario.title)
-    run = fresh(spec, seed, pace(spec, config), paused=config.paused)
+    run = new_cluster_run(spec, seed, pace(spec, config), paused=config.paused)
     return MainScreen(run, config, title)
 
 

@@ -159,7 +159,7 @@ class GrpcClient(LogClient):
             return
         if type(message) is NotProposed:
             # After a deadline that is not the caller's own, any request is repeated (`unaryClientInterceptor`).
-            request.answered_by(server, identity)
+            request.record_response(server, identity)
             self._try(request)
         else:
             self._abort(request, f"etcdserver: request timed out on {server}")

@@ -13,6 +13,7 @@ from typing import Any
 from cluster_playground.keywords import old_keywords
 
 MEMBERS = {
+    "algorithms.broker.client.commits:Commits": "last_one=commit_before_leaving",
     "algorithms.broker.replica:Fetcher": "patience=timeout",
     "algorithms.keeper.state:State": "reign=leadership",
     "algorithms.keeper.zab.messages:Durable": "reign=leadership",
@@ -20,9 +21,14 @@ MEMBERS = {
     "algorithms.paxos.state:Preparation": "patience=timeout",
     "algorithms.paxos.state:State": "patience=timeout",
     "algorithms.primary_backup.machine:PrimaryBackupMachine": "patience=takeover_delay",
+    "algorithms.replicated.client_request:Request": "answered_by=record_response",
+    "nodes.agenda:Agenda": "ticket=reserve_ticket",
     "nodes.environment:Environment": "ends_remnants=replans_lifted_faults",
     "nodes.faults:When": "deed=trigger",
-    "nodes.network:Link": "met_at=last_exposed_at passes=plain_arrival_time undelivered=undelivered_probability",
+    "nodes.network:Link": (
+        "met_at=last_exposed_at passes=plain_arrival_time undelivered=undelivered_probability empty=forget_packets "
+        "mend=clear_faults"
+    ),
     "nodes.world:World": "taken=received_message_number",
     "playground.checks.models.catalogue:Model": "judge=check",
     "playground.checks.transactions.analysis:Analysis": "ruling=result",
@@ -43,7 +49,9 @@ MEMBERS = {
     "playground.figures.experience:Experience": "patience=slow_threshold",
     "playground.figures.measure.diagnosis:Diagnosis": "stoppages=unavailabilities",
     "playground.figures.measure.full_outages:FullOutages": "patience=slow_threshold",
-    "playground.figures.measure.server_watch:ServerWatch": "witness=context stoppages=unavailabilities",
+    "playground.figures.measure.server_watch:ServerWatch": (
+        "witness=context stoppages=unavailabilities look=refresh_diagnosis"
+    ),
     "playground.figures.measure.service_context:ServiceContext": "patience=slow_threshold",
     "playground.figures.measure.summary:OutageLog": "witness=context",
     "playground.figures.meter:ServiceMeter": (
@@ -75,6 +83,7 @@ MEMBERS = {
     "playground.session.language.values:OnPoint": "deed=trigger",
     "playground.session.planted_bugs.catalogue:PlantedBug": "storm=chaos_scenario",
     "playground.session.planted_bugs.mutation:Collection": "storm=chaos_scenario",
+    "playground.session.requests:Answers": "look=copy_outcomes_from unknown_places=unknown_outcome_indexes",
     "playground.status.elections:ElectionState": (
         "shortage=missing_quorum lack_of_room=full_disk_clause favourite=leading_candidate"
     ),
@@ -85,13 +94,24 @@ MEMBERS = {
     "playground.systems.broker.faults.kinds:BrokerFaults": "deeds=actions",
     "playground.systems.broker.faults.sequences:FaultsWithSequences": "deeds=actions",
     "playground.systems.broker.narration.ledger:BrokerLedger": "doubled=count_duplicates",
+    "playground.systems.broker.narration.record_copies:Copies": "look_at_disks=update_from_disks",
     "playground.systems.broker.narration.record_readers:Readers": "hindrance=why_blocked",
+    "playground.systems.broker.state.brokers:Brokers": "wait=describe_session_timer",
     "playground.systems.broker.state.groups:GroupState": (
         "hindrance=why_blocked is_telling=is_sending_assignments called=display_name"
     ),
     "playground.systems.keeper.faults.kinds:KeeperFaults": "deeds=actions",
     "playground.systems.replicated.faults:LogFaults": "deeds=actions",
+    "playground.systems.ring.checks.ledger:Ledger": "asked=record_request ended=complete_request",
+    "playground.systems.ring.checks.monotonic:MonotonicReads": "came_back=check_read",
+    "playground.systems.ring.checks.movement:LeastMoved": (
+        "asks=on_range_comparison ends=on_process_ended forgot=on_data_lost"
+    ),
+    "playground.systems.ring.checks.quorums:Quorums": (
+        "answered=on_replica_response behind=responders_for told=on_response_sent"
+    ),
     "playground.systems.ring.checks.reads:Reads": "came_back=check_read",
+    "playground.systems.ring.checks.replicas:Convergence": "all_is_well=start_time_limit something_is_wrong=suspend",
     "playground.systems.ring.faults.kinds:RingFaults": "deeds=actions",
     "playground.systems.ring.state:RingState": (
         "shortage=missing_quorum owed=deliverable_hints is_estranged=sides_consider_each_other_dead"
@@ -103,17 +123,22 @@ MEMBERS = {
     "tui.capture.log:ScreenLog": "happenings=log_excerpt",
     "tui.control.background:Background": "patience=max_blocking_time",
     "tui.control.playback:Playback": "go_or_stand=update_frame_timer",
+    "tui.control.selection:Selection": "able=service_for_action look_at=select_service",
+    "tui.dashboard.board:Board": "film=take_live_picture",
     "tui.dashboard.picture:Picture": "called=display_name",
     "tui.dashboard.picture:Viewpoint": "costed=cost_table_services",
-    "tui.dashboard.tour:Tour": "way_on=next_key_prompt",
+    "tui.dashboard.tour:Tour": "way_on=next_key_prompt look=advance_on_result subject=node_to_select",
     "tui.drawing.glyphs:Glyphs": "otherwise=format_failure_counts",
+    "tui.live.lesson:LessonRun": "look_at_walk=discard_finished_walk relax=restore_pace",
     "tui.live.live:LiveRun": (
         "judges=watchers patience=max_blocking_time is_keeping=is_saving_keyframe keep=save_keyframe "
-        "is_lively=needs_every_frame"
+        "is_lively=needs_every_frame answers=pop_completed_requests note_branch=update_branch "
+        "standing=is_time_stopped"
     ),
     "tui.live.served:ServedRun": "patience=max_blocking_time",
     "tui.screens.comparison:Side": "glimpse=frame_at",
     "tui.screens.lesson_typing:CommandTyping": "patience=max_blocking_time",
+    "tui.systems.ring.spread:Spread": "is_named=has_few_keys",
     "tui.views.lesson:LessonView": "later=slides_left",
 }
 """By today's module and class: each `old=new`."""

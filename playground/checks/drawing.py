@@ -44,43 +44,43 @@ class Proof(Record, frozen=True):
         )
 
 
-def words(operation: Operation) -> str:
+def describe_operation(operation: Operation) -> str:
     """The operation in a few words, followed by an arrow and its result."""
     argument = operation.argument
     if type(operation) is VerbatimOperation:
-        done = brief(operation.f) + ("" if argument is None else f" {short(element(plain(argument)))}")
-        return done + (f" -> {short(operation.result)}" if operation.outcome == "ok" else _outcome(operation))
+        done = brief(operation.f) + ("" if argument is None else f" {abbreviate(element(plain(argument)))}")
+        return done + (f" -> {abbreviate(operation.result)}" if operation.outcome == "ok" else _outcome(operation))
     match operation.f:
         case "cas" if isinstance(argument, tuple):
-            done = f"cas {short(argument[0])} to {short(argument[1])}"
+            done = f"cas {abbreviate(argument[0])} to {abbreviate(argument[1])}"
         case f if f in WITH_STEPS and isinstance(steps := plain(operation.result or argument), list):
             done = _clipped(", ".join(map(_step, steps)), LONGEST)
         case f if f in WITH_RESULTS or f == "delete" or (argument is None and f != "put"):
             done = f
         case f:
-            done = f"{f} {'' if isinstance(argument, tuple) else short(argument)}"
+            done = f"{f} {'' if isinstance(argument, tuple) else abbreviate(argument)}"
     return done + _outcome(operation)
 
 
 def _step(step: Any) -> str:
     """A step of a transaction as the literature writes it: `r(x, 1)`."""
     if not isinstance(step, list) or not step:
-        return short(element(step))
-    parts = [part if isinstance(part, str) and part.isalnum() else short(element(part)) for part in step[:2]]
-    return f"{parts[0]}({', '.join((*parts[1:], *(short(element(part)) for part in step[2:])))})"
+        return abbreviate(element(step))
+    parts = [part if isinstance(part, str) and part.isalnum() else abbreviate(element(part)) for part in step[:2]]
+    return f"{parts[0]}({', '.join((*parts[1:], *(abbreviate(element(part)) for part in step[2:])))})"
 
 
 def _outcome(operation: Operation) -> str:
     if operation.outcome == "ok":
         answers = operation.f in WITH_RESULTS or (operation.f in MAY_HAVE_RESULTS and operation.result is not None)
-        return f" -> {short(operation.result)}" if answers else ""
+        return f" -> {abbreviate(operation.result)}" if answers else ""
     return {"refused": " -> refused", "info": " -> ?"}.get(operation.outcome, " -> failed")
 
 
 def label(operation: Operation, with_key: bool) -> str:
     """The operation's words in a drawing. A transaction is named after the line on which it begins."""
     name = f"T{operation.began}: " if operation.f == "txn" else ""
-    return f"{name}{f'{short(operation.key)}: ' if with_key else ''}{words(operation)}"
+    return f"{name}{f'{abbreviate(operation.key)}: ' if with_key else ''}{describe_operation(operation)}"
 
 
 def span(operation: Operation) -> str:
@@ -88,7 +88,7 @@ def span(operation: Operation) -> str:
     return f"{operation.began}-{operation.ended if _known(operation) else '?'}"
 
 
-def short(value: Value) -> str:
+def abbreviate(value: Value) -> str:
     """The value as JSON, without its middle if it is long."""
     return _clipped(value_text(value))
 
@@ -183,7 +183,9 @@ def _reasons(counterexample: Counterexample) -> list[str]:
     last = counterexample.last
     key = "the register" if counterexample.key == NO_KEY else value_text(counterexample.key)
     possible = (
-        f"must have held {either(counterexample.possible)}" if counterexample.possible else "had no possible value"
+        f"must have held {format_alternatives(counterexample.possible)}"
+        if counterexample.possible
+        else "had no possible value"
     )
     alone = "this operation" if len(counterexample.operations) == 1 else "these operations"
     lines = [f"According to {alone} alone, {key} {possible} during the {brief(last.f)} of line {last.began}."]
@@ -203,7 +205,7 @@ def _reasons(counterexample: Counterexample) -> list[str]:
     return lines
 
 
-def either(values: tuple[str, ...]) -> str:
+def format_alternatives(values: tuple[str, ...]) -> str:
     """`1, 2 or 3`. Long values and long lists are cut."""
     *most, last = map(_clipped, values[:8])
     if len(values) > 8:

@@ -23,7 +23,7 @@ from msgspec.structs import force_setattr, replace
 
 from algorithms.machine import Record, counted
 from playground.checks.counterexample import Counterexample
-from playground.checks.drawing import draw, either, short, words
+from playground.checks.drawing import abbreviate, describe_operation, draw, format_alternatives
 from playground.checks.evidence import Evidence
 from playground.checks.histories.history import Operation
 from playground.checks.holds import Holds, Verdict, as_holds, as_verdict
@@ -296,12 +296,12 @@ def _describe_impossible_read(counterexample: Counterexample, server: object) ->
     `server` is the node that responded, or None if the history does not record it.
     """
     read = counterexample.last
-    key = short(counterexample.key)
+    key = abbreviate(counterexample.key)
     source = f" from {server}" if server else ""
-    actual = "found no value" if read.result is None else f"got the value {short(read.result)}"
+    actual = "found no value" if read.result is None else f"got the value {abbreviate(read.result)}"
 
     if counterexample.possible:
-        expected = f"the value must have been {either(counterexample.possible)}"
+        expected = f"the value must have been {format_alternatives(counterexample.possible)}"
     else:
         expected = "no value was possible"
     return f"{read.client} read the key {key}{source} and {actual}, but {expected} at that time"
@@ -310,16 +310,16 @@ def _describe_impossible_read(counterexample: Counterexample, server: object) ->
 def _describe_impossible_update(counterexample: Counterexample, server: object) -> str:
     """Describe why the counterexample's last operation, which is not a read, cannot have had its result."""
     update = counterexample.last
-    key = short(counterexample.key)
+    key = abbreviate(counterexample.key)
     responder = f" (answered by {server})" if server else ""
 
     if counterexample.spoils_others:
         reason = "whenever it took effect, another of these operations could not have had its result"
     elif counterexample.possible:
-        reason = f"at that time the key must have held {either(counterexample.possible)}"
+        reason = f"at that time the key must have held {format_alternatives(counterexample.possible)}"
     else:
         reason = "at that time the key had no possible value"
-    return f"{update.client}'s `{words(update)}` on key {key}{responder} is impossible: {reason}"
+    return f"{update.client}'s `{describe_operation(update)}` on key {key}{responder} is impossible: {reason}"
 
 
 def _format_time(microseconds: int) -> str:

@@ -72,7 +72,7 @@ def _plant(context: click.Context, option: click.Parameter, name: str | None) ->
         context.meta["plant"] = name
 
 
-def planting() -> str:
+def plant_option() -> str:
     """The option `plantable` as it was given, for a command that repeats this one; usually empty."""
     context = click.get_current_context(silent=True)
     return f" --plant {context.meta['plant']}" if context and "plant" in context.meta else ""

@@ -35,7 +35,7 @@ from playground.figures.measure.load import LoadLog, LoadMeter
 from playground.figures.measure.outages import Outages
 from playground.figures.measure.requests import End, Kind, OpenRequest, Request
 from playground.figures.measure.server_watch import ServerWatch
-from playground.figures.measure.summary import OutageLog, is_further, peak_of, present_outage, summary
+from playground.figures.measure.summary import OutageLog, is_missing_from_outages, peak_of, present_outage, summary
 from playground.figures.measure.waits import with_latencies, with_longest_outages, with_longest_wait
 from playground.figures.record import Cost, Outage, ServiceFigures
 from playground.figures.server_load import is_worth_showing, with_load, with_throughput
@@ -46,7 +46,7 @@ from playground.session.plugin.registry import system_of
 from playground.session.spec import LoadSpec
 from playground.session.workload import WorkloadSpec
 from playground.status.backlog import Unread
-from playground.status.slow_threshold import PAUSE, SILENCE
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG_WAIT_FACTOR
 from playground.status.timeline import Leadership, Timeline
 from playground.status.unavailability import Unavailability
 from playground.status.values import Health
@@ -173,7 +173,7 @@ class ServiceMeter:
             return self._abandon_if_stopped(seen)
 
         if seen.at >= servers.next_look:
-            servers.look(seen.at)  # The periodic diagnosis.
+            servers.refresh_diagnosis(seen.at)  # The periodic diagnosis.
         if seen.node not in self._clients:
             return ()
 
@@ -342,7 +342,9 @@ class ServiceMeter:
             latency = at - pending.began
             is_served = end in (End.OK, End.REFUSED)
             if is_served and any(map(self._servers.context.is_down, pending.parts)):
-                self._servers.look(at)  # The servers have probably recovered since they were last diagnosed.
+                self._servers.refresh_diagnosis(
+                    at
+                )  # The servers have probably recovered since they were last diagnosed.
             if is_served and self.load is not None:
                 self.load.serve(latency)
             ended_outage = self.outages.end(pending, at, end)
@@ -444,7 +446,7 @@ class ServiceMeter:
         """Return how long the oldest unconsumed record has waited; 0 if that is normal for a healthy consumer group."""
         if not self.backlog:
             return 0
-        lag_threshold = PAUSE * self.slow_threshold  # `PAUSE` is a factor, not a duration.
+        lag_threshold = LONG_WAIT_FACTOR * self.slow_threshold  # `LONG_WAIT_FACTOR` is a factor, not a duration.
         open_waits = (wait.length for wait in self.backlog.waits(now) if wait.is_open)
         longest = max(open_waits, default=0)
         return longest if longest >= lag_threshold else 0
@@ -457,8 +459,8 @@ class ServiceMeter:
 
     def present_outage(self, now: int) -> Outage | None:
         """Return what is down now, and since when all of it has been; None if nothing is, or traffic has stopped."""
-        # A client counts as idle once it has had no pending request for the duration `SILENCE`.
-        recent = self.outages.all(now, now - SILENCE)
+        # A client counts as idle once it has had no pending request for the duration `CLIENT_IDLE_TIME`.
+        recent = self.outages.all(now, now - CLIENT_IDLE_TIME)
         return present_outage(recent, kinds_sent=len(self.outages.sent))
 
     def shards_down(self, now: int) -> frozenset[str]:
@@ -466,7 +468,7 @@ class ServiceMeter:
         # Imported lazily, so that the dashboard starts without loading these modules.
         from playground.figures.explain.periods import lasting_shards
 
-        return lasting_shards(self.final_log(now, since=now - SILENCE))
+        return lasting_shards(self.final_log(now, since=now - CLIENT_IDLE_TIME))
 
     def log(self, now: int, since: int = 0) -> OutageLog:
         """Return the outages of the service and of individual clients that extend past the time `since`."""
@@ -516,7 +518,7 @@ class ServiceMeter:
         """Return the work that the servers could not do, where the outages in the `log` do not already show it."""
         present, _ = self._servers.unavailabilities.present(log.until)
         unavailabilities = (*present, *self._servers.unavailabilities.ended)
-        return [unavailability for unavailability in unavailabilities if is_further(unavailability, log)]
+        return [unavailability for unavailability in unavailabilities if is_missing_from_outages(unavailability, log)]
 
     # ------------------------------------------------------------ summaries
 
@@ -598,7 +600,9 @@ def with_outage_causes(figures: ServiceFigures, log: OutageLog) -> ServiceFigure
     from playground.figures.released_fields import with_released_fields
 
     unavailabilities = (*figures.stayed_down, *figures.came_back)
-    further = tuple(unavailability for unavailability in unavailabilities if is_further(unavailability, log))
+    further = tuple(
+        unavailability for unavailability in unavailabilities if is_missing_from_outages(unavailability, log)
+    )
     figures = replace(figures, periods=gravest_periods(log), further_stoppages=further)
     return with_released_fields(figures, log)
 

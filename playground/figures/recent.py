@@ -8,7 +8,7 @@ from itertools import takewhile
 from algorithms.machine import counted
 from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.meter import ServiceMeter
-from playground.status.slow_threshold import PAUSE, SILENCE
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG_WAIT_FACTOR
 from playground.status.values import RequestCounts
 from playground.status.words import lasting
 
@@ -87,16 +87,16 @@ class RecentRequests:
         """Whether an outage goes on, a request has waited for long, or requests fail although no outage does."""
         outages = self._meter.outages
         if self._meter.present_outage(now) or any(
-            request.took >= PAUSE * self._slow_threshold for request in self._meter.overdue(now)
+            request.took >= LONG_WAIT_FACTOR * self._slow_threshold for request in self._meter.overdue(now)
         ):
             return True
-        recently = now - SILENCE
+        recently = now - CLIENT_IDLE_TIME
         quiet_since = max((outage.until for outage in outages.all(now, recently)), default=recently)
         return any(at > quiet_since for at in self._failed.values())
 
     def unserved(self, now: int) -> list[str]:
         """The clients that wait, or whose request has failed since the last one began that succeeded."""
-        failed = (client for client, at in self._failed.items() if at >= max(self.last_served, now - SILENCE))
+        failed = (client for client, at in self._failed.items() if at >= max(self.last_served, now - CLIENT_IDLE_TIME))
         return sorted({*self.clients, *failed})
 
     def waiting(self, now: int) -> dict[str, int]:

@@ -54,7 +54,7 @@ class RunFailed(Exception):
         return RunFailed, (str(self), self.again)
 
 
-def together(mistakes: Sequence[str]) -> BadInput:
+def combine_errors(mistakes: Sequence[str]) -> BadInput:
     """The first mistake, with the others as its notes, so that one attempt shows them all."""
     first = BadInput(mistakes[0])
     for later in mistakes[1:]:
@@ -63,7 +63,7 @@ def together(mistakes: Sequence[str]) -> BadInput:
 
 
 def mistakes_in(error: Exception) -> list[str]:
-    """The inverse of `together`."""
+    """The inverse of `combine_errors`."""
     return [str(error), *getattr(error, "__notes__", ())]
 
 

@@ -18,7 +18,7 @@ from playground.session.plugin.catalogue import BUILT_IN, SIDE_BY_SIDE, names
 from playground.session.plugin.registry import load_system, system_of
 from playground.session.plugin.showing import Showing
 from playground.session.production import in_production
-from playground.session.set_option import changed
+from playground.session.set_option import apply_set_options
 from playground.session.spec import LoadSpec, ServiceSpec, Spec, service_of
 from playground.session.table_conversion import spec_of
 from playground.session.workload import WorkloadSpec
@@ -115,11 +115,11 @@ def named_cluster(name: str, where: str) -> Spec:
     if name == LIMITED_SCREEN:
         return _with_capacity(named_cluster(SCREEN, where))
     spec = spec_of(_tables(name), where)
-    return spec if name == DASHBOARD else changed(spec, ON_SCREEN if name == SCREEN else READS)
+    return spec if name == DASHBOARD else apply_set_options(spec, ON_SCREEN if name == SCREEN else READS)
 
 
 def _with_capacity(spec: Spec) -> Spec:
-    return replace(changed(spec, UNDER_LOAD), load=SCREEN_LOAD)
+    return replace(apply_set_options(spec, UNDER_LOAD), load=SCREEN_LOAD)
 
 
 def _tables(name: str) -> dict[str, Any]:

@@ -11,7 +11,7 @@ from algorithms.machine import Save
 from algorithms.units import SECOND
 from nodes.lifted_faults import shorten_timer
 from playground.io.ranges import TRAFFIC
-from playground.session.workload import LOAD, NEXT, Load, Workload
+from playground.session.workload import LOAD, LOOP_TIMER, Load, Workload
 
 if TYPE_CHECKING:
     from nodes.world import World
@@ -86,7 +86,7 @@ def set_load(world: World, spec: Spec, factor: float) -> None:
 def _shorten_pauses(world: World, client: str, service: str, factor: float) -> None:
     node = world.node(client)
     for owner, name in list(node.timers):
-        if owner == service and name.startswith(NEXT):
+        if owner == service and name.startswith(LOOP_TIMER):
             shorten_timer(world, node, service, name, factor)
 
 

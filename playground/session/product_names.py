@@ -11,7 +11,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from playground.session.plugin.catalogue import kind_called, service_called
-from playground.session.real_names import as_setting, key_of, outline
+from playground.session.real_names import as_setting, key_of, with_requested_services
 from playground.session.set_option import value_of
 from playground.session.setting_names import meanings_of, why_unmodelled
 from playground.session.spec import Spec
@@ -19,7 +19,7 @@ from playground.session.spec import Spec
 WORKLOAD = "workload."
 
 
-def without_products(spec: Spec, settings: Sequence[str]) -> list[str]:
+def replace_product_names(spec: Spec, settings: Sequence[str]) -> list[str]:
     """The settings with our names for the services. Mistakes stay, for the reader of tables."""
     pairs = [(key_of(setting), value_of(setting.partition("=")[2])) for setting in settings]
     names = ProductNames(spec, dict(pairs))
@@ -36,7 +36,7 @@ class ProductNames:
     def __init__(self, base: Spec, asked: Mapping[str, Any]) -> None:
         self._taken = {service.name for service in base.services}
         self._taken |= {key.removesuffix(".kind") for key in asked if key.endswith(".kind")}
-        self._spec = outline(base, {key: self.value(key, value) for key, value in asked.items()})
+        self._spec = with_requested_services(base, {key: self.value(key, value) for key, value in asked.items()})
         self._kinds = {service.name: service.kind for service in self._spec.services}
 
     def service(self, word: str) -> str:

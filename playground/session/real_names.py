@@ -44,7 +44,7 @@ def key_of(setting: str) -> str:
     return setting.partition("=")[0].strip().removeprefix("cluster.")
 
 
-def outline(spec: Spec, asked: Mapping[str, Any]) -> Spec:
+def with_requested_services(spec: Spec, asked: Mapping[str, Any]) -> Spec:
     """The cluster with the services and clients that are asked for, whose names keys may use. Mistakes are skipped."""
     known = {service.name: service for service in spec.services}
     listed = asked.get("services")
@@ -137,7 +137,7 @@ def in_our_spelling(spec: Spec, settings: Sequence[str]) -> list[str]:
     """The settings as `changed` takes them. Those that are ours already, or unknown, stay. Raises BadInput."""
     pairs = [(key_of(setting), value_of(setting.partition("=")[2])) for setting in settings]
     cluster = cluster_table(spec) | dict(pairs)
-    spec = outline(spec, dict(pairs))
+    spec = with_requested_services(spec, dict(pairs))
     kept = []
     readings = []
     for setting, (key, value) in zip(settings, pairs, strict=True):

@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from playground.io.errors import BadInput, together
+from playground.io.errors import BadInput, combine_errors
 from playground.io.tables import DEEPEST, Table, merged
 from playground.session.product_names import ProductNames
-from playground.session.real_names import ResolvedSetting, as_setting, outline, read_setting, translated
+from playground.session.real_names import ResolvedSetting, as_setting, read_setting, translated, with_requested_services
 from playground.session.setting_names import real_names_of, why_no_setting
 from playground.session.spec import Spec
 from playground.session.table_conversion import cluster_table
@@ -67,7 +67,7 @@ def translate_table(cluster: Table, base: Spec | None = None) -> list[str]:
     entries = list(_entries(cluster.values))
     asked = {entry.key: entry.value for entry in entries}
     base = base or _usual_base(cluster)
-    spec = outline(base, asked)
+    spec = with_requested_services(base, asked)
     unread = {*cluster.texts("services", ())} - {
         service.name for service in spec.services if real_names_of(service.kind)
     }
@@ -120,7 +120,7 @@ def _readings(cluster: Table, entries: list[_Entry], spec: Spec) -> list[tuple[_
             if len(mistakes) == MOST_EXAMINED:
                 break
     if mistakes:
-        raise together(mistakes)
+        raise combine_errors(mistakes)
     return read
 
 

@@ -54,7 +54,7 @@ class Answers:
         if self._open.pop(request_id, 0) is None:
             self._ended[request_id] = outcome
 
-    def look(self, world: World) -> None:
+    def copy_outcomes_from(self, world: World) -> None:
         """Record the outcomes that are still in the world."""
         for request_id in [pending_id for pending_id in self._open if pending_id in world.outcomes]:
             self.ended(request_id, world.outcomes[request_id])
@@ -72,7 +72,7 @@ class Answers:
         found = {self._places[request_id]: reason_of(outcome) for request_id, outcome in self._ended.items()}
         return {place: reason for place, reason in found.items() if reason is not None}
 
-    def unknown_places(self) -> set[int]:
+    def unknown_outcome_indexes(self) -> set[int]:
         """Return the numbers of the interventions whose requests ended with an unknown outcome."""
         return {self._places[request_id] for request_id, outcome in self._ended.items() if isinstance(outcome, Unknown)}
 
@@ -81,7 +81,7 @@ class Answers:
 
         Only requests of `client` and those equal to `request` count, where these are given.
         """
-        self.look(world)
+        self.copy_outcomes_from(world)
         found = (
             request_id
             for request_id, ask in reversed(self.requests.items())

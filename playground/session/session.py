@@ -389,7 +389,7 @@ class Session:
 
     def remark(self, request_id: int) -> str:
         """Return a note on a completed request, such as whether a file was read back intact. Most requests have ""."""
-        self.answers.look(self.world)  # Copies new outcomes, and leaves them in the world for `outcome`.
+        self.answers.copy_outcomes_from(self.world)  # Copies new outcomes, and leaves them in the world for `outcome`.
         ask = self.answers.requests.get(request_id)
         outcome = self.answers.outcome(request_id)
         if ask is None or outcome is None:
@@ -431,9 +431,9 @@ class Session:
 
     def recording(self) -> Recording:
         """Return the run so far in the form that `replay` takes. A request that did not succeed carries its reason."""
-        self.answers.look(self.world)
+        self.answers.copy_outcomes_from(self.world)
         reasons = self.answers.reasons()
-        unknown_indexes = self.answers.unknown_places()
+        unknown_indexes = self.answers.unknown_outcome_indexes()
 
         interventions = []
         for index, intervention in enumerate(self.interventions):

@@ -1,8 +1,8 @@
 """Applies `KEY=VALUE` settings, the arguments of the option `--set`, to a cluster.
 
 A key is a dotted path into the tables [cluster] and [workload] of a scenario, such as `raft.pre_vote` or
-`workload.raft.rate`. The prefix `cluster.` is optional. `changed` converts the spec to those tables, edits them and
-reads them back, so the result is validated like a scenario file.
+`workload.raft.rate`. The prefix `cluster.` is optional. `apply_set_options` converts the spec to those tables, edits
+them and reads them back, so the result is validated like a scenario file.
 
 This module accepts only the playground's own keys. For input from a user, call `variation.varied`, which also accepts
 other names, adjusts dependent settings and gives better error messages.
@@ -22,7 +22,7 @@ from playground.session.spec import Spec
 from playground.session.table_conversion import cluster_table, spec_of, workload_table
 
 
-def changed(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
+def apply_set_options(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
     """Return the cluster with settings such as `raft.pre_vote=false` applied in order.
 
     Raises BadInput if a setting or the resulting cluster is invalid. `where` names the source in the error message.

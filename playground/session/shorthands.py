@@ -11,7 +11,7 @@ from playground.io.errors import BadInput
 from playground.io.tables import Table
 from playground.session.plugin.catalogue import IMITATIONS
 from playground.session.plugin.registry import system_of
-from playground.session.real_names import key_of, outline
+from playground.session.real_names import key_of, with_requested_services
 from playground.session.set_option import value_of
 from playground.session.spec import ServiceSpec, Spec
 
@@ -19,7 +19,7 @@ from playground.session.spec import ServiceSpec, Spec
 def without_shorthands(spec: Spec, settings: Sequence[str], where: str) -> list[str]:
     """The settings with all shorthands spelt out. Those come first, so that others overrule them. Raises BadInput."""
     values = {key_of(setting): value_of(setting.partition("=")[2]) for setting in settings}
-    cluster = outline(spec, values)
+    cluster = with_requested_services(spec, values)
     spelt_out: list[str] = []
     used: list[str] = []
     for service in cluster.services:

@@ -54,13 +54,13 @@ ORDER = (
 """All fields of the format, the common ones too."""
 
 
-def stored(workload: Any) -> dict[str, Any]:
+def stored_fields(workload: Any) -> dict[str, Any]:
     """The workload as a recording has it: with every field of the format, so that every release reads it alike."""
     return {"type": "WorkloadSpec"} | {name: getattr(workload, name) for name in ORDER.split()} | asdict(workload)
 
 
-def asks_others(values: Mapping[str, Any], default: Record) -> bool:
-    """Whether a `stored` workload asks for work that the system with this default workload does not have."""
+def uses_foreign_operations(values: Mapping[str, Any], default: Record) -> bool:
+    """Whether a stored workload asks for work that the system with this default workload does not have."""
     return any(values.get(key) for key in (*MIX, *REACH) if key not in default.__struct_fields__)
 
 

@@ -43,7 +43,7 @@ ELECTED = "elected"
 """The server has won the election, but cannot serve requests yet."""
 LEADER = "leader"
 
-FAR_OFF = 60_000_000
+MAX_SHOWN_COUNTDOWN = 60_000_000
 """The longest election countdown that is shown (us). Lessons set longer timers so that the user starts elections."""
 
 
@@ -465,7 +465,7 @@ class ElectionState(ServiceState):
 
         # This is the timer's reading and not a forecast: a heartbeat in flight may still reset the timer.
         remaining = max(0, due - self.world.now)
-        if first_to_expire and remaining <= FAR_OFF:
+        if first_to_expire and remaining <= MAX_SHOWN_COUNTDOWN:
             sentence += f"; {first_to_expire} times out in {lasting(remaining)}"
         return Status(Health.DOWN, headline, f"{sentence}.", episode="election", due=due)
 

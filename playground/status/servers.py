@@ -24,7 +24,7 @@ from nodes.world import World
 from playground.status.values import HEADLINE
 from playground.status.words import listed, they
 
-SMALL = 32
+MAX_NODES_FOR_LINK_SCAN = 32
 """The largest cluster in which every link is examined. The cost is quadratic, and is paid at each sample."""
 _MAX_NAMES = 3
 """The number of nodes after which a clause about unavailable nodes may shorten its list."""
@@ -186,13 +186,13 @@ class Servers:
     def missing(self, among: Sequence[str]) -> list[str]:
         """Return the nodes of `among` that do not run, or that cannot talk to the best-connected node.
 
-        With more than `SMALL` running nodes this is an approximation: a node that the best one so far reaches is not
-        tried itself.
+        With more than `MAX_NODES_FOR_LINK_SCAN` running nodes this is an approximation: a node that the best one so far
+        reaches is not tried itself.
         """
         running = [name for name in among if self.runs(name)]
         most_reached: list[str] = []
         for name in running:
-            if len(running) > SMALL and name in most_reached:
+            if len(running) > MAX_NODES_FOR_LINK_SCAN and name in most_reached:
                 continue
             reached = self.reached(name, running)
             if len(reached) > len(most_reached):
@@ -204,9 +204,10 @@ class Servers:
     def cuts(self, among: Sequence[str]) -> list[tuple[str, str]]:
         """Return a (listener, speaker) pair for each cut link between these nodes.
 
-        A link that is cut in both directions is listed once. With more than `SMALL` nodes, the result is always empty.
+        A link that is cut in both directions is listed once. With more than `MAX_NODES_FOR_LINK_SCAN` nodes, the result
+        is always empty.
         """
-        if len(among) > SMALL:
+        if len(among) > MAX_NODES_FOR_LINK_SCAN:
             return []
         cut_by_pair: dict[frozenset[str], tuple[str, str]] = {}
         for speaker in among:

@@ -16,10 +16,10 @@ LONG = 3
 VERY_LONG = 10
 """No retry explains a wait of so many times the slow threshold."""
 
-PAUSE = 5
+LONG_WAIT_FACTOR = 5
 """So many times the slow threshold: a wait of one request, or of the consumers, that is trouble of its own."""
 
-SILENCE = 1_000_000
+CLIENT_IDLE_TIME = 1_000_000
 """A client that has had no open request for this long does not use the service."""
 
 

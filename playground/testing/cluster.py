@@ -151,7 +151,7 @@ class Cluster(TypedFaults):
         """The names of the servers now, including added or stopped ones and excluding removed ones."""
         if "current_nodes" in vars(self):
             return cast("tuple[str, ...]", vars(self)["current_nodes"])
-        self.session.answers.look(self.world)
+        self.session.answers.copy_outcomes_from(self.world)
         excluded = {*self.session.spec.clients, *removed_nodes(self.session)}
         return tuple(name for name in self.world.names if name not in excluded)
 
@@ -310,7 +310,7 @@ class Cluster(TypedFaults):
         request_ids = [request.request_id for request in script.asked if request.refused]
 
         def have_ended() -> bool:
-            answers.look(self.world)
+            answers.copy_outcomes_from(self.world)
             return all(answers.outcome(request_id) is not None for request_id in request_ids)
 
         with suppress(TimeoutError):  # A request that is still pending fails its step.

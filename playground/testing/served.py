@@ -14,7 +14,7 @@ from playground.checks.evidence import Evidence
 from playground.extras.serving.background import Served, serving
 from playground.extras.serving.remedies import ways_out
 from playground.io.errors import BadInput, mistakes_in
-from playground.runs.playing.evidence import decided, evidence_of
+from playground.runs.playing.evidence import evidence_of, with_evidence_verdict
 from playground.runs.playing.result import RunResult
 from playground.runs.reports.sentences import summary_lines
 from playground.session.failure import how_to_see
@@ -61,7 +61,7 @@ def _checked(
         yield served
         is_ours_to_check = served.result is None
         result = served.finish()
-        result = decided(result, _evidence(served, result, bool(given.get("chaos"))))
+        result = with_evidence_verdict(result, _evidence(served, result, bool(given.get("chaos"))))
         if is_ours_to_check and result.verdict != "pass":
             failed = [f"{check.name}: {check.printable}" for check in result.checks if check.verdict != "pass"]
             remedies = ways_out(result.checks, served.run.session.spec, lambda name: f'may_fail=["{name}"]')

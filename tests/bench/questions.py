@@ -32,7 +32,7 @@ from tui.dashboard.board import Board
 from tui.dashboard.picture import Viewpoint
 from tui.live.live import LiveRun
 from tui.live.pace import CALM, Pace
-from tui.live.runs import run_at_moment, started
+from tui.live.runs import ready_cluster_run, run_at_moment
 from tui.screens.inquiry import Inquiry
 
 TREE = Path(__file__).resolve().parents[2]
@@ -99,7 +99,7 @@ def one_round(run: LiveRun) -> dict[str, float]:
 
 
 def costs(seconds: float, rounds: int) -> dict[str, float]:
-    run = started(showcase(), 1, Pace(CALM, hurry=1.0))
+    run = ready_cluster_run(showcase(), 1, Pace(CALM, hurry=1.0))
     for at in reversed(range(round((seconds - WATCHED) * SECOND), run.now, -STRIDE)):
         run.session.run_until(at)
         run.catch_up()

@@ -40,7 +40,7 @@ from textual.screen import Screen
 from playground.session.default_cluster import showcase
 from tui.app import STEADY, PlaygroundApp, pace
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import fresh
+from tui.live.runs import new_cluster_run
 from tui.screens.main import MainScreen
 
 SIZE = (120, 36)
@@ -118,7 +118,7 @@ class Measured(PlaygroundApp):
 
     def __init__(self, speed: float | None) -> None:
         spec, config = showcase(), replace(STEADY, speed=speed or STEADY.speed)
-        run = fresh(spec, 1, AUTOMATIC if speed is None else pace(spec, config))
+        run = new_cluster_run(spec, 1, AUTOMATIC if speed is None else pace(spec, config))
         super().__init__(MainScreen(run, config))
         self.main.start_when_ready(coached=True)
         self.worked, self.painted = 0.0, asyncio.Event()

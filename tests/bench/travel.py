@@ -20,7 +20,7 @@ from five_systems import cluster
 from playground.session.default_cluster import showcase
 from tui.live.live import LiveRun
 from tui.live.pace import CALM, Pace
-from tui.live.runs import fresh, run_at_moment
+from tui.live.runs import new_cluster_run, run_at_moment
 
 SPEC = cluster(("raft", "ring", "paxos", "broker", "keeper"), 5, 20)
 FAULTS = ("kill n3", "restart n3", "partition n1 n2 | rest", "heal")
@@ -30,7 +30,7 @@ FRAMES = 30
 
 def played(turns: int) -> tuple[LiveRun, float]:
     """A run of this length, and the time spent on keyframes as a share of the rest."""
-    run, spent = fresh(SPEC, 1, Pace(1.0)), []
+    run, spent = new_cluster_run(SPEC, 1, Pace(1.0)), []
     keep = run._continue_keyframe
 
     def timed(steps: object) -> None:
@@ -47,7 +47,7 @@ def played(turns: int) -> tuple[LiveRun, float]:
 
 def watched(minutes: float) -> LiveRun:
     """The frames are played without the waits between them."""
-    run, commands = fresh(showcase(), 1, Pace(CALM, hurry=1.0)), cycle(FAULTS)
+    run, commands = new_cluster_run(showcase(), 1, Pace(CALM, hurry=1.0)), cycle(FAULTS)
     for frame in range(1, round(minutes * 60 * FRAMES) + 1):
         run.advance(1 / FRAMES)
         while not run.work(1.0):

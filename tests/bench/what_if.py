@@ -26,7 +26,7 @@ from playground.session.variation import varied
 from tui.live.answering import answer_to
 from tui.live.last_fault import last_fault
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import started
+from tui.live.runs import ready_cluster_run
 from tui.live.what_if import WhatIf, suggestions
 from tui.systems.what_if import Question
 
@@ -61,12 +61,12 @@ def compared(effect: Any) -> dict[str, Any]:
 def answers(name: str, seconds: float, asked: list[Any] | None) -> list[dict[str, Any]]:
     """Play a run as the screen does, and answer the `asked` questions, or else those that it offers."""
     spec = varied(named_cluster("dashboard", "the benchmark"), READS)  # Unlike the default cluster, it never changes.
-    run = started(spec, 1, AUTOMATIC)
+    run = ready_cluster_run(spec, 1, AUTOMATIC)
     for share, command in FAULTS[name].items():
         run.run_to(round(share * seconds * SECOND))
         run.do(command)
     run.run_to(round(seconds * SECOND))
-    run.note_branch()
+    run.update_branch()
     offered = suggestions(run, WhatIf(spec), last_fault(run.session.interventions, spec), TILES)
     found = []
     for question in offered if asked is None else msgspec.convert(asked, list[Question]):

@@ -6,7 +6,7 @@ from textwrap import dedent, indent
 
 from msgspec.structs import replace
 
-from playground.runs.playing.evidence import decided, evidence_of
+from playground.runs.playing.evidence import evidence_of, with_evidence_verdict
 from playground.runs.playing.run import Run, RunResult
 from playground.runs.scenarios.scenario import Expectations, Scenario, load
 from playground.runs.steps.line import Line
@@ -35,7 +35,7 @@ def verdict(test: Scenario) -> RunResult:
     """The result of a run, decided on its evidence as the commands do."""
     running = Run(test).play()
     result = running.result()
-    return decided(result, evidence_of(running, result))
+    return with_evidence_verdict(result, evidence_of(running, result))
 
 
 def failures(result: RunResult) -> dict[str, str]:

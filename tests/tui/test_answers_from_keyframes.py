@@ -26,7 +26,7 @@ from playground.session.session import Session
 from playground.session.spec import Spec
 from tui.live.live import LANDING, LONG_JUMP
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import fresh, run_at_moment
+from tui.live.runs import new_cluster_run, run_at_moment
 from tui.screens import answers
 from tui.screens.answers import Answers
 from tui.screens.comparison import Pair
@@ -50,7 +50,7 @@ def play(run, seconds):
 
 def disturbed(spec, seed):
     rng = Random(seed)
-    with closing(fresh(spec, seed, AUTOMATIC)) as run:
+    with closing(new_cluster_run(spec, seed, AUTOMATIC)) as run:
         play(run, 1)
         leader = run.session.timelines[spec.services[0].name].leader
         first, second = (rng.choice(FAULTS).format(node) for node in (leader or "n3", "n2"))
@@ -123,7 +123,7 @@ def test_a_role_and_a_node_have_the_chain_that_the_whole_run_gives_them(seed):
 @pytest.fixture
 def after_a_kill():
     """Raft's leader was killed at 1 s, and three seconds have passed."""
-    with closing(fresh(Spec(), 1, AUTOMATIC)) as run:
+    with closing(new_cluster_run(Spec(), 1, AUTOMATIC)) as run:
         play(run, 1)
         run.do("kill leader(raft)")
         play(run, 3)
@@ -158,7 +158,7 @@ def test_a_fault_before_the_stretch_is_still_named(after_a_kill):
 
 @pytest.mark.parametrize("fault", ["slow * -- * 80ms", "pause n1", "hold n3 -> n1"])
 def test_every_arrival_of_a_stretch_has_its_sender_and_its_time_of_sending(fault):
-    with closing(fresh(Spec(), 1, AUTOMATIC)) as run:
+    with closing(new_cluster_run(Spec(), 1, AUTOMATIC)) as run:
         for command in ("heal", fault, "calm"):
             run.do(command)
             play(run, 0.5)
@@ -195,7 +195,7 @@ def test_thinning_spares_the_newest_keyframes_and_those_before_the_last_command(
 
 
 def test_a_long_jump_leaves_a_keyframe_shortly_before_its_goal():
-    with closing(fresh(Spec(), 1, AUTOMATIC)) as run:
+    with closing(new_cluster_run(Spec(), 1, AUTOMATIC)) as run:
         run.put_off_keyframes(1e6)
         run.run_to(2 * LONG_JUMP)
     assert [each.at for each in run.branches.keyframes.kept] == [run.now - LANDING]
@@ -204,7 +204,7 @@ def test_a_long_jump_leaves_a_keyframe_shortly_before_its_goal():
 @pytest.mark.slow
 def test_a_violation_has_the_chain_that_the_whole_run_gives_it(monkeypatch):
     monkeypatch.setattr(answers, "LOOK_BACK", 0)
-    with closing(fresh(load("raft-deposed-leader-read").spec, 1, AUTOMATIC)) as run:
+    with closing(new_cluster_run(load("raft-deposed-leader-read").spec, 1, AUTOMATIC)) as run:
         play(run, 2)
         leader = run.session.leader("raft")
         for command in ("put x 1 on c2", f"partition {leader} c2 | rest", "put x 2 on c1", "get x on c2"):
@@ -218,7 +218,7 @@ def test_a_violation_has_the_chain_that_the_whole_run_gives_it(monkeypatch):
 
 @pytest.mark.parametrize(("service", "seed"), RUNS)
 def test_two_branches_compare_as_their_whole_runs_do(service, seed):
-    with closing(fresh(alone(service), seed, AUTOMATIC)) as first:
+    with closing(new_cluster_run(alone(service), seed, AUTOMATIC)) as first:
         play(first, 1.5)
         first.do(Random(seed).choice(FAULTS).format("n3"))
         play(first, 1.5)
@@ -227,7 +227,7 @@ def test_two_branches_compare_as_their_whole_runs_do(service, seed):
         run.run_to(1_900_000)
         run.do("kill n1 n2")
         play(run, 1.5)
-        run.note_branch()
+        run.update_branch()
     pair = asked(run).comparison("main", [service])[0].keywords["pair"]
     whole = Pair(*pair.sides, run.now, [service], checks_all=True)
     assert pair.live_checks

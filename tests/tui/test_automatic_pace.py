@@ -25,7 +25,7 @@ from playground.session.spec import Spec
 from playground.status.values import Health, Line
 from tui import app
 from tui.live.pace import AUTOMATIC, CALM, Pace
-from tui.live.runs import fresh, run_at_moment, run_until_ready, staged
+from tui.live.runs import new_cluster_run, run_at_moment, run_until_ready, scenario_run
 
 FRAME = 1 / 30
 THREE = ("ring", "raft", "broker")
@@ -175,7 +175,7 @@ def test_a_group_is_seen_to_rebalance(dashboard):
 def test_each_beat_of_a_join_lasts_long_enough_to_be_read():
     """The first two take a few milliseconds of virtual time."""
     beats = Counter()
-    with closing(staged(load("ring-node-joins"), 1, AUTOMATIC, paused=False)) as run:
+    with closing(scenario_run(load("ring-node-joins"), 1, AUTOMATIC, paused=False)) as run:
         while not beats["keys travel"]:
             frames(run, FRAME)
             state = run.session.state("ring")
@@ -245,7 +245,7 @@ def test_plus_and_minus_take_over_from_the_present_speed(dashboard):
 @pytest.mark.slow
 def test_a_scenario_is_fast_forwarded_to_its_next_step_and_holds_there():
     scenario = read_scenario('title = "t"\nsteps = """at 10s kill n1\nwait 1s"""', "t", "t.toml")
-    run = staged(scenario, 1, AUTOMATIC)
+    run = scenario_run(scenario, 1, AUTOMATIC)
     try:
         assert run.next_step() == ("Kill n1", 10_000_000)
         seen = frames(run, 14)
@@ -262,7 +262,7 @@ def account(monitor):
 @pytest.mark.parametrize("is_alone", cases(slow=[True], long=[False]))
 def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back(is_alone):
     spec = spec_of("raft", ()) if is_alone else showcase()
-    run, digests = fresh(spec, 3, AUTOMATIC), (Digest(), Digest())
+    run, digests = new_cluster_run(spec, 3, AUTOMATIC), (Digest(), Digest())
     try:
         run.session.world.add_observer(digests[0].observe)
         run_until_ready(run)

@@ -13,12 +13,12 @@ from playground.session.session import replay
 from playground.session.spec import Spec
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
-from tui.live.runs import fresh, staged
+from tui.live.runs import new_cluster_run, scenario_run
 
 
 @pytest.fixture
 def run() -> Iterator[LiveRun]:
-    with closing(fresh(Spec(), 7, Pace(1.0))) as made:
+    with closing(new_cluster_run(Spec(), 7, Pace(1.0))) as made:
         yield made
 
 
@@ -59,7 +59,7 @@ def test_neither_a_jump_nor_a_deleted_breakpoint_pauses(run: LiveRun) -> None:
 
 def test_a_violation_pauses_at_its_instant() -> None:
     scenario = load("raft-figure-8-counting-any-term")
-    with closing(staged(scenario, scenario.seed, Pace(1.0))) as run:
+    with closing(scenario_run(scenario, scenario.seed, Pace(1.0))) as run:
         run.breakpoints.add("on violation", run.session, 0)
         assert hit_within(run, 60) == "breakpoint 1: an invariant is violated"
         assert run.now == run.watchers[0].violations[0].at

@@ -8,14 +8,14 @@ from playground.session.default_cluster import working
 from playground.session.spec import Spec
 from playground.status.values import Health
 from tui.live.pace import Pace
-from tui.live.runs import LONGEST_START, fresh, run_until_ready
+from tui.live.runs import LONGEST_START, new_cluster_run, run_until_ready
 
 pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("seed", [1, 2024])
 def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed):
-    with closing(fresh(working(), seed, Pace(1.0), paused=True)) as run:
+    with closing(new_cluster_run(working(), seed, Pace(1.0), paused=True)) as run:
         run_until_ready(run)
         assert run.now < 3_000_000
         for name, watched in run.monitor.services.items():
@@ -24,7 +24,7 @@ def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed
 
 
 def test_a_cluster_that_is_never_ready_begins_all_the_same() -> None:
-    run = fresh(Spec(clients=("c1",)), 7, Pace(1.0), paused=True)
+    run = new_cluster_run(Spec(clients=("c1",)), 7, Pace(1.0), paused=True)
     run.do("kill n1 n2 n3")
     run_until_ready(run)
     run.close()
@@ -33,7 +33,7 @@ def test_a_cluster_that_is_never_ready_begins_all_the_same() -> None:
 
 def test_a_run_that_defers_its_host_has_the_same_history():
     def history(defers_host):
-        with closing(fresh(working(), 1, Pace(1.0), defers_host=defers_host)) as run:
+        with closing(new_cluster_run(working(), 1, Pace(1.0), defers_host=defers_host)) as run:
             run_until_ready(run)
             run.do("kill n1")
             run.run_to(run.now + 200_000)
@@ -43,7 +43,7 @@ def test_a_run_that_defers_its_host_has_the_same_history():
 
 
 def test_events_are_filtered_by_node_service_and_rule() -> None:
-    with closing(fresh(working(), 1, Pace(1.0), paused=True)) as run:
+    with closing(new_cluster_run(working(), 1, Pace(1.0), paused=True)) as run:
         run.run_to(1_000_000)
     assert [each.text for each in run.log.log_excerpt("raft n3 wins term").lines] == ["wins term 1 with 3 of 5 votes"]
     assert {each.service for each in run.log.log_excerpt("paxos, keeper").lines} == {"paxos", "keeper"}

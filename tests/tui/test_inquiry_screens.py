@@ -23,7 +23,7 @@ from tui.control.background import Background
 from tui.dialogs.waiting import Waiting
 from tui.live import live
 from tui.live.pace import Pace
-from tui.live.runs import fresh, go_through, staged
+from tui.live.runs import new_cluster_run, replay_to_end, scenario_run
 from tui.screens.causes import Causes
 from tui.screens.main import MainScreen
 from tui.widgets.console import Console
@@ -41,7 +41,11 @@ def go_always_arrives(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def screen(scenario: str = "") -> MainScreen:
-    run = staged(load(scenario), 1, Pace(1.0), paused=True) if scenario else fresh(Spec(), 1, Pace(1.0), paused=True)
+    run = (
+        scenario_run(load(scenario), 1, Pace(1.0), paused=True)
+        if scenario
+        else new_cluster_run(Spec(), 1, Pace(1.0), paused=True)
+    )
     return main_screen(run, Config())
 
 
@@ -103,7 +107,7 @@ async def test_the_diagram_unfolds_scrolls_filters_and_selects(size: tuple[int, 
 
 
 async def test_the_diagrams_filter_can_name_another_service() -> None:
-    main = main_screen(fresh(side_by_side(), 1, Pace(1.0), paused=True), Config())
+    main = main_screen(new_cluster_run(side_by_side(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test() as pilot:
         typed(main, "go 400ms")
         main.selection.look_at("raft")
@@ -128,8 +132,8 @@ async def test_a_broken_invariant_opens_by_itself_once() -> None:
 
 async def test_a_failure_opens_at_its_fatal_moment_with_the_reasons() -> None:
     recording, check = fatal_moment(load("primary-backup-split-brain"), "linearizable")
-    main = main_screen(fresh(recording.spec, recording.seed, Pace(1.0)), Config())
-    go_through(main.run, recording)
+    main = main_screen(new_cluster_run(recording.spec, recording.seed, Pace(1.0)), Config())
+    replay_to_end(main.run, recording)
     main.inquiry.fatal = check
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         for _ in range(1_000):
@@ -303,7 +307,7 @@ async def test_why_on_a_stopped_or_unchanged_server_explains_the_new_leader(faul
 
 
 async def test_the_diagram_has_help_and_goes_on_to_the_next_system() -> None:
-    main = main_screen(fresh(side_by_side(), 1, Pace(1.0), paused=True), Config())
+    main = main_screen(new_cluster_run(side_by_side(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test(size=(80, 24)) as pilot:
         typed(main, "go 400ms")
         first = main.selection.service

@@ -14,7 +14,7 @@ from playground.session.spec import Spec
 from tui.capture.tree import Entry, machine_tree, rows_of
 from tui.live.last_turn import LastTurn, view_before
 from tui.live.pace import Pace
-from tui.live.runs import fresh
+from tui.live.runs import new_cluster_run
 
 
 def test_a_closed_entry_shows_only_the_parts_that_have_changed() -> None:
@@ -39,7 +39,7 @@ def test_the_records_of_a_list_go_by_their_first_field_and_show_no_empty_one() -
 
 @pytest.mark.slow
 def test_in_every_system_the_view_before_is_found_afterwards_and_every_offer_is_a_command() -> None:
-    with closing(fresh(working(), 1, Pace(1.0), paused=True)) as run:
+    with closing(new_cluster_run(working(), 1, Pace(1.0), paused=True)) as run:
         world = run.session.world
         run.run_to(900_000)
         run.do("restart n2")
@@ -54,7 +54,7 @@ def test_in_every_system_the_view_before_is_found_afterwards_and_every_offer_is_
 
 
 def test_a_vote_waits_in_the_tree_until_the_disk_has_it() -> None:
-    with closing(fresh(Spec(), 7, Pace(1.0), paused=True)) as run:
+    with closing(new_cluster_run(Spec(), 7, Pace(1.0), paused=True)) as run:
         while not run.session.world.node("n1").disk.waiting:
             run.step()
         tree = machine_tree(run.session.world, run.log, "n1", "raft", view_before(run, "n1", "raft"))
@@ -107,7 +107,7 @@ async def test_the_inspector_goes_from_turn_to_turn_and_from_node_to_node() -> N
 
 
 def test_a_paused_machine_shows_overdue_timers_and_a_flipped_bit() -> None:
-    with closing(fresh(Spec(), 1, Pace(1.0), paused=True)) as run:
+    with closing(new_cluster_run(Spec(), 1, Pace(1.0), paused=True)) as run:
         run.run_to(500_000)
         run.do("pause n1")
         run.do("disk n1 corrupt")

@@ -16,11 +16,11 @@ from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.live.pace import Pace
-from tui.live.runs import fresh
+from tui.live.runs import new_cluster_run
 
 
 def paused() -> PlaygroundApp:
-    return PlaygroundApp(main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config()))
+    return PlaygroundApp(main_screen(new_cluster_run(Spec(), 1, Pace(1.0), paused=True), Config()))
 
 
 @pytest.mark.parametrize("keys", [(), ("p",)], ids=["the main screen", "a menu"])

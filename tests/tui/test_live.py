@@ -20,14 +20,14 @@ from playground.systems.replicated.lookup import in_role
 from tui.live import live
 from tui.live.live import LiveRun
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.runs import fresh, run_at_moment
+from tui.live.runs import new_cluster_run, run_at_moment
 
 SECOND = 1_000_000
 
 
 @pytest.fixture
 def run() -> Iterator[LiveRun]:
-    made = fresh(Spec(), 7, Pace(1.0, hurry=1.0))
+    made = new_cluster_run(Spec(), 7, Pace(1.0, hurry=1.0))
     yield made
     made.close()
 
@@ -166,7 +166,7 @@ def test_time_hurries_until_something_is_under_way(run: LiveRun) -> None:
 
 @pytest.fixture
 def both() -> Iterator[LiveRun]:
-    made = fresh(side_by_side(), 7, Pace(1.0, hurry=1.0))
+    made = new_cluster_run(side_by_side(), 7, Pace(1.0, hurry=1.0))
     yield made
     made.close()
 

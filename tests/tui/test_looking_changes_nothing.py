@@ -24,7 +24,7 @@ from playground.session.session import Session, play_again, replay
 from tui.capture.log import ScreenLog
 from tui.dashboard import layout
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import fresh, run_at_moment
+from tui.live.runs import new_cluster_run, run_at_moment
 
 CLUSTERS = (*BUILT_IN, "first screen", PRODUCTION)
 SIZES = ((26, 14), (40, 24), (120, 36))
@@ -109,7 +109,7 @@ def digests_of(recording):
     found = {"unwatched": unwatched(recording), "restored often": through_keyframes(recording, 10)}
     with pytest.MonkeyPatch.context() as patch:
         history = History(patch)
-        with closing(Watched(run=fresh(recording.spec, recording.seed, AUTOMATIC, paused=True))) as board:
+        with closing(Watched(run=new_cluster_run(recording.spec, recording.seed, AUTOMATIC, paused=True))) as board:
             walks = []
             for command in recording.interventions:
                 watch_until(board, command.at, chance, walks)

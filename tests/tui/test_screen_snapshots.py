@@ -27,7 +27,7 @@ from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.input.actions import add_machine
 from tui.live.pace import AUTOMATIC, Pace
-from tui.live.runs import fresh, staged
+from tui.live.runs import new_cluster_run, scenario_run
 from tui.live.served import ServedRun
 from tui.screens.main import MainScreen
 from tui.screens.serving import ServingScreen
@@ -43,7 +43,7 @@ VOTING = 1_500
 def paused() -> PlaygroundApp:
     """The default cluster with some load, paused in the middle of its scenario."""
     spec = msgspec.structs.replace(Spec(), workload=WorkloadSpec(rate=10, keys=3))
-    run = fresh(spec, SEED, Pace(0.003), paused=True)
+    run = new_cluster_run(spec, SEED, Pace(0.003), paused=True)
     for at, line in STORY:
         run.run_to(at)
         run.do(line)
@@ -88,14 +88,14 @@ def after_a_stale_read() -> PlaygroundApp:
 
 def with_a_violation() -> PlaygroundApp:
     """A deposed leader has answered a read."""
-    run = staged(load("raft-deposed-leader-read"), 1, Pace(1.0), paused=True)
+    run = scenario_run(load("raft-deposed-leader-read"), 1, Pace(1.0), paused=True)
     run.run_to(2_000_000)
     return PlaygroundApp(main_screen(run, Config()))
 
 
 def electing_in_own_code() -> PlaygroundApp:
     """A user's Raft, whose leader has been killed. The first votes for its successor are under way."""
-    run = fresh(own_raft(), 1, AUTOMATIC, paused=True)
+    run = new_cluster_run(own_raft(), 1, AUTOMATIC, paused=True)
     run.run_to(1_000_000)
     run.do("kill leader(maelstrom)")
     while not run.session.state("maelstrom").in_role("candidate"):

@@ -15,7 +15,7 @@ from tui.control import travel
 from tui.live import driver, runs
 from tui.live.health_cache import TICK
 from tui.live.pace import AUTOMATIC, Pace
-from tui.live.runs import fresh, run_at_moment
+from tui.live.runs import new_cluster_run, run_at_moment
 
 
 @pytest.mark.parametrize("kind", cases(quick=["raft"], slow=["broker", "ring"]))
@@ -50,7 +50,7 @@ def test_the_header_counts_the_time_in_which_the_screen_has_stalled(pace, words,
 
 def test_only_a_second_step_back_waits_for_a_keyframe(monkeypatch):
     monkeypatch.setattr(runs, "FEWEST_TURNS", 1)
-    run = fresh(Spec(), 1, Pace(1.0))
+    run = new_cluster_run(Spec(), 1, Pace(1.0))
     run.put_off_keyframes(600)
     run.run_to(100_000)
     run.keep()

@@ -24,7 +24,7 @@ from tui.config import Config
 from tui.live import live, stride
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
-from tui.live.runs import fresh, run_at_moment, staged
+from tui.live.runs import new_cluster_run, run_at_moment, scenario_run
 
 SECOND = 1_000_000
 
@@ -66,14 +66,14 @@ def state(run: LiveRun) -> object:
 def test_any_order_of_moments_shows_what_straight_play_shows(name: str) -> None:
     rng = Random(name)
     instants = [at + rng.randrange(SECOND // 4) for at in range(0, 3 * SECOND, 600_000)]
-    run, straight = staged(load(name), 1, Pace(1.0)), {}
+    run, straight = scenario_run(load(name), 1, Pace(1.0)), {}
     run.keep = lambda: True  # Straight play needs no keyframes.
     try:
         for at in instants:
             run.run_to(at)
             straight[at] = state(run)
         run.close()
-        run = staged(load(name), 1, Pace(1.0))
+        run = scenario_run(load(name), 1, Pace(1.0))
         for at in (instants[2], instants[1], instants[4], *rng.sample(instants, len(instants))):
             run = run_at_moment(run, at)
             assert state(run) == straight[at]
@@ -83,7 +83,7 @@ def test_any_order_of_moments_shows_what_straight_play_shows(name: str) -> None:
 
 
 def test_a_command_in_the_past_starts_a_branch_and_the_old_future_is_kept() -> None:
-    run = fresh(Spec(), 1, Pace(1.0))
+    run = new_cluster_run(Spec(), 1, Pace(1.0))
     run.run_to(2 * SECOND)
     run.do("kill n1")
     run.run_to(4 * SECOND)
@@ -102,7 +102,7 @@ def test_a_command_in_the_past_starts_a_branch_and_the_old_future_is_kept() -> N
 
 @pytest.mark.slow
 async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path) -> None:
-    main = main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
+    main = main_screen(new_cluster_run(Spec(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         for line in ("go 1s", "kill n1", "go +1s", "mark late", "go before", "kill n2", "rename other", "go late"):
             main.console.enter(line)
@@ -135,13 +135,13 @@ async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path
 
 @pytest.mark.slow
 def test_the_previous_fault_is_found_however_many_keyframes_ago_it_was() -> None:
-    run = fresh(Spec(), 1, Pace(1.0))
+    run = new_cluster_run(Spec(), 1, Pace(1.0))
     for at, line in ((SECOND // 2, "kill n1"), (3 * SECOND, "kill n2")):
         run.run_to(at)
         run.do(line)
         run.keep()
     run.run_to(9 * SECOND)
-    run.note_branch()
+    run.update_branch()
     run.close()
     assert len(run.branches.keyframes.kept) > 4
     found = [landmark(run.branches, 1, now, "fault", False, "raft") for now in (9 * SECOND, 4 * SECOND, 3 * SECOND)]
@@ -152,7 +152,7 @@ def test_the_previous_fault_is_found_however_many_keyframes_ago_it_was() -> None
 def test_a_keyframe_is_made_in_steps_and_given_up_if_a_command_comes_between(command, monkeypatch):
     """On this clock, each call of `work` has time for one step."""
     monkeypatch.setattr(live, "perf_counter", count().__next__)
-    with closing(fresh(Spec(), 1, Pace(1.0))) as run:
+    with closing(new_cluster_run(Spec(), 1, Pace(1.0))) as run:
         run.advance(2.0)
         while not run.is_saving_keyframe:
             run.work(1.5)
@@ -168,7 +168,7 @@ def test_a_keyframe_is_made_in_steps_and_given_up_if_a_command_comes_between(com
 
 
 async def test_a_line_typed_during_a_jump_acts_at_its_end_and_undoes_nothing() -> None:
-    main = main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
+    main = main_screen(new_cluster_run(Spec(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test(size=(120, 36)):
         main.console.enter("go 300ms")
         main.console.enter("kill n1")
@@ -181,7 +181,7 @@ async def test_a_line_typed_during_a_jump_acts_at_its_end_and_undoes_nothing() -
 
 
 def test_a_long_jump_from_the_past_first_leaves_the_past_and_then_goes_on() -> None:
-    first = fresh(Spec(), 1, Pace(1.0), paused=True)
+    first = new_cluster_run(Spec(), 1, Pace(1.0), paused=True)
     first.run_to(400_000)
     first.do("kill n1")
     run = run_at_moment(first, 100_000)
@@ -198,7 +198,7 @@ def test_a_long_jump_from_the_past_first_leaves_the_past_and_then_goes_on() -> N
 @pytest.mark.slow
 def test_a_loss_has_the_same_line_in_the_story_after_going_back() -> None:
     scenario = load("broker-acks-1-loss")
-    run = staged(scenario, scenario.seed, Pace(1.0), paused=True)
+    run = scenario_run(scenario, scenario.seed, Pace(1.0), paused=True)
     run.run_to(3 * SECOND)
     story = list(run.monitor.story)
     lost_at = next(line.at for line in story if " lost: " in line.text)
@@ -211,7 +211,7 @@ def test_a_loss_has_the_same_line_in_the_story_after_going_back() -> None:
 
 def test_a_jump_forwards_never_shows_an_earlier_time(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(live, "FEWEST_TURNS", 10**9)
-    first = fresh(Spec(), 1, Pace(1.0), paused=True)
+    first = new_cluster_run(Spec(), 1, Pace(1.0), paused=True)
     first.run_to(400_000)
     first.max_blocking_time = 0
     run = run_at_moment(first, 60 * SECOND)
@@ -220,7 +220,7 @@ def test_a_jump_forwards_never_shows_an_earlier_time(monkeypatch: pytest.MonkeyP
 
 
 async def test_the_words_about_a_moment_go_when_time_runs_on() -> None:
-    main = main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
+    main = main_screen(new_cluster_run(Spec(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         main.console.enter("go 300ms")
         main.console.enter("go 200ms")
@@ -230,7 +230,7 @@ async def test_the_words_about_a_moment_go_when_time_runs_on() -> None:
 
 
 def test_a_request_gets_its_answer_after_a_jump_forwards() -> None:
-    first = fresh(Spec(), 1, Pace(1.0), paused=True)
+    first = new_cluster_run(Spec(), 1, Pace(1.0), paused=True)
     first.run_to(400_000)
     asked = first.do("put x 1").text
     run = run_at_moment(first, SECOND)

@@ -20,7 +20,7 @@ from algorithms.machine import Record
 from nodes.faults import Kill, Pause, PowerLoss
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from nodes.world import World
-from playground.runs.commands.no_effect import is_void
+from playground.runs.commands.no_effect import changes_nothing
 from playground.session.events.log import EventLog, join
 from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.selection import Selection
@@ -91,7 +91,7 @@ class ScreenLog(EventLog):
             self._turn(seen)
             return
 
-        is_fault_without_effect = type(seen) is Injected and self.world and is_void(seen.fault, self.world)
+        is_fault_without_effect = type(seen) is Injected and self.world and changes_nothing(seen.fault, self.world)
         if not is_fault_without_effect:
             self._rare(seen)
 

@@ -73,7 +73,7 @@ class Background:
 
     def _moment(self) -> object:
         run = self._playback.run
-        return run, run.now, run.standing, len(run.session.interventions)
+        return run, run.now, run.is_time_stopped, len(run.session.interventions)
 
     def cancel(self) -> None:
         """Give up the question, if there is one."""

@@ -82,7 +82,7 @@ class Faults:
         Raises `CannotNow` if no service supports the action, or if it is impossible at the moment.
         """
         run = self._playback.run
-        service = self._selection.able(action)
+        service = self._selection.service_for_action(action)
         if not service:
             raise CannotNow(self.refusals[action])
 

@@ -103,7 +103,7 @@ class FollowControl:
         if following.has_unseen:
             following.show_next()
         run.paused = bool(following.shown)
-        self._selection.look_at(service)
+        self._selection.select_service(service)
         self._voice.say("")
         self._playback.update_frame_timer()
 
@@ -222,7 +222,7 @@ class FollowControl:
         run = self._playback.run
         present = self._way_back() or Present(run.branches.current, run.now, was_paused, self._selection.service)
         run.stop_following()
-        self._selection.look_at(services[0])
+        self._selection.select_service(services[0])
         self._travel.go_to_moment(max(0, began - 1))
         run = self._playback.run
         commands = (
@@ -284,11 +284,11 @@ class FollowControl:
         elif is_idle:
             run.stop_following()
             run.paused = following.present.was_paused
-            self._selection.look_at(following.present.service)
+            self._selection.select_service(following.present.service)
             self._voice.say("The replay has reached the present.")
 
     def _return_to(self, present: Present) -> None:
-        self._selection.look_at(present.service)
+        self._selection.select_service(present.service)
         self._travel.go_to_moment(present.at)
         run = self._playback.run
         run.paused &= present.was_paused

@@ -45,7 +45,7 @@ class NodeMenu:
         self._menus.open(self._selection.node, (*choices, *of_zone), carry_out, at)
 
     def on_node_right_clicked(self, event: NodeRightClicked) -> None:
-        self._selection.look_at(event.service or self._selection.service)
+        self._selection.select_service(event.service or self._selection.service)
         self._selection.select(event.node)
         if self._selection.node == event.node:  # A picture may also name what is no node of the cluster.
             self.action_node_menu(event.at)
@@ -70,7 +70,7 @@ class NodeMenu:
     def _label(self, action: str, line: str) -> str:
         """For a key whose meaning depends on the system, and which would give the command `line`."""
         run = self._playback.run
-        service = self._selection.able(action)
+        service = self._selection.service_for_action(action)
         title = run.monitor.title(service)
         name = self._selection.node
         if action == "elect":

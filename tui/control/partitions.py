@@ -39,7 +39,7 @@ class Partitions:
         from tui.dialogs.partition import PartitionWindow
 
         session = self._playback.run.session
-        service = self._selection.able("elect") or self._selection.service
+        service = self._selection.service_for_action("elect") or self._selection.service
         machines = machines_of(session)
         leader = session.timelines[service].leader
         servers, clients = (

@@ -5,7 +5,7 @@ timer, it lets a `Driver` advance the run and then repaints the screen. The othe
 current run and to execute commands on it.
 
 Time stands still while the run is *paused* by the user, *covered* by a window, or *held* by a lesson. The timer is
-stopped meanwhile; `LiveRun.standing` is true in all three cases.
+stopped meanwhile; `LiveRun.is_time_stopped` is true in all three cases.
 
 Output goes through `Voice`: `say` writes to the status line, `tell` also writes to the console, and `paint` repaints.
 `attempt` calls a function, shows any CannotNow or BadInput from it in the status line, and repaints.
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from playground.runs.narration.console import Answer
 
 
-SLOW_PANES = 3
+FRAMES_PER_FULL_REPAINT = 3
 """Frames between two full repaints. The frames in between repaint only what moves."""
 
 
@@ -96,8 +96,8 @@ class Playback:
         self._driver.frame()
         self.frames += 1
 
-        is_full_repaint_due = self.frames >= self.painted_whole_at + SLOW_PANES
-        if self.run.standing:  # The run has stopped by itself, for example at a breakpoint.
+        is_full_repaint_due = self.frames >= self.painted_whole_at + FRAMES_PER_FULL_REPAINT
+        if self.run.is_time_stopped:  # The run has stopped by itself, for example at a breakpoint.
             self.update_frame_timer()
         elif is_full_repaint_due or not self.run.is_saving_keyframe:
             # While a keyframe is being saved the world does not advance, but full repaints keep animations going.
@@ -112,7 +112,7 @@ class Playback:
         assert self._driver is not None, "Keys come when the screen is mounted."
 
         self.run.is_covered = self._is_covered
-        if self.run.standing:
+        if self.run.is_time_stopped:
             self.run.settle()
             if self.run.seeking and (self.run.paused or self.run.is_held):
                 self.run.seeking = False  # A window, in contrast, only suspends the search for a breakpoint.
@@ -186,7 +186,7 @@ class Playback:
         if run.failure is not None:
             raise run.failure
 
-        for request_id, _, outcome in run.answers():  # This returns each request only once.
+        for request_id, _, outcome in run.pop_completed_requests():  # This returns each request only once.
             from tui.live.answer_line import answer_line
 
             text, is_good = answer_line(run, request_id, outcome)

@@ -46,7 +46,7 @@ class Selection:
 
     def select_leader(self) -> None:
         """Select the leader if one is known."""
-        if service := self.able("elect") or self.service:
+        if service := self.service_for_action("elect") or self.service:
             self.node = self._playback.run.session.leader(service) or self.node
 
     def look_at_link(self, source: str, target: str) -> None:
@@ -91,12 +91,12 @@ class Selection:
 
     # ------------------------------------------------------------ services
 
-    def able(self, action: str) -> str:
+    def service_for_action(self, action: str) -> str:
         """The service on which one of `Display.actions` acts: the selected one, else the first; empty for none."""
         found = [name for name, display in self._playback.run.log.displays.items() if action in display.actions]
         return self.service if self.service in found else next(iter(found), "")
 
-    def look_at(self, service: str) -> None:
+    def select_service(self, service: str) -> None:
         """Select a service, for the next picture."""
         self.service = service
 

@@ -66,7 +66,7 @@ class Touring:
         run = self._playback.run
         # Not the selected one: the tour's words are about the first.
         service = next((name for name, display in run.log.displays.items() if ELECTING in display.actions), "")
-        if not (service and self._selection.able("grow") and consumers(run.session)):
+        if not (service and self._selection.service_for_action("grow") and consumers(run.session)):
             return False
         self.tour = self._left or Tour(service, self._keys, has_capacity=run.session.spec.load.capacity > 0)
         self._left = None
@@ -107,7 +107,7 @@ class Touring:
         # A zoom stays where the user has put it, and the console keeps the service to which its requests go.
         if service != self._tile and not (view.zoom or run.following or self._screen.has_class("typing")):
             self._tile = service
-            self._selection.look_at(service)
+            self._selection.select_service(service)
 
     def action_tutor(self) -> None:
         """Leave the tour, or start or resume it."""
@@ -171,11 +171,11 @@ class Touring:
         self._was_elsewhere = run.following is not None or run.is_past
         if not (self._was_elsewhere or run.rushing_to or run.seeking) and tour.has_result(run):
             run.settle()  # The sentence is about the instant at which time stands.
-            tour.look(run)
+            tour.advance_on_result(run)
             if tour.is_at_result:
                 self._holds_time = not run.paused
                 run.paused = True
-        subject = tour.subject(run)
+        subject = tour.node_to_select(run)
         if subject and subject != self._subject:
             self._selection.node = subject
         self._subject = subject

@@ -209,7 +209,7 @@ class Travel:
             return self._jump_before_last_fault(not_found)
 
         run = self._run
-        run.note_branch()  # The search reads the branch, which must therefore be up to date.
+        run.update_branch()  # The search reads the branch, which must therefore be up to date.
         service = self._selection.service
         find_instant = partial(
             landmark,
@@ -254,7 +254,7 @@ class Travel:
 
     def action_branches(self) -> None:
         """Open a menu that shows the tree of branches, and switches to the one that the user chooses."""
-        self._run.note_branch()
+        self._run.update_branch()
         branches = self._run.branches
 
         choices = []
@@ -291,7 +291,7 @@ class Travel:
         if bool(argument) != takes_argument and not is_optional:
             raise BadInput(f'usage: {syntax.form}, as in "{syntax.example}"')
 
-        self._run.note_branch()
+        self._run.update_branch()
         return self.verbs[verb](argument)
 
     def _replay_with_settings(self, text: str) -> str:

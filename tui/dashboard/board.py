@@ -45,7 +45,7 @@ from tui.frame.scene import Flight, Memory, Scene
 from tui.frame.screen_time import ScreenTime
 from tui.live.live import LiveRun
 
-LOSS = 0.6
+LOST_MESSAGE_SECONDS = 0.6
 """Real seconds for which a lost message is shown: half of the time moving, and half where it was lost."""
 
 READABLE = 6
@@ -106,14 +106,14 @@ class Board:
         """The rows of the impact table. The first picture of each run sets this."""
         self._last_frame_at = 0.0
 
-    def film(self, run: LiveRun, view: Viewpoint, clock: float) -> Picture:
+    def take_live_picture(self, run: LiveRun, view: Viewpoint, clock: float) -> Picture:
         """Advance the animations to the real time `clock` (seconds), and take the next picture for a live screen.
 
         The picture is a still while time is stopped.
         """
         seconds = min(LONGEST_FRAME, clock - self._last_frame_at)
         self._last_frame_at = clock
-        return self.take(run, view, seconds=None if run.standing else seconds)
+        return self.take(run, view, seconds=None if run.is_time_stopped else seconds)
 
     def take(self, run: LiveRun, view: Viewpoint, seconds: float | None = None) -> Picture:
         """Advance the animations, and take a picture of the run's current state.
@@ -222,7 +222,7 @@ class Board:
             flights.append(Flight(packet.source, packet.target, kind, progress, False, packet.number, label, message))
 
         for loss in reversed(run.log.lost):
-            fraction_shown = self._time.age(loss.at) / LOSS
+            fraction_shown = self._time.age(loss.at) / LOST_MESSAGE_SECONDS
             if fraction_shown >= 1:  # The remaining losses are older still.
                 break
             if loss.service == service and world.network.blocked(loss.source, loss.target):

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from rich.cells import cell_len
 
 from playground.session.events.log_line import LogLine, Sort
-from playground.session.events.sentences import in_all, repeats, sentence
+from playground.session.events.sentences import reason_for_all_attempts, repeats, sentence
 from tui.capture.log_excerpt import SORTS
 from tui.dashboard.layout import EVENTS
 from tui.dashboard.picture import EventPlace, Picture, draw_box, draw_hint
@@ -88,12 +88,12 @@ def _tag(line: LogLine, has_tags: bool) -> str:
 def whole(line: LogLine) -> str:
     """The sentence with the section of the paper and the rule."""
     origin = ", ".join(filter(None, (_cited(line.source), line.rule and f"rule {line.rule}")))
-    return in_all(sentence(line)) + (f" ({origin})" if origin else "")
+    return reason_for_all_attempts(sentence(line)) + (f" ({origin})" if origin else "")
 
 
 def _parts(line: LogLine, width: int, picked: bool, tag: str, is_tall: bool) -> list[str]:
     """The text in rows. Important and selected events are shown in full, others only if two rows can be spared."""
-    text = whole(line) if picked else in_all(sentence(line))
+    text = whole(line) if picked else reason_for_all_attempts(sentence(line))
     room = width - INDENT - len(tag)
     more = repeats(line)
     is_spared = is_tall and room < cell_len(text + more) < room + width - INDENT

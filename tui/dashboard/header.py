@@ -20,7 +20,7 @@ from rich.cells import cell_len
 
 from playground.session.load import load_of
 from tui.dashboard.followed import SIGNS
-from tui.dashboard.layout import RESULT, ROOMY, UPRIGHT
+from tui.dashboard.layout import DETAILED_TILE_SIZE, MIN_SIDE_BY_SIDE_WIDTH, RESULT
 from tui.dashboard.picture import Picture, Staging, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
@@ -134,7 +134,7 @@ def _draw_clock(canvas: Canvas, picture: Picture) -> int:
     run = picture.run
     colors = canvas.colors
     glyphs = canvas.look.glyphs
-    if run.standing:
+    if run.is_time_stopped:
         icon = glyphs.paused
         color = colors.gold
     else:
@@ -152,7 +152,7 @@ def draw_progress(canvas: Canvas, picture: Picture, staging: Staging) -> None:
     end = canvas.right(0, f" {staging.progress} ".rjust(_PROGRESS_WIDTH))
     if staging.has_clock:
         end = _draw_clock(canvas.part(0, 0, end, 1), picture)
-    elif canvas.width >= UPRIGHT:  # A narrower screen, such as a phone's, has no bar.
+    elif canvas.width >= MIN_SIDE_BY_SIDE_WIDTH:  # A narrower screen, such as a phone's, has no bar.
         bar_width = canvas.width * _PROGRESS_BAR_PERCENT // 100
         end -= bar_width
         canvas.bar(end, 0, bar_width, staging.share, colors.mint)
@@ -228,7 +228,7 @@ def _hides_details(canvas: Canvas, picture: Picture) -> bool:
     view = picture.view
     if view.zoom or view.title:  # A run with a title is usually a scenario, which is identified by its seed.
         return False
-    roomy_tile_width, _ = ROOMY  # The size from which a tile shows its own details.
+    roomy_tile_width, _ = DETAILED_TILE_SIZE  # The size from which a tile shows its own details.
     return canvas.width < _TILES_ABREAST * roomy_tile_width
 
 

@@ -27,13 +27,13 @@ BESIDE = 100
 NARROWEST = 26
 """Columns of a compact tile."""
 
-UPRIGHT = 3 * NARROWEST
+MIN_SIDE_BY_SIDE_WIDTH = 3 * NARROWEST
 """With fewer columns, the tiles are shown one at a time."""
 
 COMFORTABLE = 38
 """Columns in which a tile shows all of its picture."""
 
-ROOMY = 50, 28
+DETAILED_TILE_SIZE = 50, 28
 """A tile among others shows details only if it has so many columns and rows."""
 
 TWO_ROWS = 50

@@ -41,7 +41,7 @@ COMFORTABLE = 7
 PADDED = 3
 """Columns that a server needs besides its name: one on each side within its colour, and a gap."""
 
-WORDY = 100
+MIN_WIDTH_FOR_LONG_NOTE = 100
 """The narrowest strip, in columns, that has room for the longer note on clients that reach both sides."""
 
 GAP = 2
@@ -178,7 +178,7 @@ def _group_machines(picture: Picture, width: int) -> list[Group]:
             groups = [Group(topology.sides[0], note=f"load {load_factor:g}x")]
 
     if topology.shared:  # These clients reach several sides.
-        note = "reach both sides" if width >= WORDY else "reach both"
+        note = "reach both sides" if width >= MIN_WIDTH_FOR_LONG_NOTE else "reach both"
         if len(topology.sides) > 2:
             note = "span sides"
         groups.append(Group(Side(servers=(), clients=topology.shared), note=note))

@@ -47,5 +47,5 @@ def quoted(
     numbers = {flight.number for flight in spoken}
     others = [flight for flight in moving if flight.number not in numbers]
     if "messages" in view.hidden and run.following is None:  # Only a sign that moves explains itself.
-        others = [] if run.standing else [flight._replace(words="") for flight in others]
+        others = [] if run.is_time_stopped else [flight._replace(words="") for flight in others]
     return [*spoken, *others]

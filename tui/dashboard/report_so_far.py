@@ -53,7 +53,7 @@ def report_so_far(run: LiveRun, services: tuple[str, ...], widths: Widths) -> Re
     """The report on these services. It is exact whenever time stands."""
     commands = len(run.session.interventions)
     stays = STAYS * (1 + commands // FEW_COMMANDS)
-    moment = progress_of(run.session) if run.standing else (run.now // stays, min(commands, FEW_COMMANDS))
+    moment = progress_of(run.session) if run.is_time_stopped else (run.now // stays, min(commands, FEW_COMMANDS))
     wanted = (moment, services, widths)
     if run not in _LATEST or _LATEST[run][0] != wanted:
         _LATEST[run] = wanted, _report(run, services, widths)

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from tui.dashboard.layout import ROOMY
+from tui.dashboard.layout import DETAILED_TILE_SIZE
 from tui.dashboard.load_gauges import draw_gauges, getting_full
 from tui.dashboard.modulo import draw_modulo
 from tui.dashboard.picture import Picture, draw_box, draw_hint, gateways_of, outcome_badge
@@ -27,7 +27,7 @@ from tui.tiles.case_table import draw_case
 
 LARGEST_SCENE = 140, 34
 """The most columns and rows of a diagram without a border. A larger one would be too far from its caption."""
-AIRY = 16
+MIN_ROWS_FOR_TOP_GAP = 16
 """The fewest rows at which a diagram without a border leaves an empty row below the header."""
 
 _NARROW_TILE = 34
@@ -79,7 +79,7 @@ def _draw_outline(canvas: Canvas, picture: Picture, service: str) -> Canvas:
     # The lesson's text introduces its only service, so the tile needs no border or title. Centre its content.
     max_width, max_height = LARGEST_SCENE
     width = min(max_width, canvas.width - 2 * margin)
-    min_top = 1 if canvas.height >= AIRY else 0
+    min_top = 1 if canvas.height >= MIN_ROWS_FOR_TOP_GAP else 0
     top = max(min_top, (canvas.height - max_height) // 2)
     return canvas.part((canvas.width - width) // 2, top, width, max_height)
 
@@ -108,7 +108,7 @@ def _try_draw_illustration(canvas: Canvas, picture: Picture) -> bool:
 
     max_width, _ = LARGEST_SCENE
     width = min(max_width, canvas.width - 2)
-    top = 1 if canvas.height >= AIRY else 0
+    top = 1 if canvas.height >= MIN_ROWS_FOR_TOP_GAP else 0
     inner = canvas.part((canvas.width - width) // 2, top, width, canvas.height)
     draw_newest(inner, staging.conversation.layout(picture.run.session.recording(), width))
     return True
@@ -171,7 +171,7 @@ def _hides_details(canvas: Canvas, picture: Picture) -> bool:
     view = picture.view
     if view.zoom or view.is_lesson or len(view.tiles) == 1:
         return False
-    min_columns, min_rows = ROOMY
+    min_columns, min_rows = DETAILED_TILE_SIZE
     return canvas.width < min_columns or canvas.height < min_rows
 
 

@@ -26,7 +26,7 @@ from tui.dashboard.sights import NOTICED, Sight, Situation
 from tui.input.actions import LOADS
 from tui.live.live import LiveRun
 
-AT_MOST = 8_000_000
+RESULT_TIMEOUT = 8_000_000
 """How long the tour waits for a result, which other faults can delay indefinitely (virtual microseconds)."""
 
 # The values of `Step.part`. They identify a service by what it can do, and not by its name.
@@ -153,7 +153,8 @@ class Tour:
     The state is the current `step` and its `phase`. These calls change it:
 
     - `acted`: a command that performs an upcoming step's action starts WATCHING that step.
-    - `look`: once the watched step has its result, or after `AT_MOST`, the tour is ASKING at the next step.
+    - `advance_on_result`: once the watched step has its result, or after `RESULT_TIMEOUT`, the tour is ASKING at the
+      next step.
     - `go_on`: a step without an `ask` text shows the previous result (`is_at_result`) until this starts WATCHING it.
     - `opened` and `closed`: opening an upcoming step's window moves to that step. Closing the window completes the
       step if it has no `sight`.
@@ -289,7 +290,7 @@ class Tour:
     def _is_repaired(self, run: LiveRun, load: float) -> bool:
         """Return whether the current step, which is a repair, has nothing left to repair."""
         if self.step.action == "restart":
-            return not self.subject(run)  # None of the killed nodes is still down.
+            return not self.node_to_select(run)  # None of the killed nodes is still down.
         if self.step.action == "less_load":
             return load < 1
 
@@ -303,9 +304,9 @@ class Tour:
         """Return whether the step that is being watched has reached its result, or has timed out."""
         if self.phase is not Phase.WATCHING:
             return False
-        return self._describe(run).is_final or run.now - self._watching_since >= AT_MOST
+        return self._describe(run).is_final or run.now - self._watching_since >= RESULT_TIMEOUT
 
-    def look(self, run: LiveRun) -> None:
+    def advance_on_result(self, run: LiveRun) -> None:
         """Move to the next step if the result has arrived. If the tour then `is_at_result`, the caller should pause."""
         if self.has_result(run):
             self._go_to_step(self._index + 1, Phase.ASKING)
@@ -361,7 +362,7 @@ class Tour:
             body = self._describe(run).sentence
         return f"Tour, {self._described_step.number} of {self._steps[-1].number}: {body}"
 
-    def subject(self, run: LiveRun) -> str:
+    def node_to_select(self, run: LiveRun) -> str:
         """Return the node that must be selected for the suggested key, or "" if any node will do or none qualifies."""
         if self.phase is not Phase.ASKING:
             return ""
@@ -392,7 +393,7 @@ class Tour:
         """Return the prompt for the current step's key, with any optional keys that are worth trying here."""
         keys = self._keys
         step = self.step
-        subject = self.subject(run)
+        subject = self.node_to_select(run)
         if step.action == "kill" and not subject:
             return f"Raft has no leader now. {keys['calm']}: end all faults. {keys[step.action]}: kill another node."
 

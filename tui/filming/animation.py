@@ -81,7 +81,7 @@ def pictures() -> Iterator[Paper]:
         if tour.step.action == "what_if":  # Its window needs an application.
             tour.opened("what_if")
             tour.closed(run)
-        view.node = tour.subject(run) or view.node
+        view.node = tour.node_to_select(run) or view.node
         view.pace = run.pace_words()
         view.spotlight = tour.spotlight(run)
         view.service = tour.service(run)
@@ -97,7 +97,7 @@ def pictures() -> Iterator[Paper]:
         if waited > READING * KEPT:
             _go_on(run, tour, service, view.node)
         run.play(FRAME)
-        tour.look(run)
+        tour.advance_on_result(run)
 
 
 def _caption(run: Replay, tour: Tour, node: str) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.io.wording import format_value
 from playground.runs.narration.console import before_result
-from playground.session.events.sentences import in_all
+from playground.session.events.sentences import reason_for_all_attempts
 from playground.session.language.requests import done as no_value
 from playground.session.language.requests import request_of, verb_of
 from tui.live.live import LiveRun
@@ -35,8 +35,8 @@ def _result(request: Record, outcome: Record) -> str:
         case Ok(value):
             return format_value(value)
         case Failed(reason):
-            return f"failed, {in_all(reason)}"
+            return f"failed, {reason_for_all_attempts(reason)}"
         case Unknown(reason):
-            return f"unknown (perhaps done), {in_all(reason)}"
+            return f"unknown (perhaps done), {reason_for_all_attempts(reason)}"
         case _:
             return str(outcome)

@@ -37,18 +37,18 @@ from tui.capture.log import ScreenLog
 from tui.input.key_commands import CannotNow
 from tui.live.following import Following
 from tui.live.health_cache import HealthCache
-from tui.live.live import MOMENT, LiveRun
+from tui.live.live import UNNOTICED_DELAY, LiveRun
 from tui.live.pace import UNLIMITED, Pace
 from tui.live.story import Story
 from tui.live.verdict import Verdict
 
 SECONDS_BEFORE_SPEEDUP = 4.0
 """Real seconds for which a lesson's own commands run at the reader's pace, before the run speeds up."""
-LEISURE_OF_REACTION = 2.0
+REACTION_SECONDS_BEFORE_SPEEDUP = 2.0
 """Real seconds for which the reaction to a reader's command runs at the reader's pace, before the run speeds up."""
 LONGEST_WAIT = 30_000_000
 """The most virtual time that is run, with the screen blocked, to finish the reader's last command (microseconds)."""
-QUICKENING = 0.5
+SPEEDUP_INTERVAL = 0.5
 """Real seconds between two further speed increases, once the first has been made."""
 SKIPPED_FRAME = 0.1
 """The length, in real seconds, of the unpainted frames that lead to the next step of a walk."""
@@ -161,10 +161,10 @@ class LessonRun(LiveRun):
     """The live run of a lesson's current scene. The reader's commands go through the player of the script `taught`.
 
     While commands are running (`is_playing`), `advance` raises the speed step by step once a few seconds have passed,
-    and `hurry` raises it immediately. When they have finished, `relax` restores `own_pace`.
+    and `hurry` raises it immediately. When they have finished, `restore_pace` restores `own_pace`.
 
     A walk starts in `go_on`. It ends when the reader gives a command or follows something else, or when
-    `look_at_walk` finds that the reader has passed its last step.
+    `discard_finished_walk` finds that the reader has passed its last step.
 
     Inherited from `LiveRun`:
 
@@ -240,11 +240,11 @@ class LessonRun(LiveRun):
 
     def run_to_next_step(self) -> None:
         """Run to the walk's next stop immediately, without painting the frames in between."""
-        while not (self.standing or self.closed):
+        while not (self.is_time_stopped or self.closed):
             self.advance(SKIPPED_FRAME)
-            self.work(MOMENT)
+            self.work(UNNOTICED_DELAY)
 
-    def look_at_walk(self) -> None:
+    def discard_finished_walk(self) -> None:
         """Discard the walk if it is over. Call this before painting each frame.
 
         A walk ends with its page's commands, unless it is paused at a step.
@@ -303,7 +303,7 @@ class LessonRun(LiveRun):
             self.taught.release(time_passes=False)
             self.paused = False
             self.pace = self.own_pace
-            self._seconds_until_speedup = LEISURE_OF_REACTION
+            self._seconds_until_speedup = REACTION_SECONDS_BEFORE_SPEEDUP
 
     @contextmanager
     def one_action(self) -> Iterator[None]:
@@ -345,7 +345,7 @@ class LessonRun(LiveRun):
         self.own_pace = self.pace
         self._seconds_until_speedup = UNLIMITED
 
-    def relax(self) -> None:
+    def restore_pace(self) -> None:
         """Restore the reader's pace, unless commands are still running."""
         if not self.is_playing:
             self.pace = self.own_pace
@@ -353,12 +353,12 @@ class LessonRun(LiveRun):
 
     def advance(self, seconds: float) -> None:
         """Start a frame, and increase the speed if the current commands have been running for too long."""
-        self.relax()
+        self.restore_pace()
         if self.is_playing and not self.paused:
             self._seconds_until_speedup -= seconds
             if self._seconds_until_speedup < 0:
                 self.pace = self.pace.faster()
-                self._seconds_until_speedup = QUICKENING
+                self._seconds_until_speedup = SPEEDUP_INTERVAL
         super().advance(seconds)
 
     def as_of(self, at: int, commands: int | None = None) -> LessonRun:

@@ -59,7 +59,7 @@ if TYPE_CHECKING:
     from nodes.host import SteppingClock
     from tui.live.pump import Pump
 
-MOMENT = 1.0
+UNNOTICED_DELAY = 1.0
 """The longest delay, in real seconds, that a user is assumed not to notice."""
 
 BLANK_STEPS = 1_000
@@ -119,12 +119,12 @@ class LiveRun:
     A *jump* is a rush or a call of `run_to`. It ignores breakpoints, `stops` and the steps of `following`.
 
     Between two calls of `work`, the world may be short of its horizon. Call `settle` before changing or recording it,
-    as `do` and `note_branch` do. A thread can have only one pump, so close a run before another one starts its pump.
+    as `do` and `update_branch` do. A thread can have only one pump, so close a run before another one starts its pump.
 
     `tui.live.served` subclasses this class, and uses its private fields for the goal and for saving keyframes.
     """
 
-    max_blocking_time = MOMENT
+    max_blocking_time = UNNOTICED_DELAY
     """Real seconds for which a jump in time may block the screen."""
     actor = ""
     """The source of commands not typed here, if `branches` has no scenario: "step", "chaos", or "" for nobody."""
@@ -306,7 +306,7 @@ class LiveRun:
 
     # ------------------------------------------------------------ branches and keyframes
 
-    def note_branch(self) -> None:
+    def update_branch(self) -> None:
         """End the frame with `settle`, and copy the narration, commands and any violation into the current branch."""
         self.settle()
         branch = self.branches.current
@@ -410,7 +410,7 @@ class LiveRun:
         the keys stay responsive.
         """
         now = self.session.world.now
-        self.behind = not self.standing and self._goal is not None and now < self._goal
+        self.behind = not self.is_time_stopped and self._goal is not None and now < self._goal
         had_time_to_spare = not self.behind and self._goal is not None
         if had_time_to_spare:
             self._keyframe_schedule.time_left -= seconds
@@ -427,16 +427,16 @@ class LiveRun:
         self._breaking = bool(self.breakpoints.all) and not self._is_jumping
 
         is_fast_forwarding = self._is_jumping or self.seeking
-        if self.standing or is_fast_forwarding or not self.pace.automatic:
+        if self.is_time_stopped or is_fast_forwarding or not self.pace.automatic:
             self._pacer.skip()
 
-        if self.standing:
+        if self.is_time_stopped:
             self._goal = self.horizon
         else:
             self._goal = self.rushing_to or self._next_goal(seconds)
 
     @property
-    def standing(self) -> bool:
+    def is_time_stopped(self) -> bool:
         """Whether time stands still, because the run is paused or covered, or the story waits for the user."""
         return self.paused or self.is_covered or self.is_held
 
@@ -484,7 +484,7 @@ class LiveRun:
         """Describe the pace for the header, such as "paused", "1/4 speed" or "slowed down for Raft's election"."""
         if self.following is not None and self.following.shown:
             return self.following.words()
-        if self.standing:
+        if self.is_time_stopped:
             return "the end" if self.is_at_the_end else "paused"
         if self.seeking:
             return "fast-forward to the next breakpoint"
@@ -531,7 +531,7 @@ class LiveRun:
             if self._keeping is not None:
                 self._continue_keyframe(self._keeping)
             else:
-                is_at_horizon = self._run_slice(time_left, is_jump=seconds >= MOMENT)
+                is_at_horizon = self._run_slice(time_left, is_jump=seconds >= UNNOTICED_DELAY)
                 if not is_at_horizon:
                     continue
                 if not self.closed:
@@ -748,7 +748,8 @@ class LiveRun:
     def do(self, command: str | Command, where: str = "console") -> Done:
         """Execute a command now. In the past, this starts a new branch. Raises BadInput if the command is invalid.
 
-        `where` names the source of the command. If the command sends a request, `answers` returns its result later.
+        `where` names the source of the command. If the command sends a request, `pop_completed_requests` returns its
+        result later.
         """
         self.arrive()
         self.settle()  # A command given in an incomplete instant would not replay identically.
@@ -780,7 +781,7 @@ class LiveRun:
         self.arrive()
         yield
 
-    def answers(self) -> list[tuple[int, str, Record]]:
+    def pop_completed_requests(self) -> list[tuple[int, str, Record]]:
         """Remove the completed requests from `awaited`, and return the id, text and outcome of each."""
         outcomes = {request_id: self.session.outcome(request_id) for request_id in self.awaited}
         return [

@@ -37,7 +37,7 @@ class ClassFile:
 
         Commands that have become impossible are dropped, such as one about a message that is no longer sent.
         """
-        run.note_branch()
+        run.update_branch()
         hosting().with_node(run.session.spec, self.path, read_text(self.path))
         run.branches.keyframes.kept.clear()
         for _, branch in run.branches.tree():

@@ -41,13 +41,13 @@ from tui.live.story import Remembered, Scripted
 READINESS_POLL_INTERVAL = 10_000
 """The interval at which a starting cluster is checked for readiness."""
 
-NEAR = 10_000
+STEP_BACK_MARGIN = 10_000
 """How far before its target a repeated step back leaves a keyframe, since more steps back are likely to follow.
 
 The first step, a short replay and a longer jump leave no keyframe, because making one would double their duration.
 """
 
-DIRECT = 2_000_000
+MAX_DIRECT_REPLAY = 2_000_000
 """The longest stretch after a keyframe that is replayed without the host, which is faster but handles no keys."""
 
 LONGEST_START = 10_000_000
@@ -57,7 +57,9 @@ _STARTUP_KEYFRAME_DELAY = 0.3
 """Real seconds by which a new cluster's keyframes are postponed."""
 
 
-def fresh(spec: Spec, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
+def new_cluster_run(
+    spec: Spec, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False
+) -> LiveRun:
     """Create a cluster at time 0 that the user controls.
 
     With `defers_host`, the caller must run the world directly until `LiveRun.catch_up`, as `run_until_ready` does.
@@ -82,12 +84,12 @@ def run_until_ready(run: LiveRun) -> None:
     run.catch_up()
 
 
-def started(spec: Spec, seed: int | str, pace: Pace) -> LiveRun:
+def ready_cluster_run(spec: Spec, seed: int | str, pace: Pace) -> LiveRun:
     """Create a cluster and run it until it is ready.
 
     The run has no host yet, so a background job can create it while another run is on the screen.
     """
-    run = fresh(spec, seed, pace, defers_host=True)
+    run = new_cluster_run(spec, seed, pace, defers_host=True)
     run_until_ready(run)
     return run
 
@@ -106,10 +108,12 @@ def _poll_readiness(run: LiveRun, services: deque[str]) -> bool:
     return True
 
 
-def staged(scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
+def scenario_run(
+    scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False
+) -> LiveRun:
     """Create a cluster at time 0 that is driven by the scenario's script."""
     scenario = scenario.drawn_for_seed(seed)
-    run = fresh(scenario.spec, seed, pace, paused=paused, defers_host=defers_host)
+    run = new_cluster_run(scenario.spec, seed, pace, paused=paused, defers_host=defers_host)
     script = Script(run.session, scenario.lines, scenario.where, scenario.fault_schedule(seed))
     run.branches.current.script = script
     run.branches.scenario = scenario
@@ -117,7 +121,7 @@ def staged(scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False
     return run
 
 
-def presented(
+def scenario_run_for_viewer(
     scenario: Scenario, seed: int | str, pace: Pace, defers_host: bool = False, from_zero: bool = False
 ) -> LiveRun:
     """Create a scenario's run for a viewer. It starts paused on the scenario's description, and stops on the result.
@@ -125,7 +129,7 @@ def presented(
     Unless `from_zero` is set, the run skips ahead to its opening, where there is something to see.
     """
     opening = Opening() if from_zero else opening_of(scenario.drawn_for_seed(seed), seed)
-    run = staged(scenario, seed, pace, paused=True, defers_host=defers_host or opening.at > 0)
+    run = scenario_run(scenario, seed, pace, paused=True, defers_host=defers_host or opening.at > 0)
     run.finale = Finale(opening)
 
     script = run.branches.current.script
@@ -136,14 +140,14 @@ def presented(
     return run
 
 
-def go_through(run: LiveRun, recording: Recording) -> None:
+def replay_to_end(run: LiveRun, recording: Recording) -> None:
     """Replay a recording to its end, in a fresh run with the recording's spec and seed. Raises BadInput."""
     _queue_interventions(run, recording)
     run.run_to(recording.until)
 
 
 def go_to_result(run: LiveRun, recording: Recording, origin: Origin | None) -> None:
-    """Replay a recording as `go_through` does, but stop on its result.
+    """Replay a recording as `replay_to_end` does, but stop on its result.
 
     If the recording ends with a recovery phase, the run stops before that phase, as the report's metrics do.
     """
@@ -178,11 +182,11 @@ def loaded(saved: Recording | Scenario, pace: Pace) -> LiveRun:
     A recording or a saved session pauses at its last moment, and any other scenario at its first.
     """
     if isinstance(saved, Recording):
-        run = fresh(saved.spec, saved.seed, pace)
+        run = new_cluster_run(saved.spec, saved.seed, pace)
         end = saved.until
         _queue_interventions(run, saved)
     else:
-        run = staged(saved, saved.seed, pace)
+        run = scenario_run(saved, saved.seed, pace)
         end = _saved_end_time(saved)
     run.rush_to(end)
     return run
@@ -208,7 +212,7 @@ def keep_branches(run: LiveRun) -> Path | None:
 
     If the user has given no commands, save nothing and return None. Raises BadInput.
     """
-    run.note_branch()
+    run.update_branch()
     branches = run.branches
     if branches.scenario is None:
         has_user_commands = any(branch.interventions for branch in branches.all)
@@ -227,7 +231,7 @@ def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRu
     The new run is paused at `at`, or is still on its way there if the replay is long. Interventions after `at` are
     repeated when time continues.
     """
-    run.note_branch()  # Copies the latest commands into the branch, from which the new run replays them.
+    run.update_branch()  # Copies the latest commands into the branch, from which the new run replays them.
     if at > run.now:
         _keep_keyframe_for_jump(run, at)
     run.close()
@@ -252,9 +256,9 @@ def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRu
     new_run.awaited = run.awaited if is_same_branch and at >= run.now else {}
     new_run.following = None if following is None else following.again(new_run.session, new_run.monitor)
 
-    # After a small step, more are likely to follow; see `NEAR`. `QUICK_REPLAY` (real seconds of work) and
+    # After a small step, more are likely to follow; see `STEP_BACK_MARGIN`. `QUICK_REPLAY` (real seconds of work) and
     # `FEWEST_TURNS` (events handled) are the usual distances between two keyframes.
-    is_small_step = abs(run.now - at) < NEAR
+    is_small_step = abs(run.now - at) < STEP_BACK_MARGIN
     if keyframe is not None and new_run.now > keyframe.at and is_small_step:
         new_run.put_off_keyframes(QUICK_REPLAY)
         was_in_past = run.now < old_branch.end
@@ -268,15 +272,16 @@ def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRu
 def _start_replay(old_run: LiveRun, branch: Branch, keyframe: Keyframe | None, latest_start: int) -> LiveRun:
     """Return a paused run of `branch` that starts from `keyframe`, or from time 0 if that is None.
 
-    If the stretch is neither tiny nor longer than `DIRECT`, the run is advanced to `NEAR` before `latest_start`.
+    If the stretch is neither tiny nor longer than `MAX_DIRECT_REPLAY`, the run is advanced to `STEP_BACK_MARGIN` before
+    `latest_start`.
     """
     if keyframe is None:
-        new_run = fresh(branch.spec, old_run.session.seed, old_run.pace, paused=True)
+        new_run = new_cluster_run(branch.spec, old_run.session.seed, old_run.pace, paused=True)
         new_run.session.kept = old_run.session.kept  # The data that systems keep outside the world.
         return new_run
 
-    near_target = latest_start - NEAR
-    resume_at = near_target if NEAR < near_target - keyframe.at < DIRECT else keyframe.at
+    near_target = latest_start - STEP_BACK_MARGIN
+    resume_at = near_target if STEP_BACK_MARGIN < near_target - keyframe.at < MAX_DIRECT_REPLAY else keyframe.at
     return _restore_run(keyframe, branch, resume_at, old_run.pace)
 
 

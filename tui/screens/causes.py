@@ -18,7 +18,7 @@ from playground.debug.sequence.reasons import of_answer
 from playground.debug.sequence.rows import Choice, Excerpt, Fold, Messages, Row, Stretch, services_in
 from playground.debug.sequence.wording import details_of, seconds, words_of
 from playground.io.escaping import visible
-from playground.session.events.sentences import in_all
+from playground.session.events.sentences import reason_for_all_attempts
 from playground.session.timelines import title_of
 from tui.control.controls import Controls
 from tui.dashboard.short_names import ShortNames
@@ -103,7 +103,7 @@ class Causes(Sheet):
             choice.add(self._unfolded)
         if self._only.strip() or self._is_unfolded:
             choice.add(everything(stretch))
-        heading = [visible(in_all(self.answer.heading))] if self.answer else []
+        heading = [visible(reason_for_all_attempts(self.answer.heading))] if self.answer else []
         choice.preface = [names.in_text(line) for line in choice.preface]
         diagram = arranged(stretch, choice)
         for row in diagram.rows:
@@ -306,7 +306,7 @@ class Causes(Sheet):
         run = self.controls.run
         names = [service.name for service in run.session.spec.services]
         service = names[(names.index(self._service) + 1) % len(names)]
-        self.controls.selection.look_at(service)
+        self.controls.selection.select_service(service)
         work = partial(latest_reaction, run.session.recording(), run.branches.keyframes, service)
         self.work_out(TRACING, work, partial(self._show_reaction, None))
 
@@ -343,6 +343,6 @@ class Causes(Sheet):
         sender, node = (flight.sender.node, flight.target) if flight else (point.node, point.node)
         self.dismiss()
         controls.selection.look_at_link(sender, node)
-        controls.selection.look_at(point.service or controls.selection.service)
+        controls.selection.select_service(point.service or controls.selection.service)
         controls.voice.attempt(lambda: controls.travel.go_to_moment(row.at))
         controls.selection.select(node)

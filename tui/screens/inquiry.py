@@ -21,7 +21,7 @@ from playground.checks.verdict import CheckResult
 from playground.debug.causes.latest_change import Change, latest_change
 from playground.debug.travel.journal import past_of
 from playground.io.errors import BadInput, NothingFails
-from playground.session.events.sentences import in_all
+from playground.session.events.sentences import reason_for_all_attempts
 from playground.session.timelines import title_of
 from playground.status.slow_threshold import SLOW_THRESHOLD
 from tui.control.background import Background
@@ -39,8 +39,8 @@ CHECKING = "checking the run"
 
 def _with_heading(heading: str, answer: Answer) -> Answer:
     """Add a heading to an answer whose subject the user did not pick, to explain why that subject was chosen."""
-    window: Callable[..., Screen[None]]
-    window, _summary = answer
+    make_window, _summary = answer
+    window: Callable[..., Screen[None]] = make_window  # `Answer` does not declare the argument `heading`.
     heading = heading.strip()
     return partial(window, heading=heading), heading
 
@@ -118,7 +118,7 @@ class Inquiry:
         """Open the answer's window, and return the text for the status line."""
         make_window, summary = answer
         self._screen.app.push_screen(make_window(self._controls))
-        return in_all(summary)
+        return reason_for_all_attempts(summary)
 
     def _try_ask(self, activity: str, question: Callable[[Answers], Answer]) -> None:
         """Call `_ask`, and show its result or its error in the status line."""
@@ -256,7 +256,7 @@ class Inquiry:
         """
         self._controls.playback.stand_still()
         run = self._controls.run
-        run.note_branch()  # The comparison reads the branch, which may lack the latest commands.
+        run.update_branch()  # The comparison reads the branch, which may lack the latest commands.
         if name == run.branches.current.name:
             if run.can_go_back:
                 advice = ': rewind and run a command, or change a setting in "What if"'

@@ -69,7 +69,7 @@ class LessonFooter:
             needed = [action for action in self._view.actions_for_goal if action in FOR_A_GOAL]
             needed += ["forth", "pause"] if needed else ["pause"]
 
-        labels = usual | {"pause": "Run" if self._view.run.standing else "Pause"}
+        labels = usual | {"pause": "Run" if self._view.run.is_time_stopped else "Pause"}
         labels |= {action: BY_ACTION[action].label for action in SHORT_LABELS}  # Translations know the full labels.
         shown = dict.fromkeys(labels, "")
         for action, label in labels.items():

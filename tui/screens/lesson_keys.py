@@ -145,7 +145,7 @@ class LessonControl:
 
         Every move of the player is followed by a frame, so this is also where the reader's progress is saved.
         """
-        self.run.look_at_walk()  # Discards a finished walk, so it must precede the test of `walk` below.
+        self.run.discard_finished_walk()  # Discards a finished walk, so it must precede the test of `walk` below.
         if self.player.scene is not self.run.scene and self.run.walk is None:
             # A run has ended, and the next page needs a new cluster. An empty move switches to it.
             self._screen.call_later(self._move, lambda: None)
@@ -174,7 +174,7 @@ class LessonControl:
         self._ending.offers = []
         if self.player.stage is not Stage.RUNNING:
             self.run.stop_following()
-        self.run.relax()  # Ends any fast-forwarding, unless the script is still running.
+        self.run.restore_pace()  # Ends any fast-forwarding, unless the script is still running.
         self.sitting.save()
         # Show any error from saving, or else clear the status line.
         self._voice.say(self.sitting.trouble, "$text-error")

@@ -26,7 +26,7 @@ class WalkControl:
         run, walk = self._walking()
         if walk.back:
             walk.back -= 1
-        elif not run.standing:
+        elif not run.is_time_stopped:
             run.run_to_next_step()
         elif walk.following.has_unseen:
             walk.following.show_next()

@@ -130,8 +130,8 @@ class MainScreen(SteadyScreen[None]):
         With `coached`, a new user also gets the guided tour.
         """
         run_until_ready(self.run)
-        service_with_elections = self.selection.able("elect")  # Empty if there is none.
-        self.selection.look_at(service_with_elections or self.selection.service)
+        service_with_elections = self.selection.service_for_action("elect")  # Empty if there is none.
+        self.selection.select_service(service_with_elections or self.selection.service)
         self.selection.select_leader()
         if coached and is_newcomer():
             self.controls.touring.begin()
@@ -145,7 +145,7 @@ class MainScreen(SteadyScreen[None]):
         """Show the same tiles as `other`, provided that both screens have the same services."""
         if tuple(other.run.log.services) != tuple(self.run.log.services):
             return  # The other screen has switched to a different run while this one was starting.
-        self.selection.look_at(other.selection.service)
+        self.selection.select_service(other.selection.service)
         self.view.wanted = other.view.wanted
         if other.view.viewpoint.zoom == TILE and other.run.following is None:
             self.view.viewpoint.zoom = TILE
@@ -275,13 +275,13 @@ class MainScreen(SteadyScreen[None]):
         """Return the footer's current labels, by action. An empty label hides a key that this cluster never needs."""
         run = self.run
         labels = {action: SHORT_LABELS.get(action, BY_ACTION[action].label) for action in FOOTER}
-        if not self.selection.able("grow"):
+        if not self.selection.service_for_action("grow"):
             labels["grow"] = ""
         if not takes_consumers(run.session):
             labels["add_consumer"] = ""
 
         labels["zoom"] = self._zoom_label()
-        if run.standing:  # Time is stopped.
+        if run.is_time_stopped:  # Time is stopped.
             labels["pause"] = "Resume" if run.following is None or run.following.is_over else "Next"
         if waits_to_start(run):
             labels["pause"] = "Start"

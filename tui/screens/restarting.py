@@ -20,7 +20,7 @@ from tui.drawing.glyphs import SETS, Glyphs
 from tui.input.key_commands import CannotNow, Choice
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
-from tui.live.runs import keep_branches, presented, started
+from tui.live.runs import keep_branches, ready_cluster_run, scenario_run_for_viewer
 from tui.screens.tools import Tools
 
 if TYPE_CHECKING:
@@ -85,7 +85,7 @@ class Restarting:
             raise CannotNow(f"Settings cannot be changed here: {self._tools.irreplaceable}.")
         if is_hosted(spec) or programs_of(spec):
             raise CannotNow('This cluster runs your own code. To change its settings, use "playground play --set".')
-        run.note_branch()
+        run.update_branch()
         present = self._present()
         fault = last_fault(run.branches.current.interventions, spec)
         questions = suggestions(run, present, fault, self._inquiry.shown_services())
@@ -136,7 +136,7 @@ class Restarting:
 
         self._controls.playback.stand_still()
         run = self._controls.run
-        run.note_branch()
+        run.update_branch()
         shown = self._inquiry.shown_services()
         work = partial(answer_to, question, spec_of(what_if.applied()), run.session, run.branches, shown)
 
@@ -166,10 +166,10 @@ class Restarting:
         what = what_if.applied()
         if isinstance(what, Scenario):
             heading = what.title
-            make = partial(presented, what, seed, pace, defers_host=True)
+            make = partial(scenario_run_for_viewer, what, seed, pace, defers_host=True)
         else:
             heading = what_if.heading
-            make = partial(started, what, seed, pace)
+            make = partial(ready_cluster_run, what, seed, pace)
 
         def show(run: LiveRun) -> str:
             self._controls.screen.post_message(Replaced(Shown(run, heading, what_if), self._keep(), keeps_view))

@@ -177,10 +177,10 @@ class Serving:
         raise SkipAction
 
     def _go_live(self) -> str:
-        self._run.note_branch()
+        self._run.update_branch()
         self._run.close()
         self._playback.continue_with(self.live)
-        self.live.note_branch()
+        self.live.update_branch()
         self._voice.say(text := "this is the live cluster")
         return text
 

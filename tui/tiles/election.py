@@ -15,7 +15,7 @@ from tui.frame.moment import Bar, Moment, timer_of
 from tui.frame.scene import Scene
 from tui.tiles.member import Member, Tally, candidate
 
-LINGERS = 2.5
+RESULT_DISPLAY_SECONDS = 2.5
 """Seconds for which a refusal or a victory stays in the picture."""
 
 NO_VOTE = "has no vote"
@@ -54,7 +54,7 @@ def refusals_of(scene: Scene, campaigns: Sequence[Campaign], reasons: Reasons) -
     won_at = scene.timeline.elected[-1].since if scene.timeline.elected else -1
     found: dict[str, Refusal] = {}
     for line in scene.latest_lines():
-        is_news = line.at > won_at and scene.is_news(line.at, LINGERS)
+        is_news = line.at > won_at and scene.is_news(line.at, RESULT_DISPLAY_SECONDS)
         if line.at < began and not is_news:
             break
         refusal = _refusal(line.words, reasons)

@@ -185,7 +185,7 @@ class DashboardView:
                 return
 
         self._update_viewpoint(now)
-        self._picture = self._board.film(self.past or run, view, now)
+        self._picture = self._board.take_live_picture(self.past or run, view, now)
         for name in self._placed:
             if name in self.parts and (everything or service_in(name, view) in animated):
                 self.parts[name].repaint()
@@ -265,7 +265,7 @@ class DashboardView:
 
         stamp = self._last_message
         is_old = now - stamp.real_time > MESSAGE_SECONDS
-        has_expired = is_old and not (run.standing and run_position == stamp.run_position)
+        has_expired = is_old and not (run.is_time_stopped and run_position == stamp.run_position)
         self.viewpoint.message = "" if has_expired else status.plain
         self.viewpoint.is_refusal = status.is_warning
 
@@ -302,7 +302,7 @@ class DashboardView:
             size = self._controls.screen.app.size
         view.tiles = self._choose_tiles(size)
         view.service = self._selection.service
-        view.is_upright = size.width < layout.UPRIGHT
+        view.is_upright = size.width < layout.MIN_SIDE_BY_SIDE_WIDTH
 
         # `telling` names a text that replaces the story, such as a scenario's `OPENING` or its `RESULT`.
         previous_telling = view.telling
@@ -322,7 +322,7 @@ class DashboardView:
         if picture is None or picture.run is not (self.past or self._controls.run):
             return None
         if picture.is_outdated:
-            picture = self._picture = self._board.film(picture.run, self.viewpoint, perf_counter())
+            picture = self._picture = self._board.take_live_picture(picture.run, self.viewpoint, perf_counter())
         return paint_part(name, picture, size, look)
 
     # ------------------------------------------------------------ zoom and focus
@@ -388,7 +388,7 @@ class DashboardView:
         elif self._deselect_item() or selection.link:
             selection.link = None
         elif selection.service != self._last_tiled_service:
-            selection.look_at(self._last_tiled_service)
+            selection.select_service(self._last_tiled_service)
         elif self._controls.presenting.is_on:
             self._controls.presenting.action_present()
         else:
@@ -564,7 +564,7 @@ class DashboardView:
 
     def _choose_item(self, service: str, item: str) -> None:
         """Select a service and one of its items. An empty `item` clears the selected item."""
-        self._selection.look_at(service)
+        self._selection.select_service(service)
         self._selection.choose(item, self.past or self._controls.run)
         self._voice.paint()
 
@@ -594,7 +594,7 @@ class DashboardView:
         # The selected service always has a tile, so it must be one of the new tiles.
         new_tiles = self.wanted or self._default_tiles()[: self._default_tile_count(size)]
         if self._selection.service not in new_tiles:
-            self._selection.look_at((self.wanted or self._default_tiles())[0])
+            self._selection.select_service((self.wanted or self._default_tiles())[0])
         self.zoom(_ALL_TILES)
 
     # ------------------------------------------------------------ the mouse
@@ -640,7 +640,7 @@ class DashboardView:
             case "node" | "clients":
                 self._selection.select(value)
             case "service":
-                self._selection.look_at(value)
+                self._selection.select_service(value)
             case "item":
                 is_selected = self._selection.chosen.get(service) == value
                 self._choose_item(service, "" if is_selected else value)

@@ -42,7 +42,7 @@ class Inspector:
     def update(self, run: LiveRun) -> None:
         """What the last turn changed is looked up only while time stands, since that repeats a piece of the run."""
         machine = self._selection.node, self._selection.service
-        turn = run.log.last_turns.get(machine) if run.standing else None
+        turn = run.log.last_turns.get(machine) if run.is_time_stopped else None
         if turn is not self._turn:
             self._turn = turn
             self._place.before = view_before(run, *machine) if turn else None

@@ -214,7 +214,7 @@ class LessonView:
             self.is_reading = True
             self._on_turned()
 
-        if not run.standing:  # While time runs, the present matters more than views of the past.
+        if not run.is_time_stopped:  # While time runs, the present matters more than views of the past.
             self._board.past = None
             if view.zoom == layout.DIAGRAM:
                 view.zoom = layout.TILE
@@ -341,7 +341,7 @@ class LessonView:
             command = parse(intervention.text)
             if isinstance(command, Ask):  # A client's request, as opposed to a fault.
                 if command.service and not is_service_fixed:
-                    self._selection.look_at(command.service)
+                    self._selection.select_service(command.service)
                 return
 
     def _aim_at_page(self) -> None:
@@ -351,7 +351,7 @@ class LessonView:
         board = self._board
         view = board.viewpoint
 
-        selection.look_at(focus.service or selection.service)
+        selection.select_service(focus.service or selection.service)
         selection.filter = focus.events
         selection.is_on_node = False
         choose_pane(view, self.player)

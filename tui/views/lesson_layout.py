@@ -71,7 +71,11 @@ def for_slide(
         return with_strip(width, height, view, max(band, rows))
     overflows_column = rows_of(slide.passages, _column(width)) >= height
     needs_screen = slide.kind == "block" and (overflows_column or _needs_whole_labels(view, width))
-    return alone(width, height) if needs_screen or width < layout.UPRIGHT else with_column(width, height, view)
+    return (
+        alone(width, height)
+        if needs_screen or width < layout.MIN_SIDE_BY_SIDE_WIDTH
+        else with_column(width, height, view)
+    )
 
 
 def depends_on(slide: Slide, before: Slide, view: Viewpoint) -> bool:
@@ -137,7 +141,7 @@ def _pictures(area: Region, view: Viewpoint) -> dict[str, Region]:
     """Of more tiles than fit, only the selected one is shown."""
     tile = layout.tile_id(view.tiles.index(view.service))
     if view.focus == layout.NODE:
-        left, right = area.split_vertical(area.width // 2 if area.width >= layout.UPRIGHT else 0)
+        left, right = area.split_vertical(area.width // 2 if area.width >= layout.MIN_SIDE_BY_SIDE_WIDTH else 0)
         return {tile: left, layout.NODE: right}
     most = area.width // layout.NARROWEST * max(1, area.height // 12)
     if not view.zoom and len(view.tiles) <= most:

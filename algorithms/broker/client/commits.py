@@ -109,7 +109,7 @@ class Commits:
         if self._session.settings.enable_auto_commit:
             self.now(partitions)
 
-    def last_one(self) -> None:
+    def commit_before_leaving(self) -> None:
         """Commit before leaving the group."""
         if self._session.settings.enable_auto_commit:
             self.now(tuple(self._fetcher.positions))

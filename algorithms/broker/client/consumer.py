@@ -286,7 +286,7 @@ class Consumer:
 
         # A fenced static member has been replaced by another instance, so it neither commits nor leaves.
         if self._is_on and self.group and error is not Error.FENCED_INSTANCE_ID:
-            self._commits.last_one()
+            self._commits.commit_before_leaving()
             self._leave_group()
 
         # Reset the state last, because the final commit needs the positions and the member id.

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from fractions import Fraction
 from typing import Any
 
-from playground.checks.drawing import Proof, short
+from playground.checks.drawing import Proof, abbreviate
 from playground.checks.histories.history import Operation
 from playground.checks.histories.values import BadLine, plain, shown
 from playground.checks.history_result import Guess, HistoryResult, Terms, from_proofs
@@ -34,12 +34,16 @@ def _total(read: Operation) -> int | Fraction:
 def _wrong_balances(read: Operation, terms: Terms) -> Iterator[Proof]:
     for account, balance in _balances(read).items():
         if terms.accounts and account not in terms.accounts:
-            yield Proof.of("unexpected-key", f"a read returned account {short(account)}, which does not exist", read)
+            yield Proof.of(
+                "unexpected-key", f"a read returned account {abbreviate(account)}, which does not exist", read
+            )
         elif balance is None:
-            yield Proof.of("nil-balance", f"a read returned no balance for account {short(account)}", read)
+            yield Proof.of("nil-balance", f"a read returned no balance for account {abbreviate(account)}", read)
         elif balance < 0 and not terms.allow_negative_balances:
             yield Proof.of(
-                "negative-value", f"a read returned a balance of {balance} for account {short(account)}", read
+                "negative-value",
+                f"a read returned a balance of {balance} for account {abbreviate(account)}",
+                read,
             )
 
 

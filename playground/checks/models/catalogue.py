@@ -15,7 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.drawing import WITH_STEPS, short
+from playground.checks.drawing import WITH_STEPS, abbreviate
 from playground.checks.histories.edn import key_text
 from playground.checks.histories.events import Remarks, event
 from playground.checks.histories.history import Key, Operation, Value
@@ -349,5 +349,5 @@ def _key_by_key(model: Model, operations: list[Operation], terms: Terms) -> Hist
     key, result = next((entry for entry in worst if entry[1].guess), worst[0])
     if key != NO_KEY and not result.holds:
         more = f", the first of {len(worst):,} with this verdict" if worst[1:] else ""
-        result.notes.insert(0, f"This concerns key {short(key)}{more}.")
+        result.notes.insert(0, f"This concerns key {abbreviate(key)}{more}.")
     return result

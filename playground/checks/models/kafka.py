@@ -34,7 +34,7 @@ from math import inf
 from typing import Any, NamedTuple
 
 from algorithms.machine import counted
-from playground.checks.drawing import WITH_STEPS, Proof, short
+from playground.checks.drawing import WITH_STEPS, Proof, abbreviate
 from playground.checks.graph import Graph, cycles, link, realtime_order
 from playground.checks.histories.edn import key_text
 from playground.checks.histories.history import Argument, Operation
@@ -71,7 +71,7 @@ class Record(NamedTuple):
         return self.key, self.value
 
     def __str__(self) -> str:
-        return f"{short(self.value)} of key {short(self.key)}"
+        return f"{abbreviate(self.value)} of key {abbreviate(self.key)}"
 
 
 def _records(operation: Operation, place: int) -> tuple[list[Record], list[Record]]:
@@ -173,8 +173,8 @@ class _Logs:
                 continue
             known.add(record.offset)
             if other.value != record.value:
-                both = f"both {short(other.value)} and {short(record.value)}"
-                clause = f"offset {record.offset} of key {short(record.key)} holds {both}"
+                both = f"both {abbreviate(other.value)} and {abbreviate(record.value)}"
+                clause = f"offset {record.offset} of key {abbreviate(record.key)} holds {both}"
                 yield self._proof("inconsistent-offsets", clause, record, other)
             if len(known) > max(1, len(self.senders.get(record.name, ()))):
                 first = self.first[record.name]
@@ -242,7 +242,7 @@ class _Logs:
         low = last.offset or 0
         high = record.offset or 0
         offsets = self.offsets[record.key]
-        went = f"from offset {low} to {high} of key {short(record.key)}"
+        went = f"from offset {low} to {high} of key {abbreviate(record.key)}"
         if high <= low:
             yield self._proof(f"{prefix}nonmonotonic-poll", f"a consumer went back {went}", record, last)
         elif (following := offsets[bisect_right(offsets, low)]) < high:
@@ -277,7 +277,7 @@ class _Logs:
                 for last, record in zip([kept.get(key), *records], records, strict=False):
                     if last is not None and (record.offset or 0) <= (last.offset or 0):
                         anomaly = "int-nonmonotonic-send" if last.place == record.place else "nonmonotonic-send"
-                        clause = f"{record} was sent after {short(last.value)}, but is not after it in the log"
+                        clause = f"{record} was sent after {abbreviate(last.value)}, but is not after it in the log"
                         yield self._proof(anomaly, clause, record, last)
                 if operation.outcome == "ok":
                     kept[key] = records[-1]
@@ -433,7 +433,7 @@ def wrong_listings(operations: list[Operation], logs: Mapping[str, Sequence[int]
                 if commit is not None and listed.get(key, -inf) < keys[key].lowest_since(commit):
                     found = f"offset {listed[key]}" if key in listed else "no offset"
                     committed = _offsets(commit.argument, commit)[key]
-                    clause = f"a server listed {found} for key {short(key)} after it had committed {committed}"
+                    clause = f"a server listed {found} for key {abbreviate(key)} after it had committed {committed}"
                     yield Proof.of("lost-commit", clause, operation, commit)
 
 
@@ -442,5 +442,5 @@ def _ahead(listing: Operation, key: str, listed: int | None, commits: _Key, log:
     place = bisect_right(log, highest)
     if listed is not None and place < len(log) and log[place] < listed:
         committed = f"the highest commit was {highest}" if evidence else "nothing had been committed"
-        clause = f"a server listed offset {listed} for key {short(key)} when {committed}"
+        clause = f"a server listed offset {listed} for key {abbreviate(key)} when {committed}"
         yield Proof.of("uncommitted-offset", f"{clause}, so a consumer would skip {log[place]}", listing, *evidence)

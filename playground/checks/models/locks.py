@@ -9,7 +9,7 @@ from itertools import pairwise
 from math import inf
 from typing import Any
 
-from playground.checks.drawing import short
+from playground.checks.drawing import abbreviate
 from playground.checks.histories.history import Operation
 from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms
@@ -108,7 +108,9 @@ class FencedLock(Specification):
 
     def describe(self, state: Any) -> str:
         holder, granted, accepted = state
-        parts = [] if self._expires or holder is ... else ["free" if holder is None else f"held by {short(holder)}"]
+        parts = (
+            [] if self._expires or holder is ... else ["free" if holder is None else f"held by {abbreviate(holder)}"]
+        )
         parts += [f"at token {granted}"] if granted > -inf else []
         return " ".join([*parts, f"past a write with token {accepted}"] if accepted > -inf else parts)
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import pairwise
 
-from playground.checks.drawing import Proof, short
+from playground.checks.drawing import Proof, abbreviate
 from playground.checks.histories.history import Operation
 from playground.checks.histories.values import BadLine
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
@@ -29,7 +29,7 @@ def check_long_fork(operations: list[Operation], terms: Terms) -> HistoryResult:
         steps = steps_of(operation, WRITES) if operation.outcome != "fail" else []
         for key in (key for writes, key, _ in steps if writes):
             if writers.setdefault(key, operation) is not operation:
-                earlier = f"key {short(key)} was already written in line {writers[key].began}"
+                earlier = f"key {abbreviate(key)} was already written in line {writers[key].began}"
                 raise BadLine(operation.began, f"{earlier}, and this model needs one write for each key")
         if steps and not any(writes for writes, _, _ in steps):
             found = {key: element(value) for _, key, value in steps if value is not None}
@@ -51,10 +51,13 @@ def _forks(reads: list[Read], writers: dict[Atom, Operation]) -> Iterator[Proof]
         for key, value in fewer.items():
             if key not in more:
                 second = next(other_key for other_key in more if other_key not in fewer)
-                clause = f"one read has key {short(key)} without key {short(second)}, and another has the opposite"
+                clause = (
+                    f"one read has key {abbreviate(key)} without key {abbreviate(second)}, and another has the opposite"
+                )
                 writes = (writers[fork_key] for fork_key in (key, second) if fork_key in writers)
                 yield Proof.of("long-fork", clause, other, one, *writes)
                 break
             if more[key] != value:
-                clause = f"key {short(key)} is written once, and was read as {short(value)} and as {short(more[key])}"
+                both_values = f"as {abbreviate(value)} and as {abbreviate(more[key])}"
+                clause = f"key {abbreviate(key)} is written once, and was read {both_values}"
                 yield Proof.of("garbage-read", clause, other, one)

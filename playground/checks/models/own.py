@@ -18,7 +18,7 @@ from typing import Any, NamedTuple, cast
 import msgspec
 
 from algorithms.machine import counted
-from playground.checks.drawing import words
+from playground.checks.drawing import describe_operation
 from playground.checks.histories.history import Argument, Key, Operation, Process, Value, VerbatimOperation
 from playground.checks.histories.values import NO_KEY, plain
 from playground.checks.history_result import HistoryResult, Terms
@@ -218,7 +218,7 @@ class _OwnSpecification(Specification):
 
     def _failure(self, function: str, what: str, operation: Operation | None = None, state: int = 0) -> BadInput:
         if operation is not None:
-            what += f", for {words(operation)} (line {operation.began} of the history)"
+            what += f", for {describe_operation(operation)} (line {operation.began} of the history)"
             what += f" in the state {shown}" if (shown := self.describe(state)) else ""
         return BadInput(f"In the model {self._model.name}, {function} {what}.")
 

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Hashable, Iterator
 from typing import Any
 
-from playground.checks.drawing import Proof, short
+from playground.checks.drawing import Proof, abbreviate
 from playground.checks.histories.history import Operation
 from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
@@ -40,7 +40,7 @@ class _Traffic:
             for count, delivery in enumerate(deliveries[:1] if may_repeat else deliveries):
                 if count >= len(enqueues) or end_of(delivery) < enqueues[count].began:
                     anomaly, what = ("duplicate", "more often than it") if count else ("unexpected", "although none")
-                    sentence = f"{short(value)} was dequeued {what} had been enqueued"
+                    sentence = f"{abbreviate(value)} was dequeued {what} had been enqueued"
                     yield Proof.of(anomaly, sentence, delivery, *deliveries[:count], *enqueues[: count + 1])
                     break
 
@@ -57,7 +57,7 @@ class _Traffic:
 def _lost(enqueues: list[Operation], drains: list[Operation]) -> Iterator[Proof]:
     for enqueue in enqueues:
         yield Proof.of(
-            "lost", f"{short(atom(enqueue.argument))} was enqueued but never dequeued", *drains[-1:], enqueue
+            "lost", f"{abbreviate(atom(enqueue.argument))} was enqueued but never dequeued", *drains[-1:], enqueue
         )
 
 
@@ -141,9 +141,14 @@ def _overtaken(operations: list[Operation], traffic: _Traffic, queue: _Fifo) -> 
         first = atom(ahead.argument)
         evidence = ahead, *traffic.deliveries.get(first, ())[:1]
         if f == "enqueue" and operation.outcome != "fail" and queue.leaves[value][1] < stays_until:
-            sentence = f"{short(atom(operation.argument))} was enqueued after {short(first)} but dequeued before it"
+            sentence = (
+                f"{abbreviate(atom(operation.argument))} was enqueued after {abbreviate(first)} but dequeued before it"
+            )
             yield Proof.of("reordered", sentence, traffic.deliveries[atom(operation.argument)][0], operation, *evidence)
         elif f == "dequeue" and value is None and end_of(operation) < stays_until:
             yield Proof.of(
-                "not-empty", f"a dequeue found nothing while {short(first)} was in the queue", operation, *evidence
+                "not-empty",
+                f"a dequeue found nothing while {abbreviate(first)} was in the queue",
+                operation,
+                *evidence,
             )

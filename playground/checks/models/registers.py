@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.drawing import proof_of, short
+from playground.checks.drawing import abbreviate, proof_of
 from playground.checks.histories.edn import key_text
 from playground.checks.histories.history import Operation
 from playground.checks.histories.values import NO_KEY, BadLine, as_value, plain, shown
@@ -64,7 +64,7 @@ def _initial(accesses: Iterable[Access], terms: Terms) -> tuple[Any, list[str], 
         return terms.initial, [], None
     if (blank := _blank(accesses)) is None:
         return None, [], None
-    value = short(blank[0])
+    value = abbreviate(blank[0])
     reason = f"line {blank[1]} finds it before it is written"
     if not terms.is_from_jepsen:
         return (
@@ -137,7 +137,7 @@ def _check_keys(operations: list[Operation], terms: Terms) -> HistoryResult:
     if len(found.wrong) > 1:
         notes.append(f"{counted(len(found.wrong), 'key')} are not linearizable; the earliest violation is shown.")
     if found.holds is None:
-        named = [short(key) for key in found.undecided[:5] if key != NO_KEY]
+        named = [abbreviate(key) for key in found.undecided[:5] if key != NO_KEY]
         notes += [f"Undecided keys: {', '.join(named)}.", UNDECIDED] if named else [UNDECIDED]
     facts: dict[str, Any] = {"not_linearizable": found.wrong, "undecided": found.undecided}
     if counterexample:
@@ -214,7 +214,9 @@ class _Registers(Specification):
 
     def describe(self, state: Any) -> str:
         known = [
-            f"{short(key)}: {short(state[place])}" for key, place in self.places.items() if state[place] is not ...
+            f"{abbreviate(key)}: {abbreviate(state[place])}"
+            for key, place in self.places.items()
+            if state[place] is not ...
         ]
         return f"{{{', '.join(known)}}}" if 0 < len(known) <= 6 else ""
 

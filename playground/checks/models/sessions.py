@@ -12,7 +12,7 @@ from bisect import bisect_right
 from collections.abc import Iterator
 from itertools import islice, pairwise
 
-from playground.checks.drawing import Proof, short, words
+from playground.checks.drawing import Proof, abbreviate, describe_operation
 from playground.checks.graph import Graph, components, cycles, link, path, process_order
 from playground.checks.histories.history import Operation
 from playground.checks.histories.values import BadLine
@@ -54,7 +54,8 @@ class _Sessions:
                 value = atom(operation.argument)
                 if self.writers.setdefault((operation.key, value), place) != place or value == self.initial:
                     raise BadLine(
-                        operation.began, f"the key had {short(value)} before, and this model needs unique writes"
+                        operation.began,
+                        f"the key had {abbreviate(value)} before, and this model needs unique writes",
                     )
                 self.writes.setdefault(self._session(place), {}).setdefault(operation.key, []).append(place)
         for first, then in process_order(operations):
@@ -73,7 +74,7 @@ class _Sessions:
             if operation.f == "get" and (source := self._source(place)) is not None:
                 link(self.graph, source, place, READ_FROM)
             elif operation.f == "get" and atom(operation.result) != self.initial:
-                yield Proof.of("garbage-read", f"{short(operation.result)} was read and never written", operation)
+                yield Proof.of("garbage-read", f"{abbreviate(operation.result)} was read and never written", operation)
         for cycle in cycles(self.graph, through=READ_FROM):
             yield Proof.of("writes-follow-reads", "a read saw a write that depends on this read", *self._turns(cycle))
         because: dict[tuple[int, int], int] = {}
@@ -147,5 +148,6 @@ class _Sessions:
         else:
             rule = "writes-follow-reads"
             how = "its session had seen a write that followed a read of"
-        sentence = f"the {words(read)} of line {read.began} is out of date: {how} {short(atom(write.argument))}"
+        written = abbreviate(atom(write.argument))
+        sentence = f"the {describe_operation(read)} of line {read.began} is out of date: {how} {written}"
         return Proof.of(rule, sentence, read, *(operation for way in ways for operation in way), *self._turns(cycle))

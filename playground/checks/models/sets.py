@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from algorithms.machine import counted
-from playground.checks.drawing import Proof, short
+from playground.checks.drawing import Proof, abbreviate
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import FINAL
 from playground.checks.histories.values import plain
@@ -48,12 +48,12 @@ class _Set:
             content = Counter(_content(read))
             if not may_repeat and content.total() > len(content):
                 value, count = content.most_common(1)[0]
-                yield Proof.of("duplicate", f"a read returned {short(value)} {count} times", read)
+                yield Proof.of("duplicate", f"a read returned {abbreviate(value)} {count} times", read)
             for value in sorted(content.keys() - seen, key=repr):
                 seen.add(value)
                 add = self.adds.get(value)
                 if add is None or add.outcome == "fail" or end_of(read) < add.began:
-                    sentence = f"a read returned {short(value)}, which had not been added"
+                    sentence = f"a read returned {abbreviate(value)}, which had not been added"
                     yield Proof.of("unexpected", sentence, read, add or read)
                 else:
                     self._learn(value, read)
@@ -68,7 +68,7 @@ class _Set:
             for value in sorted(due.difference(_content(read)), key=lambda value: self.adds[value].began):
                 due.remove(value)
                 sentence = (
-                    f"{short(value)} was in the set by line {self.known[value].ended} but was missing from {which}"
+                    f"{abbreviate(value)} was in the set by line {self.known[value].ended} but was missing from {which}"
                 )
                 yield Proof.of(anomaly, sentence, read, self.adds[value], self.known[value])
 
@@ -100,7 +100,7 @@ def check_ids(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model unique-ids."""
     first: dict[Atom, Operation] = {}
     return from_proofs(
-        Proof.of("duplicate", f"the id {short(operation.result)} was issued twice", operation, earlier)
+        Proof.of("duplicate", f"the id {abbreviate(operation.result)} was issued twice", operation, earlier)
         for operation in terms.in_time(operations)
         if operation.outcome == "ok"
         and (earlier := first.setdefault(atom(operation.result), operation)) is not operation

@@ -12,7 +12,7 @@ from bisect import bisect_left
 from collections.abc import Iterable
 from itertools import accumulate
 
-from playground.checks.drawing import Proof, words
+from playground.checks.drawing import Proof, describe_operation
 from playground.checks.histories.history import Compound, Operation
 from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
@@ -84,7 +84,9 @@ class _Key:
         if missed is None or newest >= missed.began:
             return None
         older = (self.puts[value].writes[0] for value in _values(get))
-        return Proof.of("stale", f"a get missed the {words(missed)}, and found no later value", get, missed, *older)
+        return Proof.of(
+            "stale", f"a get missed the {describe_operation(missed)}, and found no later value", get, missed, *older
+        )
 
 
 def _values(get: Operation) -> list[Atom]:

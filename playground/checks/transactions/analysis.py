@@ -10,7 +10,7 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import Any
 
-from playground.checks.drawing import WITH_STEPS, Proof, short
+from playground.checks.drawing import WITH_STEPS, Proof, abbreviate
 from playground.checks.graph import Graph, components, link, process_order, realtime_order
 from playground.checks.histories.history import Operation
 from playground.checks.histories.values import BadLine, plain, shown
@@ -125,7 +125,8 @@ class Analysis:
         if other is None or self.failed(other):
             self.writers[key][value] = place
         elif not self.failed(place):
-            what = f"{short(value)} was already written to key {short(key)} in line {self.operations[other].began}"
+            earlier_line = self.operations[other].began
+            what = f"{abbreviate(value)} was already written to key {abbreviate(key)} in line {earlier_line}"
             raise BadLine(self.operations[place].began, f"{what}, and this model needs unique writes")
 
     def failed(self, place: int) -> bool:
@@ -138,7 +139,7 @@ class Analysis:
 
     def _worded(self, template: str, places: tuple[int, ...], values: tuple[Any, ...]) -> str:
         return template.format(
-            *map(short, map(element, values)), **dict(zip("abc", map(self.name, places), strict=False))
+            *map(abbreviate, map(element, values)), **dict(zip("abc", map(self.name, places), strict=False))
         )
 
     def report(self, anomaly: str, places: tuple[int, ...], template: str, *values: Any) -> None:

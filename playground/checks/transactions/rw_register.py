@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from playground.checks.drawing import Proof, short
+from playground.checks.drawing import Proof, abbreviate
 from playground.checks.graph import Graph, cycles, link, process_order, realtime_order
 from playground.checks.histories.history import Operation
 from playground.checks.history_result import HistoryResult, Terms
@@ -119,10 +119,10 @@ class _Register:
         if not (cycle := [versions[number] for number in next(cycles(graph), ())]):
             return order
         pairs = list(zip(cycle, cycle[1:] + cycle[:1], strict=True))
-        steps = ", ".join(f"{short(old)} before {short(new)} ({order[old, new][0]})" for old, new in pairs)
+        steps = ", ".join(f"{abbreviate(old)} before {abbreviate(new)} ({order[old, new][0]})" for old, new in pairs)
         places = sorted({place for pair in pairs for place in order[pair][1:]}, reverse=True)
         operations = (self.analysis.operations[place] for place in places)
-        proof = Proof.of("cyclic-versions", f"key {short(self.key)} had {steps}", *operations)
+        proof = Proof.of("cyclic-versions", f"key {abbreviate(self.key)} had {steps}", *operations)
         self.analysis.proofs.setdefault(proof.anomaly, proof)
         return known
 

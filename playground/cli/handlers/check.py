@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from msgspec.structs import replace
 
-from playground.checks.drawing import Proof, words
+from playground.checks.drawing import Proof, describe_operation
 from playground.checks.histories import edn
 from playground.checks.histories.columns import ETCD_LOG
 from playground.checks.histories.formats import EDN, JSON_LINES, LOG
@@ -313,6 +313,6 @@ def _proof(proof: Proof) -> dict[str, Any]:
         "key": proof.culprit.key,
         "lines": lines,
         "history": history,
-        "cannot_be_placed": {"line": proof.culprit.began, "operation": words(proof.culprit)},
+        "cannot_be_placed": {"line": proof.culprit.began, "operation": describe_operation(proof.culprit)},
         "cycle": cycle,
     }

@@ -48,7 +48,7 @@ class Recorder:
         return {**leaders, "disk_syncs": self._session.world.syncs, **self.traffic.facts()}
 
 
-def hand_out(
+def output_events(
     options: EventOptions, log: RunLog, checks: Sequence[CheckResult], spec: Spec, file: Output | None
 ) -> None:
     """Print and write the events that the options choose."""
@@ -60,7 +60,7 @@ def hand_out(
 def chosen_events(
     options: EventOptions, lines: list[LogLine], violated_at: int | None, spec: Spec, file: Output | None
 ) -> None:
-    """Like `hand_out`, for lines that have the violations among them."""
+    """Like `output_events`, for lines that have the violations among them."""
     if options.around is not None:
         if violated_at is None:
             tell("--around matched no events because no check reported a violation with a timestamp")

@@ -9,7 +9,7 @@ from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.checks.histories.lines import write_histories
 from playground.cli.event_options import FILE, NO_EVENTS, EventOptions
-from playground.cli.handlers.events import Recorder, chosen_events, hand_out
+from playground.cli.handlers.events import Recorder, chosen_events, output_events
 from playground.cli.handlers.opening import ReplayProgress, to_play
 from playground.debug.stored.as_typed import AsTyped
 from playground.debug.stored.comparing import Comparison, Divergence, applicable, compare, unverified
@@ -150,7 +150,7 @@ class _Replay:
             chosen_events(self._options.events, lines, at, spec, files.get(FILE))
         elif self._recorder is not None and running is not None:
             self._warn("These events are")
-            hand_out(self._options.events, self._recorder.log, running.result().checks, spec, files.get(FILE))
+            output_events(self._options.events, self._recorder.log, running.result().checks, spec, files.get(FILE))
         if HISTORY in files and self._shows_saved and origin.history is not None:
             files[HISTORY].write(origin.history.content("the saved history"))
             if origin.history.omitted:

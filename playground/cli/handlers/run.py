@@ -25,7 +25,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from playground.checks.decision import EXIT_CODES
-from playground.cli.commands import planting
+from playground.cli.commands import plant_option
 from playground.cli.event_options import FILE
 from playground.cli.handlers.run_files import history_of, saved_after_an_error
 from playground.cli.handlers.run_options import (
@@ -44,7 +44,13 @@ from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.output_file import Output
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_file, say_json, tell
-from playground.runs.playing.evidence import ProgramWatcher, decided, evidence_of, must_show_work, refuse_gap
+from playground.runs.playing.evidence import (
+    ProgramWatcher,
+    evidence_of,
+    refuse_gap,
+    requires_evidence,
+    with_evidence_verdict,
+)
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.suspects import with_suspects_tested
@@ -56,7 +62,7 @@ from playground.runs.scenarios.compared_designs import (
     designs_of,
     first_design,
     read_alternatives,
-    undecided,
+    unfixed_alternatives,
 )
 from playground.runs.scenarios.planned_load import long_run_notice, planned_requests
 from playground.runs.scenarios.scenario import Scenario, load, name_for_ci
@@ -147,7 +153,7 @@ def run_all(
         for plan in plans:
             if isinstance(plan, Scenario):
                 # Keep any `--plant` option, so that the report's `repeat:` command injects the same bug.
-                scenario = msgspec.structs.replace(plan, typed=plan.typed + planting())
+                scenario = msgspec.structs.replace(plan, typed=plan.typed + plant_option())
                 exit_code = _run_one(scenario, options, outputs, joint_reports)
             else:
                 exit_code = _run_comparison(plan, options, outputs)
@@ -220,7 +226,7 @@ def _plan(
     scenario = load(name, settings_to_load).with_profile(profile)
 
     script_alternatives = scenario.source.alternatives if scenario.source else ()
-    not_overridden = undecided(script_alternatives, explicit_settings)
+    not_overridden = unfixed_alternatives(script_alternatives, explicit_settings)
     alternatives = (*not_overridden, *option_alternatives)
 
     if comparing and tries_each_fault:
@@ -307,9 +313,9 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     run, result, programs, interrupted = _simulate(scenario, options, outputs, recorders)
 
     # Add the analyses that only a report needs.
-    if not interrupted and (options.tells_effort or must_show_work(run)):
-        # `decided` withholds a pass from a run that has had too little activity to prove anything.
-        result = decided(result, evidence_of(run, result, programs))
+    if not interrupted and (options.tells_effort or requires_evidence(run)):
+        # `with_evidence_verdict` withholds a pass from a run that has had too little activity to prove anything.
+        result = with_evidence_verdict(result, evidence_of(run, result, programs))
     result = run.with_overview(result)
     result = with_suspects_tested(result, scenario)  # This may run the scenario again, to confirm suspected causes.
 

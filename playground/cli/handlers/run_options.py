@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from nodes.observation import Observer
-from playground.cli.commands import planting
+from playground.cli.commands import plant_option
 from playground.cli.event_options import FILE, EventOptions
 from playground.io.errors import BadInput
 from playground.io.output_file import Output, outputs
@@ -58,7 +58,7 @@ def reject_single_run_options(options: Options, how_to_choose_one: str) -> None:
 
     `how_to_choose_one` names the options that would select a single run, for the error message.
     """
-    has_planted_bug = bool(planting())  # `--plant` injects a known bug into an algorithm.
+    has_planted_bug = bool(plant_option())  # `--plant` injects a known bug into an algorithm.
     uses_files = options.history or options.save or options.given
     if uses_files or options.verify or options.events.wanted or has_planted_bug:
         flags = "--history, --save, --input, --events, --plant and --verify-determinism"

@@ -75,20 +75,20 @@ def write_events(
     recorder: Recorder, spec: Spec, result: RunResult, options: Options, outputs: dict[str, Output]
 ) -> RunResult:
     """Print or save the event log. Return the result with the relevant events attached to its findings."""
-    from playground.cli.handlers.events import hand_out
+    from playground.cli.handlers.events import output_events
     from playground.debug.event_report import with_evidence
 
     checks = with_evidence(result.checks, recorder.log, spec.clients)
-    hand_out(options.events, recorder.log, checks, spec, outputs.get(FILE))
+    output_events(options.events, recorder.log, checks, spec, outputs.get(FILE))
     return msgspec.structs.replace(result, checks=checks)
 
 
 def write_unchecked_events(recorder: Recorder | None, run: Run, options: Options, outputs: dict[str, Output]) -> None:
     """Save the event log of a run that an error has aborted before its checks."""
-    from playground.cli.handlers.events import hand_out
+    from playground.cli.handlers.events import output_events
 
     assert recorder is not None, "events were asked for, and none were recorded"
-    hand_out(options.events, recorder.log, (), run.scenario.spec, outputs[FILE])
+    output_events(options.events, recorder.log, (), run.scenario.spec, outputs[FILE])
 
 
 def verify_determinism(

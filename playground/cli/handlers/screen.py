@@ -12,7 +12,7 @@ from playground.runs.scenarios.built_in import is_built_in
 from playground.runs.scenarios.scenario import Scenario, built_in, load
 from playground.session.own_code import OPTIONS, is_hosted
 from playground.session.plugin.catalogue import OWN_CODE
-from playground.session.set_option import changed
+from playground.session.set_option import apply_set_options
 from playground.session.spec import Spec
 
 SCRIPTING = ("faults", "time", "nemesis_interval", "server_latency", "recovery")
@@ -94,7 +94,9 @@ def _cluster_to_watch(name: str, scenario: Scenario) -> Spec | None:
     is_bare = name.lower().endswith(".py") or (bool(options.node) and name in built_in())
     if not (is_bare and is_hosted(spec) and asked.isdisjoint(SCRIPTING)):
         return None
-    return spec if asked & {"find_leader", "server"} else changed(spec, [f"{OWN_CODE}.client.find_leader=true"])
+    return (
+        spec if asked & {"find_leader", "server"} else apply_set_options(spec, [f"{OWN_CODE}.client.find_leader=true"])
+    )
 
 
 def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:

@@ -32,7 +32,7 @@ from playground.debug.reports.cases import Suite, junit
 from playground.extras.own_code import report
 from playground.extras.own_code.failure import Failure
 from playground.extras.own_code.memory import Memory
-from playground.extras.own_code.options import OF_THE_EFFORT, OF_THE_REPORT, Limits, Options, limits_of
+from playground.extras.own_code.options import EFFORT_OPTIONS, REPORT_OPTIONS, Limits, Options, limits_of
 from playground.extras.own_code.preparation import Experiment, prepare
 from playground.extras.own_code.programs.command_lines import stem_of
 from playground.extras.own_code.programs.setup import setup_of
@@ -42,7 +42,7 @@ from playground.extras.own_code.run_report import Row
 from playground.extras.own_code.saving import saved
 from playground.extras.own_code.search import Examination
 from playground.extras.own_code.second_look import is_only_slow
-from playground.extras.own_code.slowness import SlowDryRun, where_the_time_goes
+from playground.extras.own_code.slowness import SlowDryRun, profile_slow_run
 from playground.extras.own_code.sources import IN_WORDS, Kind, kind_of
 from playground.io.console import Report
 from playground.io.deadline import TimeIsUp, deadline
@@ -64,7 +64,7 @@ Typed = dict[str, list[str]]
 
 OF_A_NODE = ("workload", "steps", "varied", "real_time")
 """The options that apply only to a node, which is a Python class or a Maelstrom program."""
-FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", "allow", *OF_THE_REPORT)
+FOR_ALL = ("programs", "kind", "seeds", "seed", "time", "jobs", "nodes", "allow", *REPORT_OPTIONS)
 """The options that apply to every kind of code. Options in neither tuple apply only to plain programs."""
 
 
@@ -268,7 +268,7 @@ def _split_off_failure_file(options: Options, given: Typed) -> tuple[Options, st
 
     failure_file = failure_files[0] if failure_files else ""
     for name, words in given.items():
-        is_search_option = name in OF_THE_EFFORT and name != "jobs"
+        is_search_option = name in EFFORT_OPTIONS and name != "jobs"
         if failure_file and is_search_option:
             raise BadInput(
                 f"{words[0]} applies only to a search, but with {visible(failure_file)} only the saved failure is "
@@ -300,7 +300,7 @@ def _format_command(programs: Sequence[str], given: Typed) -> str:
     """Return the command that repeats the same runs, without output options, for use in hints."""
     arguments = list(programs)
     for name, words in given.items():
-        if name != "programs" and name not in OF_THE_REPORT:
+        if name != "programs" and name not in REPORT_OPTIONS:
             arguments += words
     return visible(f"playground test {as_command(arguments)}")
 
@@ -312,7 +312,7 @@ def _report_unprepared(timeout: TimeIsUp, options: Options, limits: Limits) -> r
     """Return the report for code whose dry run used up the time limit. This reruns its start to profile it."""
     remarks: tuple[Remark, ...] = ()
     if isinstance(timeout, SlowDryRun):
-        remarks = where_the_time_goes(timeout.scenario, seed=None, time_of_test=limits.sweep_time)
+        remarks = profile_slow_run(timeout.scenario, seed=None, time_of_test=limits.sweep_time)
     name = " ".join(options.programs) or "The code"
     return report.Unprepared(name, limits, remarks)
 

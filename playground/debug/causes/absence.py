@@ -34,7 +34,7 @@ class MissingMessages(NamedTuple):
     nodes: tuple[str, ...] = ()
 
 
-def setter(point: Point) -> tuple[Point | None, int]:
+def timer_origin(point: Point) -> tuple[Point | None, int]:
     """The turn that set the point's timer going, and how often that had run out without a remark since."""
     found = point.cause
     repeats = 0
@@ -55,7 +55,7 @@ def first_of_series(point: Point) -> Point:
 
 def absences(graph: Graph, point: Point) -> Iterator[MissingMessages]:
     """For a timer that ran out: the messages that its machine was waiting for, and what became of them."""
-    origin, repeats = setter(point)
+    origin, repeats = timer_origin(point)
     kinds = graph.resets.get((point.service, point.timer.partition(" ")[0]), {})
     if not point.notes and (repeats or not kinds):
         return  # It is a heartbeat or a pause, and waits for nothing.

@@ -6,8 +6,8 @@ timer waited for in vain. A graph may start at a *keyframe*, a snapshot taken du
 turns.
 
 A turn is caused by the turn that sent its message or set its timer, and a heartbeat by the decision that it carries. A
-chain ends at a command, at a fault that explains a timeout, at the start of an operation, at a boot, or after `LONGEST`
-turns. Two kinds of cause are found by experiment:
+chain ends at a command, at a fault that explains a timeout, at the start of an operation, at a boot, or after
+`MAX_CHAIN_TURNS` turns. Two kinds of cause are found by experiment:
 
 - `evidence` finds the messages that a turn needed, by replaying the node's recent turns without one message at a time.
 - `relied_on` finds the state that the chain's first server turn depended on, by resetting each field to an earlier
@@ -32,12 +32,12 @@ from playground.debug.causes.absence import (
     has_older_silence,
     is_about_others,
     resignation,
-    setter,
+    timer_origin,
 )
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import UNTRACED, Flight, Graph, Point
-from playground.debug.causes.groundwork import groundwork
-from playground.debug.causes.reliance import Field, news_in, relied_on
+from playground.debug.causes.groundwork import timer_prerequisites
+from playground.debug.causes.reliance import Field, decision_carried_by, relied_on
 from playground.debug.causes.summary import (
     Reason,
     Weight,
@@ -55,7 +55,7 @@ from playground.session.events.faults import fault_line
 from playground.session.events.log_line import Sort
 from playground.session.events.sentences import log_of
 
-LONGEST = 14
+MAX_CHAIN_TURNS = 14
 """The maximum number of turns in a chain. The user can continue from the last one with another query."""
 _MAX_FIELDS = 3
 """The maximum number of fields named in one reason."""
@@ -87,7 +87,7 @@ class _ChainBuilder:
         sent_message: Flight | None = None  # The message from `current` that the chain has just followed backwards.
         has_explained_state = False
 
-        while current is not None and len(listed_turns) < LONGEST:
+        while current is not None and len(listed_turns) < MAX_CHAIN_TURNS:
             trigger = current.received.kind if current.received else current.trigger
             is_repetition = listed_turns.count((current.node, trigger)) > 1 and not current.actions
             if is_repetition:  # Skip further rounds of a poll or a retry.
@@ -144,7 +144,7 @@ class _ChainBuilder:
 
     def _add_timer_origin(self, timeout: Point, weight: Weight) -> None:
         """Add the decision that set the timer of `timeout`, if any, and the messages that faults kept from arriving."""
-        origin, _ = setter(timeout)
+        origin, _ = timer_origin(timeout)
         if origin is None or not origin.notes:
             return
         notes = [] if is_about_others(self._graph, timeout, origin) else decisive_notes(origin)
@@ -181,12 +181,12 @@ class _ChainBuilder:
                 return fault
 
         # A system can name the reasons for a timer's decision itself.
-        prerequisites, undone_turn = groundwork(self._graph, point)
+        prerequisites, undone_turn = timer_prerequisites(self._graph, point)
         if prerequisites:
             self._reasons += prerequisites
             return undone_turn
 
-        origin, repeats = setter(point)
+        origin, repeats = timer_origin(point)
         missed = list(absences(self._graph, point))
         is_explained = any(absence.fault for absence in missed)
         if self._graph.start is not None:
@@ -269,10 +269,10 @@ def _heartbeat_decision(point: Point, sent_message: Flight | None) -> Point | No
 
     Returns None if `point` is not a heartbeat, or if `sent_message` carries no decision made since the timer was set.
     """
-    origin, repeats = setter(point)
+    origin, repeats = timer_origin(point)
     if not sent_message or not repeats or point.notes:
         return None
-    decision = news_in(sent_message)
+    decision = decision_carried_by(sent_message)
     if decision is None:
         return None
 
@@ -317,7 +317,7 @@ def _takeover_notes(origin: Point, missed: list[MissingMessages]) -> list[Note]:
 
 def _mark_if_incomplete(reason: Reason, graph: Graph, timeout: Point, is_explained: bool) -> Reason:
     """Return the reason, marked as incomplete if the timeout's cause may precede the graph's keyframe."""
-    origin, _ = setter(timeout)
+    origin, _ = timer_origin(timeout)
     lacks_message = origin is not None and origin.received is not None and origin.cause is None
     may_lack_fault = graph.faults and timeout.notes and has_older_silence(graph, timeout)
     if reason.needs is None and (lacks_message or may_lack_fault):

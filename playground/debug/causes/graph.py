@@ -38,7 +38,7 @@ from playground.debug.causes.roles import Roles
 from playground.debug.causes.sentences import contents_words, outcome_words, request_words
 from playground.debug.travel.keyframes import Keyframe, Snapshot
 from playground.io.job import checkpoint
-from playground.runs.commands.no_effect import is_void
+from playground.runs.commands.no_effect import changes_nothing
 from playground.session.events.faults import fault_line
 from playground.session.events.mentions import mentioned_nodes
 from playground.session.events.sentences import note_clause
@@ -336,7 +336,7 @@ class Graph:
         elif type(seen) is Crashed:
             self._disturb(seen, is_idle=False)
         elif type(seen) is Injected:
-            self._disturb(seen, self._is_booted and is_void(seen.fault, self.session.world))
+            self._disturb(seen, self._is_booted and changes_nothing(seen.fault, self.session.world))
 
     def _disturb(self, seen: Crashed | Injected, is_idle: bool) -> None:
         if isinstance(seen, Crashed):

@@ -9,7 +9,7 @@ from playground.session.events.sentences import log_of, note_clause
 from playground.session.events.service_log import EarlierNote
 
 
-def groundwork(graph: Graph, point: Point) -> tuple[list[Reason], Point | None]:
+def timer_prerequisites(graph: Graph, point: Point) -> tuple[list[Reason], Point | None]:
     """The reasons that its system names for a timer's first note, and the turn that it undoes, if that is traced."""
     words = point.notes[0].words if point.notes else None
     reversal = log_of(point.system).reversals.get(words.rule) if words else None

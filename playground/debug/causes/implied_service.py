@@ -13,13 +13,13 @@ from playground.session.plugin.inspection import Inspection
 from playground.session.session import Session
 
 
-def spelt_out(condition: Condition, session: Session, service: str) -> Condition:
+def with_implied_services(condition: Condition, session: Session, service: str) -> Condition:
     """The condition with a service in each question that leaves it in doubt. Raises BadInput if none can answer."""
     match condition:
         case conditions.Both(parts) | conditions.Either(parts):
-            return replace(condition, conditions=tuple(spelt_out(part, session, service) for part in parts))
+            return replace(condition, conditions=tuple(with_implied_services(part, session, service) for part in parts))
         case conditions.Negation(part):
-            return conditions.Negation(spelt_out(part, session, service))
+            return conditions.Negation(with_implied_services(part, session, service))
         case conditions.ValueComparison(_, left, right):
             return replace(condition, left=_term(left, session, service), right=_term(right, session, service))
         case _:

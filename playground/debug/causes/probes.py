@@ -13,7 +13,7 @@ from msgspec.structs import astuple
 
 from algorithms.kv import Pairs
 from algorithms.machine import Record
-from playground.debug.causes.implied_service import spelt_out
+from playground.debug.causes.implied_service import with_implied_services
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.runs.conditions.evaluation import calls_in, evaluate, format_answer, look_up
@@ -37,7 +37,7 @@ def question_probe(subject: str, session: Session, service: str) -> tuple[str, P
     parsed = parse_condition(subject, "why")
     if not any(calls_in(parsed)):
         raise BadInput(f'{brief(subject)} does not refer to anything in this run; try "role(n1)", n1.term or "#48"')
-    expression = spelt_out(parsed, session, service)
+    expression = with_implied_services(parsed, session, service)
     if not isinstance(expression, Call | Sum) and (error := impossible(expression, session)):
         raise BadInput(error)
 

@@ -77,7 +77,7 @@ def relied_on(graph: Graph, point: Point) -> list[Reliance]:
     return found
 
 
-def news_in(flight: Flight) -> Point | None:
+def decision_carried_by(flight: Flight) -> Point | None:
     """The sender's last turn with a note without which the message would have said something else."""
 
     def contents(effects: Sequence[Effect]) -> list[object]:

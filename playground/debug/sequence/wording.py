@@ -22,7 +22,7 @@ from playground.debug.sequence.rows import (
 )
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
-from playground.session.events.sentences import in_all, log_of, note_clause, subject
+from playground.session.events.sentences import log_of, note_clause, reason_for_all_attempts, subject
 from playground.status.words import lasting
 
 SLOW = 40_000
@@ -47,7 +47,7 @@ def words_of(row: Row) -> str:
         return row.words
     if isinstance(row, Messages):
         return phrase_of(row.arrows[0].flight)
-    return _fold_words(row) if isinstance(row, Fold) else visible(in_all(_mark_words(row)))
+    return _fold_words(row) if isinstance(row, Fold) else visible(reason_for_all_attempts(_mark_words(row)))
 
 
 def action_words(graph: Graph, fault: Point, services: Sequence[str]) -> str:

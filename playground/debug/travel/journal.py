@@ -12,7 +12,7 @@ from typing import NamedTuple
 from algorithms.machine import Note, Started
 from nodes.faults import Kill, PowerLoss, Restart, StopService
 from nodes.observation import NO_SERVICE, Crashed, Injected, Observation, Turn, Watch
-from playground.runs.commands.no_effect import is_void
+from playground.runs.commands.no_effect import changes_nothing
 from playground.session.session import Session
 
 MOST_FAULTS = 2_000
@@ -86,7 +86,7 @@ class Journal:
         if not isinstance(seen, Injected | Crashed):
             return
         command = self._present_command()
-        is_idle = isinstance(seen, Injected) and is_void(seen.fault, self._session.world)
+        is_idle = isinstance(seen, Injected) and changes_nothing(seen.fault, self._session.world)
         self._faults.append(PastFault(seen, is_idle, command))
         if command is None and not is_idle:
             self._end_roles(seen)

@@ -29,7 +29,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import read_text
 from playground.io.processes import spread
-from playground.runs.playing.evidence import decided, evidence_of
+from playground.runs.playing.evidence import evidence_of, with_evidence_verdict
 from playground.runs.playing.result import LIVENESS
 from playground.runs.playing.run import played
 from playground.runs.scenarios.scenario import Scenario, load
@@ -113,7 +113,7 @@ def _failure(test: Scenario, seeds: Sequence[int], source: str, hints: Mapping[s
     for seed in seeds:
         running = played(replace(test, seed=seed))
         result = running.result()
-        checks = decided(result, evidence_of(running, result)).checks
+        checks = with_evidence_verdict(result, evidence_of(running, result)).checks
         if failed := [check for check in checks if check.verdict != "pass"]:
             safety = (*SAFETY, *hosting().safety_rules(test.spec))
             unsafe = {check.name for check in failed if check.name in safety and check.verdict == "fail"}

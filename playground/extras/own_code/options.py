@@ -44,8 +44,8 @@ ENDLESS = 100_000
 """So many seeds stand for a sweep that only its time ends."""
 
 OF_THE_CODE = ("programs", "servers", "client", "scenario", "env", "test_file", "real_time")
-OF_THE_EFFORT = ("seed", "seeds", "steps", "time", "jobs", "keep_going")
-OF_THE_REPORT = ("to", "force", "json", "junit", "verbose", "pdb")
+EFFORT_OPTIONS = ("seed", "seeds", "steps", "time", "jobs", "keep_going")
+REPORT_OPTIONS = ("to", "force", "json", "junit", "verbose", "pdb")
 """Fields of `Options`. The others say what is tested."""
 
 

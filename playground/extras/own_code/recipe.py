@@ -16,7 +16,7 @@ from msgspec.structs import asdict, replace
 
 from playground.extras.hosts.maelstrom.hosting import code_of
 from playground.extras.hosts.maelstrom.search.following import Schedule
-from playground.extras.own_code.options import OF_THE_CODE, OF_THE_EFFORT, OF_THE_REPORT, Options
+from playground.extras.own_code.options import EFFORT_OPTIONS, OF_THE_CODE, REPORT_OPTIONS, Options
 from playground.extras.own_code.plan import Scope
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
@@ -77,7 +77,7 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 def flags_of(options: Options) -> dict[str, Any]:
     usual = asdict(Options())
-    left_out = (*OF_THE_CODE, *OF_THE_EFFORT, *OF_THE_REPORT)
+    left_out = (*OF_THE_CODE, *EFFORT_OPTIONS, *REPORT_OPTIONS)
     return {name: value for name, value in asdict(options).items() if value != usual[name] and name not in left_out}
 
 

@@ -40,7 +40,7 @@ from playground.extras.own_code.preparation import Experiment
 from playground.extras.own_code.programs.setup import scenario_of
 from playground.extras.own_code.retrial import Retrial
 from playground.extras.own_code.severity import is_outage
-from playground.extras.own_code.slowness import blaming_a_flood, where_the_time_goes
+from playground.extras.own_code.slowness import blaming_a_flood, profile_slow_run
 from playground.extras.own_code.sweep import Found, SeedSweep
 from playground.extras.own_code.without_faults import new_failure_in, without_faults
 from playground.io.deadline import OUT_OF_TIME, TimeIsUp, deadline
@@ -71,7 +71,7 @@ FEW_SEEDS = 20
 """A pass with fewer seeds than this reports the probability of having missed a rare bug."""
 RARE = 0.1
 """The fraction of runs in which a rare bug is assumed to occur."""
-OF_OUTAGES = {"no-crash", "progress", "liveness", "ends", "eventually"}
+OUTAGE_CHECKS = {"no-crash", "progress", "liveness", "ends", "eventually"}
 """The checks that detect only crashes and stalls."""
 
 # Announcements of the extra work that follows a failure.
@@ -227,7 +227,7 @@ class Examination:
 
     def _may_find_worse(self, evidence: Evidence) -> bool:
         """Return whether to search past an outage, which is useful only if the runs check more than outages."""
-        return self.limits.looks_for_worse and not OF_OUTAGES.issuperset(coverage.checked(self.experiment, evidence))
+        return self.limits.looks_for_worse and not OUTAGE_CHECKS.issuperset(coverage.checked(self.experiment, evidence))
 
     def _note_wider_experiment(self, evidence: Evidence) -> None:
         """Set `_wider_experiment` if the evidence calls for one and none has been chosen yet."""
@@ -445,7 +445,7 @@ class Examination:
         if self.sweep.tried < limits.least_seeds and not self.experiment.plan.is_futile:
             self._status = "Profiling a slow run"
             first_unfinished_seed = limits.seeds[self.sweep.tried]
-            self._remarks += where_the_time_goes(scenario, first_unfinished_seed, limits.sweep_time)
+            self._remarks += profile_slow_run(scenario, first_unfinished_seed, limits.sweep_time)
 
     # ------------------------------------------------------------ verdict
 

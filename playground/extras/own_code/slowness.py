@@ -121,7 +121,7 @@ def _event_of(turn: Turn) -> tuple[str, str]:
     return MESSAGE, brief(getattr(event.message, "type_name", type(event.message).__name__), 60)
 
 
-def where_the_time_goes(scenario: Scenario, seed: int | None, time_of_test: float) -> tuple[Remark, ...]:
+def profile_slow_run(scenario: Scenario, seed: int | None, time_of_test: float) -> tuple[Remark, ...]:
     """Watch the beginning of a run once more. The result is empty if that shows nothing.
 
     Without a seed it is a dry run, which goes on past the scenario's steps.

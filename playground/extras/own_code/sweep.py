@@ -47,7 +47,7 @@ from playground.session.failure import how_to_see
 from playground.session.language import write_duration
 from playground.session.own_code import programs_of
 from playground.session.plugin.catalogue import PROGRAM
-from playground.session.set_option import changed
+from playground.session.set_option import apply_set_options
 from playground.session.spec import Spec
 
 NEVER_TRUE = "never-true"
@@ -334,5 +334,5 @@ def _with_long_timeout(spec: Spec) -> Spec:
     """The cluster with `LONG_RECOVERY_TIMEOUT`, unless it sets `patience`, is slower anyway, or has no programs."""
     for settings in (service.settings for service in spec.services if service.name == PROGRAM):
         if not getattr(settings, "patience", 0) and getattr(settings, "lasting", 0) < LONG_RECOVERY_TIMEOUT:
-            return changed(spec, [f"{PROGRAM}.patience={write_duration(LONG_RECOVERY_TIMEOUT)}"])
+            return apply_set_options(spec, [f"{PROGRAM}.patience={write_duration(LONG_RECOVERY_TIMEOUT)}"])
     return spec

@@ -18,7 +18,7 @@ from playground.runs.scenarios.built_in import all_names, built_in, is_built_in
 from playground.runs.scenarios.scenario import Scenario, load
 from playground.session.plugin.catalogue import names, other_names, system_called
 from playground.session.plugin.registry import system_of
-from playground.session.set_option import changed
+from playground.session.set_option import apply_set_options
 from playground.session.spec import ServiceSpec, Spec, service_of, with_gateways
 from playground.session.timings import time_to_settle
 
@@ -61,7 +61,7 @@ def with_real_timings(scenario: Scenario) -> Scenario:
     """The scenario with the real systems' timings wherever it has the default. Raises BadInput."""
     if not any(system_of(service.kind).real_timings for service in scenario.spec.services):
         raise BadInput(f"real timings exist for {_with_real_timings()}, and this cluster has neither")
-    spec = changed(scenario.spec, ["real_timings=true"], "with real timings")
+    spec = apply_set_options(scenario.spec, ["real_timings=true"], "with real timings")
     settle = max(scenario.expect.settle, time_to_settle(spec, SETTLE))
     return replace(scenario, spec=spec, expect=replace(scenario.expect, settle=settle))
 

@@ -13,7 +13,7 @@ from playground.extras.serving.remote import Remote
 from playground.extras.serving.running import announced
 from playground.extras.serving.server import Server, has_story, script_check, with_checks
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.playing.evidence import decided, evidence_of
+from playground.runs.playing.evidence import evidence_of, with_evidence_verdict
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 
@@ -78,10 +78,10 @@ class Drivers:
             detail = f"no client connected; a program finds the addresses in {', '.join(ports.variables())}"
             result = with_checks(result, CheckResult("connected", "fail", detail, rule="connected"))
         evidence = evidence_of(remote.run, own, wants_faults=self._chaos is not None)
-        remote.report.set_result(remote.as_json(decided(result, evidence)))
+        remote.report.set_result(remote.as_json(with_evidence_verdict(result, evidence)))
         if program is None:
-            return own, decided(result, evidence)
+            return own, with_evidence_verdict(result, evidence)
         while not program.has_ended and not interrupted():  # It has asked for the report, and may still act on it.
             time.sleep(0.01)
         program.close()
-        return own, decided(with_checks(result, program.check()), evidence)
+        return own, with_evidence_verdict(with_checks(result, program.check()), evidence)

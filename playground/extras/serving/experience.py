@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Sequence
 
 from playground.session.language.wire import RequestFault
-from playground.status.slow_threshold import SILENCE
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 MOST_CLIENTS = 200
 """The most clients of one gateway. Further ones are counted together."""
@@ -91,7 +91,7 @@ class Admitted:
         client.requests += 1
         again = [subject for subject in subjects if (subject, content) in client.failed] if client.failed else []
         for each in subjects if client.refused_at else ():
-            if began - client.refused_at.pop(each, began) > SILENCE and not again:
+            if began - client.refused_at.pop(each, began) > CLIENT_IDLE_TIME and not again:
                 client.resumed_at[each] = began
         if again:
             client.retries += 1

@@ -18,7 +18,7 @@ from playground.figures.measure.summary import OutageLog, kind_of
 from playground.figures.record import CausePhase, Outage
 from playground.status.causes import DISCONNECTED, OVERLOADED, Cause, Missing, Reason, common_cause
 from playground.status.servers import CUT_OFF
-from playground.status.slow_threshold import SILENCE
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
 from playground.status.state import WHOLE
 
 LEAST_SHARE = 0.2
@@ -42,7 +42,7 @@ def phases_of(interval: Interval, context: ServiceContext, clients: Collection[s
             _extend(phases, CausePhase(cause, time.start, time.stop))
         elif first is not None:
             timeout = context.timeout_of(clients)
-            until = min(time.stop, interval.since + timeout.length + SILENCE)
+            until = min(time.stop, interval.since + timeout.length + CLIENT_IDLE_TIME)
             if time.start < interval.since + timeout.length and (old := _silent_leader(interval, first, diagnosis)):
                 _extend(phases, CausePhase(replace(old, timeout=timeout.words), time.start, until))
     return phases or _hold_ups(interval, context) or _full_queues(interval, context)

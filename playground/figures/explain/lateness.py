@@ -16,7 +16,7 @@ from playground.figures.measure.requests import Request
 from playground.figures.measure.service_context import SEVERAL
 from playground.figures.measure.summary import OutageLog
 from playground.figures.record import Period
-from playground.status.slow_threshold import SILENCE
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 
 def series_in(
@@ -26,7 +26,7 @@ def series_in(
     ended = [interval for interval in intervals if not interval.is_open]
     if len(joined(times_of(ended))) < SEVERAL:
         return
-    for time in joined(times_of(intervals), pause=SILENCE):
+    for time in joined(times_of(intervals), pause=CLIENT_IDLE_TIME):
         if time.stop <= window.start or time.start >= window.stop:
             continue
         series = [interval for interval in ended if interval.since in time]

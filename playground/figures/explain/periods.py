@@ -13,7 +13,7 @@ from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.summary import OutageLog, kind_of, named
 from playground.figures.record import CausePhase, Period
 from playground.status.causes import OVERLOADED, Missing, Reason
-from playground.status.slow_threshold import LONG, PAUSE, SILENCE
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG, LONG_WAIT_FACTOR
 
 MOST_PERIODS = 20
 """So many stay in the figures of a whole run, which sweeps keep."""
@@ -93,7 +93,7 @@ def _overloaded_in_both(earlier: CausePhase, later: CausePhase) -> tuple[Missing
     """Empty unless the two phases are parts of one overload, and one of them is brief."""
     if earlier.cause.reason is not later.cause.reason or earlier.until != later.since:
         return ()
-    if min(earlier.length, later.length) >= SILENCE:
+    if min(earlier.length, later.length) >= CLIENT_IDLE_TIME:
         return ()
     return tuple(
         absence for absence in earlier.cause.missing if absence.state == OVERLOADED and absence in later.cause.missing
@@ -127,7 +127,7 @@ def _period_of(group: Sequence[Interval]) -> Period:
 
 def _lasts(interval: Interval, log: OutageLog, clients: Collection[str]) -> bool:
     """Whether it goes on at the last step. Once its cause is gone, that takes a request that waits or fails anew."""
-    if not interval.is_open or log.until - interval.until > SILENCE:
+    if not interval.is_open or log.until - interval.until > CLIENT_IDLE_TIME:
         return False
     phases = phases_of(replace(interval, until=log.until), log.context, clients)
     if not phases or log.until in (interval.until, phases[-1].until):
@@ -137,7 +137,7 @@ def _lasts(interval: Interval, log: OutageLog, clients: Collection[str]) -> bool
 
 def _onset(interval: Interval, context: ServiceContext, clients: Collection[str]) -> int:
     """When it became an outage. Its first request may have been slow already when the cause came."""
-    beginning = replace(interval, until=min(interval.until, interval.since + PAUSE * context.slow_threshold))
+    beginning = replace(interval, until=min(interval.until, interval.since + LONG_WAIT_FACTOR * context.slow_threshold))
     phases = phases_of(beginning, context, clients)
     own = [phase for phase in phases if phase.cause.reason is Reason.CLIENT_CUT_OFF]
     first = own or phases
@@ -164,7 +164,7 @@ def _simultaneous(intervals: Sequence[Interval]) -> Iterator[list[Interval]]:
     group: list[Interval] = []
     first_end = 0
     for interval in intervals:
-        if group and (interval.since >= first_end or interval.since - group[0].since > SILENCE):
+        if group and (interval.since >= first_end or interval.since - group[0].since > CLIENT_IDLE_TIME):
             yield group
             group = []
         first_end = min(first_end, interval.until) if group else interval.until
@@ -175,7 +175,7 @@ def _simultaneous(intervals: Sequence[Interval]) -> Iterator[list[Interval]]:
 def _by_length(intervals: Sequence[Interval]) -> list[list[Interval]]:
     """The intervals that end with the first, and those that last far longer, if there are any."""
     shortest = min(interval.length for interval in intervals)
-    limit = max(2 * shortest, shortest + 2 * SILENCE)
+    limit = max(2 * shortest, shortest + 2 * CLIENT_IDLE_TIME)
     long = [interval for interval in intervals if interval.length > limit]
     short = [interval for interval in intervals if interval.length <= limit]
     return [short, long] if long else [short]

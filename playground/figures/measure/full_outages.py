@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from playground.status.slow_threshold import SILENCE, SLOW_THRESHOLD
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
 
 NO_OUTAGE = range(0)
 
@@ -112,7 +112,7 @@ class FullOutages:
 
     def _is_forgotten(self, now: int) -> bool:
         """Whether all clients have stopped asking."""
-        return not self._open and now - self._last_end > SILENCE
+        return not self._open and now - self._last_end > CLIENT_IDLE_TIME
 
     def _affects_all(self, now: int) -> bool:
         """Whether every client that uses the service has gone unserved for a while."""
@@ -127,7 +127,7 @@ class FullOutages:
         return self._is_gone(client, now)
 
     def _is_gone(self, client: str, now: int) -> bool:
-        return now - self._used[client] > SILENCE
+        return now - self._used[client] > CLIENT_IDLE_TIME
 
     def _close(self, at: int, has_waited: bool) -> range:
         is_long = bool(self._unserved) and at - self._since >= self.slow_threshold

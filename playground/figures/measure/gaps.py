@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from playground.figures.measure.intervals import Interval, Part
 from playground.figures.measure.requests import OpenRequest
 from playground.figures.measure.service_context import MANY, SEVERAL, ServiceContext
-from playground.status.slow_threshold import LONG, PAUSE, SILENCE, VERY_LONG
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG, LONG_WAIT_FACTOR, VERY_LONG
 from playground.status.state import WHOLE
 
 
@@ -87,7 +87,7 @@ class Gaps:
             witnessed = self._witnessed(time, waits)
         else:
             parts = others
-        was_slow = self._late_at is not None and time.start - self._late_at < SILENCE
+        was_slow = self._late_at is not None and time.start - self._late_at < CLIENT_IDLE_TIME
         return Gap(
             time=time,
             asked=asked,
@@ -135,7 +135,7 @@ class Gaps:
             else:
                 gap.is_among_late |= shows_slowness
                 gap.prompt_answers += not is_late
-        while self._recent and request.began - self._recent[0].drained_at > SILENCE:
+        while self._recent and request.began - self._recent[0].drained_at > CLIENT_IDLE_TIME:
             self.ended += self.outages_in(self._recent.pop(0), is_open=False)
 
     def _has_met_outage(self, request: OpenRequest, at: int) -> bool:
@@ -161,4 +161,4 @@ class Gaps:
         if gap.is_among_late or self._context.clients_take_turns:
             return VERY_LONG
         is_over_at_once = gap.lateness <= 0 and gap.prompt_answers >= SEVERAL
-        return 1 if gap.follows_change or (gap.asked >= SEVERAL and is_over_at_once) else PAUSE
+        return 1 if gap.follows_change or (gap.asked >= SEVERAL and is_over_at_once) else LONG_WAIT_FACTOR

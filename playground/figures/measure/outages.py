@@ -19,7 +19,7 @@ from playground.figures.measure.intervals import Interval, Part, by_part, covere
 from playground.figures.measure.requests import End, OpenRequest
 from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.shard_outages import ShardOutages
-from playground.status.slow_threshold import LONG, SILENCE, VERY_LONG
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG, VERY_LONG
 from playground.status.state import WHOLE
 
 MOST_OUTAGES = 2_000
@@ -210,13 +210,13 @@ class Outages:
             ]
             if not ends:
                 by_time.setdefault((interval.since, interval.until), []).append(interval)
-            elif interval.until - max(ends) > SILENCE:  # The clients have stopped.
+            elif interval.until - max(ends) > CLIENT_IDLE_TIME:  # The clients have stopped.
                 unasked.append(replace(interval, since=max(ends)))
         for (since, until), alike in by_time.items():
             overlapping = [outage for outage in met if outage.meets(since, until)]
             host = max(overlapping, key=lambda outage: outage.overlap(since, until), default=None)
             outlasts = alike[0].is_open and not any(outage.is_open for outage in overlapping)
-            if until - since - (0 if outlasts else covered(since, until, overlapping)) >= SILENCE:
+            if until - since - (0 if outlasts else covered(since, until, overlapping)) >= CLIENT_IDLE_TIME:
                 unasked += alike
             elif host is not None and host.overlap(since, until) >= self._slow_threshold:
                 cut = {"since": max(since, host.since), "until": min(until, host.until)}

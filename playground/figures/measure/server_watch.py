@@ -54,7 +54,7 @@ class ServerWatch:
         self.has_started = True
         self._follow(now)
 
-    def look(self, now: int) -> None:
+    def refresh_diagnosis(self, now: int) -> None:
         self.next_look = now - now % LOOK + LOOK
         self._take(self._cache.diagnosis(), now)
 

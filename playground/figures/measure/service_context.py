@@ -7,7 +7,7 @@ from typing import NamedTuple, Protocol
 
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis
 from playground.figures.measure.intervals import Part
-from playground.status.slow_threshold import PAUSE
+from playground.status.slow_threshold import LONG_WAIT_FACTOR
 from playground.status.state import WHOLE
 
 SEVERAL = 3
@@ -87,7 +87,7 @@ class ServiceContext(NamedTuple):
 
     def have_changed(self, time: range) -> bool:
         """Whether a server went missing, came back or took the lead, in this time or just before it."""
-        first, *later = self._during(range(time.start - PAUSE * self.slow_threshold, time.stop))
+        first, *later = self._during(range(time.start - LONG_WAIT_FACTOR * self.slow_threshold, time.stop))
         return any((it.present, it.contacts) != (first.present, first.contacts) for it in later)
 
     def fails_a_share(self, time: range, clients: Collection[str]) -> bool:

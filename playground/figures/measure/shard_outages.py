@@ -22,7 +22,7 @@ from playground.figures.measure.down_shards import DownShards
 from playground.figures.measure.intervals import Interval, Part
 from playground.figures.measure.requests import End, OpenRequest
 from playground.figures.measure.service_context import MANY, SEVERAL, ServiceContext
-from playground.status.slow_threshold import LONG, SILENCE, VERY_LONG
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG, VERY_LONG
 from playground.status.state import WHOLE
 
 MOST_UNCONFIRMED = 500
@@ -144,13 +144,13 @@ class ShardOutages:
                     own.last_end = now
                 if not own.open:
                     self._close(part, now)
-            elif not own.open and now - own.last_end > SILENCE and not self._context.was_down(part, now):
+            elif not own.open and now - own.last_end > CLIENT_IDLE_TIME and not self._context.was_down(part, now):
                 self._close(part, own.last_end)  # A shard that goes down only now begins a new outage.
 
     def _is_over(self, part: Part, now: int) -> bool:
         """Whether nobody has asked for a while. Two failures are one outage if the shard was down between them."""
         own = self._unserved[part]
-        return not own.open and now - own.last_end > SILENCE and not self._context.is_down(part)
+        return not own.open and now - own.last_end > CLIENT_IDLE_TIME and not self._context.is_down(part)
 
     def _close(self, part: Part, now: int) -> None:
         own = self._unserved.pop(part)

@@ -173,7 +173,7 @@ def kind_of(is_read: bool) -> str:
     return "reads" if is_read else "writes"
 
 
-def is_further(unavailability: Unavailability, log: OutageLog) -> bool:
+def is_missing_from_outages(unavailability: Unavailability, log: OutageLog) -> bool:
     """Whether no timeout ends it, and the intervals cannot show it: they have only the kinds that clients send."""
     if not unavailability.lack or unavailability.length < SHORTEST:
         return False

@@ -35,7 +35,7 @@ from playground.session.language import write_duration
 from playground.session.language.names import words_in
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.registry import system_of
-from playground.session.set_option import changed
+from playground.session.set_option import apply_set_options
 from playground.session.spec import Spec
 from playground.session.table_conversion import cluster_table, workload_table
 from playground.session.workload import WorkloadSpec
@@ -326,11 +326,11 @@ def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]
     """The cluster with those groups of settings that contradict no earlier one, and these settings."""
     settings = tuple(setting for group in drawn for setting in group)
     with suppress(BadInput):
-        return changed(spec, settings), settings
+        return apply_set_options(spec, settings), settings
     settings = ()
     for group in filter(None, drawn):
         with suppress(BadInput):
-            spec = changed(spec, group)
+            spec = apply_set_options(spec, group)
             settings = (*settings, *group)
     return spec, settings
 
@@ -377,4 +377,4 @@ def _ending_earlier(spec: Spec, by: int, end: int) -> Spec:
     ends = {
         name: work.until - by for name, work in works.items() if work and work.until >= max(end, work.start + by + 1)
     }
-    return changed(spec, [f"workload.{name}.until={write_duration(until)}" for name, until in ends.items()])
+    return apply_set_options(spec, [f"workload.{name}.until={write_duration(until)}" for name, until in ends.items()])

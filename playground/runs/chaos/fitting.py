@@ -32,7 +32,7 @@ LONGEST_FAULT = 4
 SHORTEST_RUN = 6
 
 
-def keeping(chaos: Chaos, settings: Iterable[str]) -> Chaos:
+def preserving_settings(chaos: Chaos, settings: Iterable[str]) -> Chaos:
     """The same faults, with no draw that could overrule one of these settings."""
     choices = (OVERRULING.get(key_of(setting).partition(".")[0], "settings") for setting in settings)
     return replace(chaos, fixed=tuple(dict.fromkeys((*chaos.fixed, *choices))))

@@ -15,7 +15,7 @@ from playground.runs.commands.implied_targets import in_view
 from playground.runs.commands.topology import arrange, topology_of
 from playground.session.language import Ask, Command, parse, write
 from playground.session.language.names import next_name
-from playground.session.language.requests import nodes_of, request_of, single_of, verb_of, whole_shutdown
+from playground.session.language.requests import as_node_shutdown, nodes_of, request_of, single_of, verb_of
 from playground.session.language.validity import (
     ADD_NODE,
     REMOVE_NODE,
@@ -40,7 +40,7 @@ def carry_out(
         return session.do(command, where, names)
     if adds_node(command):
         return add_everywhere(session, command, where, names)
-    done = session.do(whole_shutdown(command) or command, where, names)
+    done = session.do(as_node_shutdown(command) or command, where, names)
     for line in after_removal(session, done, leaving) if removes_node(command) else ():
         session.do(line, where)
     return done
@@ -107,7 +107,7 @@ def changes_nodes(command: Command | None) -> bool:
     """Whether the command is worded as a request, but adds, removes or shuts down a node of all services."""
     if not isinstance(command, Ask):
         return False
-    return bool(whole_shutdown(command)) or removes_node(command) or (command.service is None and adds_node(command))
+    return bool(as_node_shutdown(command)) or removes_node(command) or (command.service is None and adds_node(command))
 
 
 def after_removal(session: Session, done: Done, leaving: Collection[str] = ()) -> list[str]:

@@ -19,7 +19,7 @@ from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.values import Choice, OnLinks, OnNodes, OnPoint, Partition, Some, names_in
 from playground.session.recording import Intervention
-from playground.status.slow_threshold import SILENCE
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 _USUAL_QUEUE = f" queue {Limit('', '', 0).queue}B"
 _CHANGES = ("consume stop", "group remove", "elect", "topic alter", "topic delete")
@@ -77,7 +77,7 @@ def with_events(
 
 def testing_times(faults: Sequence[FaultSpan], has_workload: bool) -> list[range]:
     """When a service has to be asked for its outages to count. A short fault may fall between a workload's requests."""
-    shortest = SILENCE if has_workload else 0
+    shortest = CLIENT_IDLE_TIME if has_workload else 0
     return [range(span.since, span.until) for span in faults if span.until - span.since > shortest]
 
 

@@ -14,20 +14,24 @@ from playground.session.session import Session
 from playground.session.timelines import title_of
 
 
-def is_void(fault: Fault, world: World) -> bool:
+def changes_nothing(fault: Fault, world: World) -> bool:
     """Whether a fault that is about to strike changes nothing, as `resume all` does to a node that runs."""
     if isinstance(fault, LinkFault):
         return not world.held and world.network.link(fault.source, fault.target).has(fault)
     match fault:
         case faults.Mute(name) | faults.Deafen(name):
             ways = ((name, peer) if type(fault) is faults.Mute else (peer, name) for peer in world.names)
-            return all(is_void(faults.Cut(one, other), world) for one, other in ways if one != other)
+            return all(changes_nothing(faults.Cut(one, other), world) for one, other in ways if one != other)
         case faults.Partition():
             return bool(parted := _parted(world)) and parted == _parted_by(fault)
         case faults.Heal():
             return not (world.held or any(link.blocked or link.is_disturbed for link in world.network.links()))
         case faults.Calm():
-            return not world.awaits() and is_void(faults.Heal(), world) and all(map(_is_calm, world.nodes.values()))
+            return (
+                not world.awaits()
+                and changes_nothing(faults.Heal(), world)
+                and all(map(_is_calm, world.nodes.values()))
+            )
     return hasattr(fault, "node") and _node_has(world.node(fault.node), fault)
 
 
@@ -68,7 +72,7 @@ def _is_calm(node: Node) -> bool:
 def why_void(fault: Fault, session: Session) -> str:
     """Why a fault that is about to strike changes nothing; empty if it may change something."""
     world = session.world
-    if not is_void(fault, world):
+    if not changes_nothing(fault, world):
         return ""
     if isinstance(fault, faults.ServiceFault) and world.node(fault.node).up:
         state = "stopped" if isinstance(fault, faults.StopService) else "started"
@@ -100,8 +104,11 @@ def condition_of(node: Node) -> str:
     return "paused" if node.paused else "running"
 
 
-def worth_telling(void: Mapping[Fault, object]) -> list[Fault]:
-    """Takes `is_void` for each fault of a command. Its links go together, or a cut might seem to be one way only."""
+def faults_to_log(void: Mapping[Fault, object]) -> list[Fault]:
+    """Choose the faults of a command to log, given the result of `changes_nothing` for each.
+
+    The links of a command are logged together, because otherwise a cut might seem to be one way only.
+    """
     return [] if all(void.values()) else [fault for fault in void if isinstance(fault, LinkFault) or not void[fault]]
 
 

@@ -77,7 +77,7 @@ def _until_done(session: Callable[[], Session], asked_before: int, healthy_befor
 def _requests_since(session: Session, asked_before: int) -> list[tuple[str, Record | None]]:
     """The text and the outcome of each request after the first `asked_before`."""
     answers = session.answers
-    answers.look(session.world)
+    answers.copy_outcomes_from(session.world)
     latest = list(answers.requests.items())[asked_before:]
     return [(write(replace(ask, client=None)), answers.outcome(number)) for number, ask in latest]
 

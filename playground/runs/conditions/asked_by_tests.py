@@ -7,7 +7,7 @@ from typing import Any
 from playground.io.errors import BadInput
 from playground.runs.conditions.evaluation import Nodes, evaluate, explain, format_answer, look_up, named
 from playground.runs.conditions.impossible import impossible
-from playground.runs.conditions.unit_mistakes import misread
+from playground.runs.conditions.unit_mistakes import unit_errors
 from playground.session.language import Names, names_of, parse_condition
 from playground.session.language.conditions import Call, Condition, Constant, Sum, Word
 from playground.session.language.values import Group
@@ -28,7 +28,7 @@ class TextQuestion:
         self._session = session
         self._names = names
         self._condition: Condition = parse_condition(text, "the condition", 1, names_now(session, names))
-        if mistake := next(misread(self._condition, session.spec), ""):
+        if mistake := next(unit_errors(self._condition, session.spec), ""):
             raise BadInput(mistake)
 
     def holds(self) -> bool:

@@ -14,7 +14,7 @@ from itertools import combinations
 from playground.io.errors import LONGEST, nearest
 from playground.io.escaping import brief
 from playground.runs.conditions.inquiry import Inquiry
-from playground.runs.conditions.unit_mistakes import misread
+from playground.runs.conditions.unit_mistakes import unit_errors
 from playground.session.language.conditions import (
     Both,
     Call,
@@ -51,7 +51,7 @@ def impossible(condition: Condition, session: Session, names: Collection[str] = 
 
     `names` denote nodes, besides those that exist now.
     """
-    mistakes = (*misread(condition, session.spec), *_Examination(session, names).of_condition(condition))
+    mistakes = (*unit_errors(condition, session.spec), *_Examination(session, names).of_condition(condition))
     return "; ".join(dict.fromkeys(mistakes))
 
 

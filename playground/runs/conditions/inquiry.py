@@ -212,7 +212,7 @@ def _acknowledged(inquiry: Inquiry, key: str) -> kv.Value:
     Only requests that were sent by commands count, and not those of a workload.
     """
     answers = inquiry.session.answers
-    answers.look(inquiry.world)  # Collects the outcomes that have arrived since the last call.
+    answers.copy_outcomes_from(inquiry.world)  # Collects the outcomes that have arrived since the last call.
     for request_id, ask in reversed(answers.requests.items()):
         match ask.request, answers.outcome(request_id):
             case kv.Put(written_key, value), Ok() if written_key == key:

@@ -33,14 +33,14 @@ UNITS = {name: _unit_of(figure) for name, figure in BY_QUESTION.items() if figur
 NEED_CAPACITY = ("utilization", "overloaded-for", "ceiling")
 
 
-def misread(condition: Condition, spec: Spec) -> Iterator[str]:
+def unit_errors(condition: Condition, spec: Spec) -> Iterator[str]:
     """A clause for each such mistake, with what to write instead. This needs no running cluster."""
     match condition:
         case Either(parts) | Both(parts):
             for part in parts:
-                yield from misread(part, spec)
+                yield from unit_errors(part, spec)
         case Negation(part):
-            yield from misread(part, spec)
+            yield from unit_errors(part, spec)
         case ValueComparison(_, left, right):
             for asked, other in ((left, right), (right, left)):
                 if isinstance(asked, Call) and (mistake := _wrong_question(asked, other, spec) or _unit(asked, other)):

@@ -22,14 +22,14 @@ from playground.runs.commands.add_and_remove_nodes import (
     removes_node,
 )
 from playground.runs.commands.implied_targets import in_view, read
-from playground.runs.commands.no_effect import worth_telling
+from playground.runs.commands.no_effect import faults_to_log
 from playground.runs.commands.several import at_an_operators_pace, leaving_nodes
 from playground.runs.commands.step_warnings import NOT_ADDED, FaultEffects, StepWarning, StepWarnings, kept_by
 from playground.runs.narration.captions.commands import command_clause
 from playground.runs.narration.captions.naming import Naming
 from playground.runs.narration.story.actions import action_lines
 from playground.session.language import Ask, Command, affected_nodes, faults_of, parse, write
-from playground.session.language.requests import is_several, nodes_of, verb_of, whole_shutdown
+from playground.session.language.requests import as_node_shutdown, is_several, nodes_of, verb_of
 from playground.session.language.validity import is_left_to_cluster, service_to_change
 from playground.session.language.values import (
     Choice,
@@ -96,7 +96,7 @@ def _single(situation: Situation, line: str, do: Do, leaving: Sequence[str] = ()
     given = read(session, line)
     if isinstance(given, Ask) and given.service is None and adds_node(given):
         return Answer("\n".join(_addition(situation, given, do)))
-    if given and session.spec.services[1:] and (whole := whole_shutdown(given)):
+    if given and session.spec.services[1:] and (whole := as_node_shutdown(given)):
         line = write(whole)
     aimed = in_view(session, line, situation.service)
     step_warnings = StepWarnings.after(session)
@@ -149,11 +149,11 @@ def offer(situation: Situation, purpose: str, line: str) -> str:
 
 
 def _is_void(done: Command, void: dict[Fault, str]) -> bool:
-    return bool(faults_of(done)) and not worth_telling({fault: void.get(fault) for fault in faults_of(done)})
+    return bool(faults_of(done)) and not faults_to_log({fault: void.get(fault) for fault in faults_of(done)})
 
 
 def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str], void: dict[Fault, str]) -> str:
-    faults = worth_telling({fault: void.get(fault) for fault in faults_of(done)})
+    faults = faults_to_log({fault: void.get(fault) for fault in faults_of(done)})
     if _is_void(done, void):
         names = names_in(done.nodes) if isinstance(done, OnNodes) else ()
         way = offer(situation, f"start {'them' if names[1:] else 'it'} again", f"restart {' '.join(names)}")

@@ -105,7 +105,7 @@ class _Rehearsal:
         spec = self.session.spec
         answers = self.session.answers
         services = self._monitor.services
-        answers.look(self.session.world)
+        answers.copy_outcomes_from(self.session.world)
         busy = {name: services[name].requests.succeeded > 0 for name in services if spec.work(name) is not None}
         for number, ask in answers.requests.items():
             is_done = not isinstance(answers.outcome(number), Failed | Unknown | None)

@@ -22,7 +22,7 @@ from playground.runs.narration.captions.naming import Naming
 from playground.runs.scenarios.scenario import Scenario
 from playground.runs.steps.evaluated_steps import EvaluatedStep, open_questions, parts_of
 from playground.runs.steps.script import Script
-from playground.runs.steps.show import GAP
+from playground.runs.steps.show import VALUE_PLACEHOLDER
 from playground.session.language import Ask, parse, write
 from playground.session.language.conditions import Call, Condition, Term, ValueComparison, Word
 from playground.session.language.names import IT
@@ -98,7 +98,7 @@ def account_of(scenario: Scenario, script: Script, commands: Sequence[GivenComma
     # The sort is stable, so a reading stays before the command that was recorded next.
     placed = [*_readings(script), *_commands(script, commands, end, is_random=scenario.chaos is not None)]
     story = "" if scenario.is_edited else scenario.story
-    points = [line for block in script.shown if GAP in block.label for line in block.lines]
+    points = [line for block in script.shown if VALUE_PLACEHOLDER in block.label for line in block.lines]
     moments = [moment for _, moment in sorted(placed, key=lambda pair: pair[0])]
     return Account(
         story=story,
@@ -117,7 +117,7 @@ def _commands(
 ) -> Iterator[tuple[int, Moment]]:
     """Each with its place in the recording. Random faults bring many repairs and requests, which are left out."""
     session = script.session
-    session.answers.look(session.world)
+    session.answers.copy_outcomes_from(session.world)
     ids = session.answers.ids_by_place()
     typed = {request.request_id for request in script.asked}
     asks = {command: parse(command.recorded.text) for command in commands if command.recorded.is_request}

@@ -42,7 +42,7 @@ def lift_capacity(session: Session) -> None:
             _set_load(session, max(FAINT, round(LIGHT_RATE / highest, 4)))
 
 
-def ease(session: Session) -> None:
+def lower_load(session: Session) -> None:
     """Lower the load to a trickle, or further if a trickle of some workload would still be heavy."""
     spec = session.spec
     highest = max(usual_rate(spec, service.name) for service in spec.services)

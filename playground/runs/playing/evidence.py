@@ -138,7 +138,7 @@ def _real_nodes(spec: Spec) -> set[str]:
     return {*spec.gateways} if not busy_clients(spec) else set()
 
 
-def decided(result: RunResult, evidence: Evidence | None) -> RunResult:
+def with_evidence_verdict(result: RunResult, evidence: Evidence | None) -> RunResult:
     """The result with its evidence. If that is too little for a pass, the check `EXERCISED` says why."""
     decision = decide((check.verdict for check in result.checks), evidence)
     if not decision.gaps:
@@ -148,7 +148,7 @@ def decided(result: RunResult, evidence: Evidence | None) -> RunResult:
     return replace(result, effort=evidence, verdict="fail", checks=(check, *result.checks), gaps=decision.gaps)
 
 
-def must_show_work(run: Run) -> bool:
+def requires_evidence(run: Run) -> bool:
     """Whether a single run passes only with evidence.
 
     Users' code must be seen to work. But a scenario that scripts every fault and request may mean to serve nothing.
@@ -161,7 +161,7 @@ def must_show_work(run: Run) -> bool:
 
 def earned(run: Run, result: RunResult) -> RunResult:
     """The result of a single run, in which a user's code passes only if it was seen to work."""
-    return decided(result, evidence_of(run, result)) if must_show_work(run) else result
+    return with_evidence_verdict(result, evidence_of(run, result)) if requires_evidence(run) else result
 
 
 def run_scenario(

@@ -108,7 +108,7 @@ class _SettlePhase:
         self._in_overtime.discard(name)
         settling = self._waiting[name]
         if isinstance(settling, NeverIdle) and self._has_workload(name) and settling.is_never_idle():
-            easing.ease(self._session)
+            easing.lower_load(self._session)
 
     def _has_workload(self, name: str) -> bool:
         return self._session.spec.work(name) is not None
@@ -157,7 +157,7 @@ class _SettlePhase:
         if name not in self._in_overtime:
             self._in_overtime.add(name)
             if self._has_workload(name):
-                easing.ease(self._session)
+                easing.lower_load(self._session)
         elif easing.is_noticeable(self._session, name):
             easing.ease_further(self._session)
         else:
@@ -191,7 +191,7 @@ class _SettlePhase:
         return excuse
 
 
-def with_core(
+def with_majority_check(
     liveness: CheckResult, faults: ObservingFaults, histories: Mapping[str, Sequence[Operation]]
 ) -> CheckResult:
     """If the random faults left only a core of servers healthy for a while, that core must have served clients too."""

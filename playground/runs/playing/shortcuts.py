@@ -15,7 +15,7 @@ from playground.session.language.steps import commands_in
 from playground.session.plugin.catalogue import IMITATIONS
 from playground.session.plugin.checking import Weakness, injects
 from playground.session.session import Session
-from playground.status.slow_threshold import PAUSE
+from playground.status.slow_threshold import LONG_WAIT_FACTOR
 
 STEADY = 3 * SECOND
 """An outcome is steady once it has not changed for so long, or for longer on a slow network."""
@@ -69,7 +69,7 @@ class SteadyStateDetector:
             for service in session.spec.services
         )
         self._earliest = session.world.now + max(times)
-        self._steady = max(STEADY, *(PAUSE * meter.slow_threshold for meter in meters.values()))
+        self._steady = max(STEADY, *(LONG_WAIT_FACTOR * meter.slow_threshold for meter in meters.values()))
         self._next_look = 0
         self._seen: list[Hashable] = []
         self._since = session.world.now

@@ -12,7 +12,7 @@ from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step, steps_of
 from playground.runs.reports.step_times import boundaries_of
 from playground.session.session import Session
-from playground.status.slow_threshold import SILENCE
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 
 def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str]) -> Overview:
@@ -31,7 +31,7 @@ def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], mo
     if len(boundaries) <= most + 1:
         overview = _with_experiences(overview, session, monitor, services)
     else:
-        since = boundaries[-most].at - SILENCE  # Requests are under way when a fault strikes.
+        since = boundaries[-most].at - CLIENT_IDLE_TIME  # Requests are under way when a fault strikes.
         overview = _with_recent_experiences(overview, monitor, services, since)
 
     # A wiped disk loses its writes in the very instant of the command, which would count as before it.

@@ -42,7 +42,7 @@ from playground.runs.reports.incident import Reaction, Step, steps_of
 from playground.runs.reports.member_remarks import MemberRemark, member_remarks, place_of
 from playground.runs.reports.moments import asides, refusal
 from playground.status.causes import Cause, Reason
-from playground.status.slow_threshold import SILENCE, SLOW_THRESHOLD
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
 from playground.status.words import lasting, listed
 
 MOST_STEPS = 8
@@ -526,7 +526,7 @@ def _calm_words(reactions: Sequence[Reaction], duration: int) -> str:
         if any(reaction.has_older_waits for reaction in reactions):
             return "new requests are served normally"
         return "requests are served normally"
-    return "no traffic" if duration >= SILENCE else ""
+    return "no traffic" if duration >= CLIENT_IDLE_TIME else ""
 
 
 # ---------------------------------------------------------------- the sentences below it

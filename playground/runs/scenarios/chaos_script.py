@@ -24,17 +24,17 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.units import SECOND
-from playground.io.errors import BadInput, together
+from playground.io.errors import BadInput, combine_errors
 from playground.io.full_width import ascii_setting, to_ascii
 from playground.io.ranges import NODES, STEPS
 from playground.runs.commands.add_and_remove_nodes import adds_node
 from playground.runs.conditions.evaluation import asks_for_figures
 from playground.runs.conditions.impossible import asks_nothing, wrong_kinds
-from playground.runs.conditions.unit_mistakes import misread
+from playground.runs.conditions.unit_mistakes import unit_errors
 from playground.runs.conditions.unknown_names import unknown_names, words_of_requests
 from playground.runs.conditions.wrong_arguments import wrong_arguments
 from playground.runs.scenarios.built_in import SCRIPT_SUFFIX as SCRIPT_SUFFIX
-from playground.runs.scenarios.compared_designs import Alternatives, first_design, undecided
+from playground.runs.scenarios.compared_designs import Alternatives, first_design, unfixed_alternatives
 from playground.runs.scenarios.planned_load import capacity_hint, why_impossible
 from playground.runs.scenarios.script_header import (
     NumberedText,
@@ -166,7 +166,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
     header = read_header(texts, first_step_line, where)
 
     # Each `compare` setting that the caller has not fixed takes its first value.
-    alternatives = undecided(header.alternatives, settings)
+    alternatives = unfixed_alternatives(header.alternatives, settings)
     overrides = (*first_design(alternatives), *without_fault(settings))
     place = f"{where} (with {format_for_title(overrides)})" if overrides else where
     spec, all_settings = build_cluster(header, overrides, place)
@@ -282,7 +282,7 @@ def read_steps(texts: Iterable[NumberedText], spec: Spec, where: str, names: Nam
             break
 
     if errors:
-        raise together(errors)
+        raise combine_errors(errors)
 
 
 def _parse_line(text: str, spec: Spec, where: str, number: int, names: Names) -> tuple[list[Step], Names]:
@@ -363,11 +363,11 @@ def _semantic_error(step: Step, spec: Spec) -> str:
         reason = f"this loop never runs because its interval ({period}) is longer than its duration ({duration})"
         return f'{reason}. Put the duration of a fault after the fault, as in "every 2s for 10s kill n1 for 1s".'
 
-    # `misread` yields a message for each mistake in the units of a condition.
+    # `unit_errors` yields a message for each mistake in the units of a condition.
     if isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
-        return next(misread(step.condition, spec), "")
+        return next(unit_errors(step.condition, spec), "")
     if isinstance(step, Show):
-        return next(misread(step.what, spec), "")
+        return next(unit_errors(step.what, spec), "")
     return why_impossible(step, spec)
 
 

@@ -60,7 +60,7 @@ def read_alternatives(texts: Iterable[str], where: str) -> tuple[Alternatives, .
     return found
 
 
-def undecided(alternatives: Sequence[Alternatives], settings: Iterable[str]) -> tuple[Alternatives, ...]:
+def unfixed_alternatives(alternatives: Sequence[Alternatives], settings: Iterable[str]) -> tuple[Alternatives, ...]:
     """The alternatives to which none of the settings gives a single value."""
     decided = set(map(key_of, settings))
     return tuple(axis for axis in alternatives if axis.key not in decided)

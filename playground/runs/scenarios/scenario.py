@@ -36,7 +36,7 @@ from playground.io.input_file import read_standard_input, read_text
 from playground.io.notices import inform
 from playground.io.tables import Table, merged, read_toml
 from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
-from playground.runs.chaos.fitting import for_production, keeping
+from playground.runs.chaos.fitting import for_production, preserving_settings
 from playground.runs.chaos.profiles import Chaos, profile_of, with_profile
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.scenarios.built_in import (
@@ -273,7 +273,9 @@ def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
     if spec.production and not spec.rules.fits_profile:  # An older edition, which must keep its runs.
         return chaos
 
-    chaos = keeping(chaos, _pinned_settings(scenario))  # Disables the draws that could override these settings.
+    chaos = preserving_settings(
+        chaos, _pinned_settings(scenario)
+    )  # Disables the draws that could override these settings.
     if spec.production and not profile_of(chaos).is_for_programs:
         return for_production(chaos, spec, scenario.lines)  # Adapts the faults to the cluster's timeouts.
     return chaos

@@ -23,7 +23,7 @@ from playground.io.ranges import WHOLE
 from playground.io.tables import Table
 from playground.runs.scenarios.compared_designs import Alternatives, read_alternatives
 from playground.session.default_cluster import FOR_SCRIPTS, named_cluster
-from playground.session.product_names import without_products
+from playground.session.product_names import replace_product_names
 from playground.session.spec import Spec
 from playground.session.variation import MOST_EXAMINED, is_other_name_of_setting, is_setting, varied
 
@@ -146,7 +146,7 @@ def build_cluster(header: Header, overrides: Sequence[str], place: str) -> tuple
     place_by_setting = {setting: f"{place}, line {number}" for number, setting in header.settings.items()}
     overall_place = place if overrides else _format_line_range(header.settings, place)
     spec = varied(header.spec, settings, overall_place, place_by_setting)
-    return spec, tuple(without_products(spec, settings))
+    return spec, tuple(replace_product_names(spec, settings))
 
 
 def check_bare_sets(texts: Sequence[NumberedText], where: str, *, is_strict: bool) -> Iterator[str]:

@@ -14,7 +14,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.io.full_width import ascii_setting
 from playground.io.problems import problem_of
-from playground.runs.chaos.fitting import for_production, keeping
+from playground.runs.chaos.fitting import for_production, preserving_settings
 from playground.runs.scenarios.chaos_script import after_real_start, has_real_start, names_after
 from playground.runs.scenarios.scenario import (
     Change,
@@ -26,7 +26,7 @@ from playground.runs.scenarios.scenario import (
     typed_with,
 )
 from playground.runs.scenarios.single_fault import FAULT, ONLY_FAULT, with_fault, without_fault
-from playground.runs.steps.show import GAP
+from playground.runs.steps.show import VALUE_PLACEHOLDER
 from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language import names_of, parse_step, write_step
 from playground.session.language.names import no_such
@@ -34,8 +34,8 @@ from playground.session.language.resolve import affected_nodes
 from playground.session.language.steps import Show, commands_in
 from playground.session.language.validity import checks_of
 from playground.session.language.values import AnyOf, Partition
-from playground.session.product_names import without_products
-from playground.session.real_names import conflicts_in, outline, relative_settings
+from playground.session.product_names import replace_product_names
+from playground.session.real_names import conflicts_in, relative_settings, with_requested_services
 from playground.session.spec import Spec
 from playground.session.timings import REAL_SETTLE, time_to_settle
 from playground.session.variation import USE, as_options, format_for_title, key_of, remarks_on, values_by_key, varied
@@ -69,12 +69,14 @@ def edited(scenario: Scenario, settings: Sequence[str], where: str = "--set") ->
     if (chaos := scenario.chaos) is not None:
         if chaos.fitted:
             chaos = for_production(chaos, changed.spec, changed.lines, chaos.fitted)  # The timeouts may be others now.
-        chaos = keeping(chaos, settings)
+        chaos = preserving_settings(chaos, settings)
     options = as_options(others if changed.spec.production else settings)
     return replace(
         changed,
         # The sentence that states its point was written for its own settings.
-        lines=tuple(line for line in changed.lines if not (isinstance(line.step, Show) and GAP in line.step.label)),
+        lines=tuple(
+            line for line in changed.lines if not (isinstance(line.step, Show) and VALUE_PLACEHOLDER in line.step.label)
+        ),
         chaos=chaos,
         is_edited=True,
         recipe=scenario.recipe and scenario.recipe.then(Change(settings=tuple(settings))),
@@ -105,8 +107,8 @@ def _varied(scenario: Scenario, settings: Sequence[str], where: str) -> Scenario
         reason = "only a chaos script or the dashboard can switch to another preset"
         raise BadInput(f'{scenario.name} defines its own cluster; {reason}. In TOML, write use = "production"')
     told = format_for_title(settings)
-    settings = without_products(scenario.spec, settings)
-    again = relative_settings(outline(scenario.spec, values_by_key(settings)), scenario.stated)
+    settings = replace_product_names(scenario.spec, settings)
+    again = relative_settings(with_requested_services(scenario.spec, values_by_key(settings)), scenario.stated)
     spec = varied(scenario.spec, [*again, *without_fault(settings)], where)
     _check(scenario, spec, where)
     lines = with_fault(scenario.lines, spec, settings, scenario.where)

@@ -270,4 +270,4 @@ def until_answered(script: ScriptState, command: Command) -> Thread:
     deadline = script.now + LONGEST_WAIT
     while script.now < deadline and script.session.answers.outcome(script.asked[-1].request_id) is None:
         yield script.next_look(deadline)
-        script.session.answers.look(script.session.world)
+        script.session.answers.copy_outcomes_from(script.session.world)

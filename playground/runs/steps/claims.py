@@ -98,7 +98,7 @@ def with_requests(script: ScriptState) -> list[Claim]:
     """All claims so far by time, and one for each request whose outcome its step either forbids or requires."""
     world = script.session.world
     answers = script.session.answers
-    answers.look(world)
+    answers.copy_outcomes_from(world)
     claims = list(script.claims)
     for request in script.asked:
         wrong = complaint(request, answers)

@@ -35,7 +35,7 @@ from playground.runs.steps.line import Claim, Line
 from playground.runs.steps.loops_and_triggers import ObservingFaults, play_schedule, repeat, watch
 from playground.runs.steps.request_outcomes import not_done
 from playground.runs.steps.rolling_restart import roll
-from playground.runs.steps.show import GAP, ShowEvaluator
+from playground.runs.steps.show import VALUE_PLACEHOLDER, ShowEvaluator
 from playground.runs.steps.state import ScriptState, Thread
 from playground.session.language import faults_of, parse
 from playground.session.language.resolve import bind, bind_node
@@ -260,7 +260,9 @@ class Script(ScriptState):
 
         block = self.shown[-1]
         is_table = bool(block.columns)
-        is_sentence = GAP in step.label  # `GAP` is the placeholder "{}", which the value replaces.
+        is_sentence = (
+            VALUE_PLACEHOLDER in step.label
+        )  # `VALUE_PLACEHOLDER` is the placeholder "{}", which the value replaces.
         if block.summary:
             self.note_reading(line, shown=block.summary)
         elif not is_table and not is_sentence:
@@ -298,7 +300,7 @@ class Script(ScriptState):
     def not_done(self) -> tuple[NotDone, ...]:
         """Return the client requests that were issued by steps and did not succeed."""
         answers = self.session.answers
-        answers.look(self.session.world)  # Collects the outcomes that have arrived since the last call.
+        answers.copy_outcomes_from(self.session.world)  # Collects the outcomes that have arrived since the last call.
         # This calls the imported function, which returns None for a request that has nothing to report.
         failures = (not_done(request, answers) for request in self.asked)
         return tuple(failure for failure in failures if failure is not None)

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from playground.session.plugin.system import Holdings
     from playground.session.session import Session
 
-GAP = "{}"
+VALUE_PLACEHOLDER = "{}"
 """A label with this is a sentence, and the answer takes its place. It states the result of a run that passes."""
 
 
@@ -70,7 +70,7 @@ class ShowEvaluator:
         label = step.label or write_term(step.what)
         value = look_up(step.what, self.session, bound)
         answer = format_answer(value)
-        line = label.replace(GAP, answer) if GAP in label else f"{label}: {answer}"
+        line = label.replace(VALUE_PLACEHOLDER, answer) if VALUE_PLACEHOLDER in label else f"{label}: {answer}"
         text = with_unit(step.what, value) if isinstance(step.what, Call) else visible(answer)
         number = value if isinstance(value, int | float) and not isinstance(value, bool) else None
         return [ReportBlock(at, label, (), (), (line,), answer=text, number=number)]

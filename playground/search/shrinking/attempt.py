@@ -25,7 +25,7 @@ from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.plugin.registry import system_of
 from playground.session.recording import Intervention, Recording
 from playground.session.session import Session, play_again
-from playground.session.workload import NEXT, Workload
+from playground.session.workload import LOOP_TIMER, Workload
 
 CHECK_TIME_LIMIT = 3.0
 """Seconds of processor time for checking one attempt. What is undecided by then does not fail."""
@@ -193,7 +193,9 @@ class _Player:
             self.names = swap | {name: swap.get(now, now) for name, now in self.names.items()}
 
     def _observe(self, seen: Observation) -> None:
-        if not (isinstance(seen, Turn) and isinstance(seen.event, TimerFired) and seen.event.name.startswith(NEXT)):
+        if not (
+            isinstance(seen, Turn) and isinstance(seen.event, TimerFired) and seen.event.name.startswith(LOOP_TIMER)
+        ):
             return
         machine = self._session.world.machine(seen.node, seen.service)
         if isinstance(machine, Workload) and seen.effects and isinstance(begun := seen.effects[0], Invoke):

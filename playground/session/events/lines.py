@@ -10,7 +10,7 @@ from algorithms.machine import Record
 from playground.io.escaping import visible, visible_sentence
 from playground.session.events.log import merged
 from playground.session.events.log_line import LogLine, Sort
-from playground.session.events.sentences import in_all, repeats, sentence
+from playground.session.events.sentences import reason_for_all_attempts, repeats, sentence
 
 TIME_WIDTH = 11
 """The columns of an event's time. Two spaces and its sentence follow."""
@@ -70,6 +70,6 @@ def _text(line: LogLine, named: bool, rules: bool) -> str:
     why = f"  [{visible(reasons)}]" if reasons else ""
     numbers = "".join(f"  #{number}" for number in line.messages) if rules else ""
     mark = "✗ " if line.sort is Sort.WRONG else ""
-    said = visible_sentence(in_all(sentence(line)))
+    said = visible_sentence(reason_for_all_attempts(sentence(line)))
     when = line.when or f"{line.at / 1e6:.6f}"
     return f"{when:>{TIME_WIDTH}}  {mark}{service}{said}{repeats(line)}{why}{numbers}"

@@ -74,7 +74,7 @@ def subject(nodes: str) -> str:
     return join_with_and(names)
 
 
-def in_all(text: str) -> str:
+def reason_for_all_attempts(text: str) -> str:
     """A client's reason, in words that hold for all its tries, not just the last. Histories and JSON keep its own."""
     text = re.sub(r"the replicas did not answer in time(?=.*delivery.timeout)", "no acknowledgement came in time", text)
     text = text.replace("requires; nothing was written", "requires")

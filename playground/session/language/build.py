@@ -33,8 +33,8 @@ from playground.session.language.figures import BY_QUESTION, Unit
 from playground.session.language.keywords import RESERVED
 from playground.session.language.names import IT, Names, kinds_in, no_such
 from playground.session.language.namesakes import OWN_RULE, question_meant
-from playground.session.language.parser_tables import owners
-from playground.session.language.requests import whole_shutdown
+from playground.session.language.parser_tables import packages_by_rule
+from playground.session.language.requests import as_node_shutdown
 from playground.session.language.steps import HOLDINGS
 from playground.session.language.table import language, question_for, service_function_names
 from playground.session.language.words import GrammarError, Words, role_in_partition
@@ -124,7 +124,7 @@ class Builder(Words):
         if data in BY_RULE:
             return self._build_fault(BY_RULE[data], children)
 
-        package = owners()[str(data)]
+        package = packages_by_rule()[str(data)]
         verbs = self._load_verbs(package)
         verbs.meta = meta
         # A plug-in's rule has this prefix in the grammar if a built-in rule has the same name. Its method does not.
@@ -479,7 +479,7 @@ class Builder(Words):
             return steps.StepAction(replace(command, request=request))
 
         # A `shut down` without a service or a client is a fault of the whole node, and so can be undone.
-        command = whole_shutdown(command) or command
+        command = as_node_shutdown(command) or command
         is_reversible = isinstance(command, values.SetLoad) or undoing(command) is not None
         if not is_reversible:
             raise GrammarError(meta, '"for" applies only to reversible faults, as in "kill n1 for 2s"')

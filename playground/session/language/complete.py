@@ -15,7 +15,7 @@ from lark import Token
 
 from nodes.world import World
 from playground.session.language.grammar import is_bare, lexed, literals, parser
-from playground.session.language.keywords import read
+from playground.session.language.keywords import classify_keywords
 from playground.session.language.quoting import write_place
 from playground.session.language.steps import HOLDINGS
 from playground.session.language.table import COMMANDS, STEPS, language, roles
@@ -72,7 +72,7 @@ def complete(text: str, cursor: int, spec: Spec, world: World | None = None, sta
     begun = word.group() if word else ""
     before = text[: cursor - len(begun)]
     tokens, unreadable = lexed(before)
-    tokens, fitting = read(parser(), tokens, start, whole=False)
+    tokens, fitting = classify_keywords(parser(), tokens, start, whole=False)
     if unreadable is not None or fitting < len(tokens):
         return []
     offers = _offers(tokens, _accepted(tokens, start), ClusterNames(spec, world))

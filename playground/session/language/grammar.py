@@ -2,8 +2,8 @@
 
 The entry points are `parse`, `parse_step` and `parse_condition`. A line passes through up to four stages:
 
-1. Lark parses it with the grammar in `language.lark`. If that fails, `keywords.read` retries with some keywords treated
-   as names, as in `put start 1`. The parser is loaded when the first line is read.
+1. Lark parses it with the grammar in `language.lark`. If that fails, `keywords.classify_keywords` retries with some
+   keywords treated as names, as in `put start 1`. The parser is loaded when the first line is read.
 2. `Builder` converts the parse tree into a value.
 3. If either stage rejects the line, it is *respelled*: the rules in `spellings` rewrite it into valid syntax. The
    result is accepted if it is the only possible meaning, and is otherwise offered as a suggestion.
@@ -34,7 +34,7 @@ from playground.io.escaping import brief
 from playground.io.problems import Problem, problem_of
 from playground.session.language.build import Builder
 from playground.session.language.conditions import Condition
-from playground.session.language.keywords import NAME, RESERVED, TokenizedLine, read
+from playground.session.language.keywords import NAME, RESERVED, TokenizedLine, classify_keywords
 from playground.session.language.names import Names, kinds_in
 from playground.session.language.namesakes import verbs_of_plugins
 from playground.session.language.parser_tables import load_parser
@@ -308,10 +308,10 @@ def _parse_tree_with_keywords_as_names(text: str, start: str, names: Names | Non
     tokens, lexer_error = lexed(text)
     last_token = tokens[-1] if tokens else None
 
-    # `read` decides which keywords are names. Its tokens are fed to the parser directly, bypassing the lexer.
+    # `classify_keywords` decides which keywords are names. Its tokens go to the parser, bypassing the lexer.
     interactive = parser().parse_interactive("", start=start)
     try:
-        tokenized = read(parser(), tokens, start, whole=lexer_error is None, kinds=kinds_in(names))
+        tokenized = classify_keywords(parser(), tokens, start, whole=lexer_error is None, kinds=kinds_in(names))
         for token in tokenized.tokens:
             interactive.feed_token(token)
         if lexer_error is not None:
@@ -345,7 +345,7 @@ def _explain(error: UnexpectedInput, text: str, start: str, names: Names | None)
     match error:
         case UnexpectedToken():
             tokens, _ = lexed(text)
-            tokenized = read(parser(), tokens, start, kinds=kinds_in(names))
+            tokenized = classify_keywords(parser(), tokens, start, kinds=kinds_in(names))
             line = RejectedLine(text, tokenized, names, literals(), keywords())
             column, problem = explain_unexpected_token(error, line)
             hint = problem.hint + _quoting_hint(tokenized, text, start, names)

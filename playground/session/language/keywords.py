@@ -1,7 +1,8 @@
 """Decides which words of a line are keywords and which are names.
 
-The lexer marks every word of the grammar as a keyword. If the line does not parse that way, `read` looks for a reading
-in which some of them are names: `put start 1`, `delete records`, `lock: get x`. So a new verb takes no name away from
+The lexer marks every word of the grammar as a keyword. If the line does not parse that way, `classify_keywords` looks
+for a reading in which some of them are names: `put start 1`, `delete records`, `lock: get x`. So a new verb takes no
+name away from
 the files that people have written.
 
 Lark's contextual lexer decides by the words on the left alone. With it, each new verb would still be lost as the name
@@ -62,7 +63,7 @@ class TokenizedLine(NamedTuple):
     """How many of them, from the first on, the grammar accepts."""
 
 
-def read(
+def classify_keywords(
     parser: Lark, tokens: Sequence[Token], start: str, *, whole: bool = True, kinds: Kinds | None = None
 ) -> TokenizedLine:
     """The first reading that is a sentence, or else the one that gets furthest. Keywords are tried before names.

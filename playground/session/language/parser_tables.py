@@ -57,7 +57,7 @@ def grammar() -> str:
 
 
 @cached_per_language
-def owners() -> dict[str, str]:
+def packages_by_rule() -> dict[str, str]:
     """The package that builds each rule which the common grammar does not have, by the rule's name or alias."""
     return {rule: name for name, own in _grammars().items() for rule in _rules_of(own)}
 

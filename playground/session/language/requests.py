@@ -140,7 +140,7 @@ def nodes_of(request: Record) -> Group:
     return named if isinstance(named, tuple) else (named,)
 
 
-def whole_shutdown(command: Command) -> OnNodes | None:
+def as_node_shutdown(command: Command) -> OnNodes | None:
     """A `shut down` that names no service or client, as the fault of the whole node; None for any other command."""
     if isinstance(command, Ask) and not (command.service or command.client) and verb_of(command.request) == "shut down":
         return OnNodes("shut down", nodes_of(command.request))

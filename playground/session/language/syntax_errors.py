@@ -72,7 +72,7 @@ class RejectedLine(NamedTuple):
     literals: Mapping[str, str]
     """The fixed text of each terminal that has one, by the terminal's name."""
     keywords: frozenset[str]
-    """Those fixed texts that are words."""
+    """The fixed texts that are words."""
 
     @property
     def last_accepted(self) -> Token | None:

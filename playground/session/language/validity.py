@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from playground.io.problems import Problem
 from playground.session.language.names import IT, Names
-from playground.session.language.requests import verb_of, whole_shutdown
+from playground.session.language.requests import as_node_shutdown, verb_of
 from playground.session.language.values import Ask, InRole
 from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import load_system, system_of
@@ -102,7 +102,7 @@ def is_left_to_cluster(spec: Spec, saying: Saying) -> bool:
 
 
 def _refusal_in(spec: Spec, saying: Saying) -> str:
-    if spec.script_rules and isinstance(saying, Ask) and whole_shutdown(saying):
+    if spec.script_rules and isinstance(saying, Ask) and as_node_shutdown(saying):
         return ""  # It is a fault of the node, and no request to a service.
     if is_left_to_cluster(spec, saying) or service_to_change(spec, saying):
         return ""

@@ -345,6 +345,6 @@ def topics(world: World, service: str) -> tuple[str, ...]:
     return tuple(topic for topic in image.topics if topic not in INTERNAL)
 
 
-def carried(message: Record) -> Record:
+def payload_of(message: Record) -> Record:
     """Return a message's payload: the Raft message inside a `MetadataQuorum` envelope, or else the message itself."""
     return message.message if isinstance(message, MetadataQuorum) else message

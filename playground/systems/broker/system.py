@@ -65,7 +65,14 @@ from playground.systems.broker.faults.sequences import SEQUENCE_KINDS, FaultsWit
 from playground.systems.broker.language.consumers import USUAL_GROUP, client_settings, consumers
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.language.welcome import farewell, welcome
-from playground.systems.broker.lookup import brokers, carried, controllers, groups, has_diverging_follower, newest_image
+from playground.systems.broker.lookup import (
+    brokers,
+    controllers,
+    groups,
+    has_diverging_follower,
+    newest_image,
+    payload_of,
+)
 from playground.systems.broker.narration.event_log import BrokerLog
 from playground.systems.broker.narration.ledger import BrokerLedger
 from playground.systems.broker.narration.report import recovery_in, section_of
@@ -171,7 +178,7 @@ class BrokerMessaging(Messaging):
     sayings = "playground.systems.broker.narration.messages"
     types = MESSAGES
     log = BrokerLog
-    payload = staticmethod(carried)  # Unwraps the controllers' Raft messages.
+    payload = staticmethod(payload_of)  # Unwraps the controllers' Raft messages.
 
     def term_of(self, message: Record) -> int | None:
         """Return the term of a controller's `AppendEntries`; None for other messages."""

@@ -31,9 +31,9 @@ if TYPE_CHECKING:
     from playground.session.plugin.running import Running
     from playground.session.spec import ServiceSpec
 
-RETRY = 250_000
+PROBE_RETRY_INTERVAL = 250_000
 """The minimum virtual time between two probe requests (us)."""
-LOOK = 100_000
+COMPARISON_INTERVAL = 100_000
 """The minimum virtual time between two comparisons of all keys (us)."""
 
 
@@ -172,13 +172,13 @@ class RingSettling:
         self._overtime_since: int | None = None
         """When `begin_overtime` was called; None before that."""
 
-        self._probe = Probe(session, service, RETRY)
+        self._probe = Probe(session, service, PROBE_RETRY_INTERVAL)
         self._has_written = False
         self._written_at = 0
         """When the successful probe write was sent. This is also the value that it wrote."""
         self._has_read = False
 
-        self._compared_at = -LOOK  # So that the first comparison is due immediately.
+        self._compared_at = -COMPARISON_INTERVAL  # So that the first comparison is due immediately.
         self._why_not_calm = ""
         """Why the ring was not calm at the last comparison; empty if it was calm, or before the first."""
 
@@ -191,7 +191,7 @@ class RingSettling:
 
         world = self._session.world
         now = world.now
-        if now < self._compared_at + LOOK:
+        if now < self._compared_at + COMPARISON_INTERVAL:
             return None
         self._compared_at = now
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from playground.checks.drawing import words
+from playground.checks.drawing import describe_operation
 from playground.checks.histories.history import Operation
 from playground.io.escaping import brief
 
@@ -67,6 +67,6 @@ def draw_bars(operations: Sequence[Operation]) -> str:
 def _label_operation(operation: Operation) -> str:
     """Return the text beside an operation's bar: its client, verb and key, and the remaining details."""
     client = str(operation.process).partition("/")[0]  # The node's name, without any suffix.
-    verb, _, details = words(operation).partition(" ")
+    verb, _, details = describe_operation(operation).partition(" ")
     description = brief(f"{verb} {operation.key} {details}")
     return f"{client} {description}"

@@ -213,7 +213,7 @@ class _Dialogue:
         if last := (telling or new)[-MOST_EVENTS:]:
             self.print(self.say("plain-events", len(last), len(new)))
             self.print("\n".join(text_lines(last, len(session.spec.services), rules=False)))
-        session.answers.look(session.world)
+        session.answers.copy_outcomes_from(session.world)
         for number in list(self.requests):
             ask = session.answers.requests[number]
             outcome = session.answers.outcome(number)

@@ -50,7 +50,7 @@ class ReactionWatch:
     def _awaits_answer(self) -> bool:
         """An earlier request counts too, since a repair is often given for its next try."""
         answers = self._session.answers
-        answers.look(self._session.world)
+        answers.copy_outcomes_from(self._session.world)
         return any(answers.outcome(number) is None for number in answers.requests)
 
     def _is_at_work(self, walk: Walk) -> bool:

@@ -19,7 +19,7 @@ from algorithms.units import SECOND
 from nodes import faults
 from playground.runs.commands.standing_faults import StandingFault, StandingFaults
 from playground.session.language import Command, Step, faults_of, parse_condition, write, write_step, write_who
-from playground.session.language.requests import whole_shutdown
+from playground.session.language.requests import as_node_shutdown
 from playground.session.language.steps import At, Let, Now, RollingRestart, StepAction, Wait, WaitUntil
 from playground.session.language.values import (
     Ask,
@@ -101,7 +101,7 @@ class Player:
             case At(at, actions):
                 self._sleep_until(self._began + at / SECOND)
                 self._step(Now(actions))
-            case Now((StepAction(Ask() as request, lasts=0),)) if shutdown := whole_shutdown(request):
+            case Now((StepAction(Ask() as request, lasts=0),)) if shutdown := as_node_shutdown(request):
                 self._act(self._resolved(shutdown))
             case Now((StepAction(Ask() as request, lasts=0),)):
                 self._ask(request)

@@ -29,7 +29,7 @@ from tui.dialogs.waiting import Waiting
 from tui.input.completion import FORMS
 from tui.input.keys import KEYS
 from tui.live.pace import AUTOMATIC, LADDER, Pace
-from tui.live.runs import fresh, staged
+from tui.live.runs import new_cluster_run, scenario_run
 from tui.screens.main import MainScreen
 
 LEAVING = ("q", "ctrl+q", "ctrl+c", "ctrl+z")
@@ -64,17 +64,19 @@ def screen(seed: int) -> MainScreen:
     config = Config(glyphs=rng.choice(("unicode", "ascii")), paused=rng.random() < 0.2)
     match seed % 4:
         case 0:
-            main = MainScreen(fresh(showcase(), seed, AUTOMATIC if seed % 8 == 0 else pace, config.paused), config)
+            main = MainScreen(
+                new_cluster_run(showcase(), seed, AUTOMATIC if seed % 8 == 0 else pace, config.paused), config
+            )
             if seed % 8 == 0:
                 main.start_when_ready(coached=True)
             return main
         case 1:
             scenario = load_scenario(rng.choice(built_in()))
-            return MainScreen(staged(scenario, seed, pace, config.paused), config, scenario.title)
+            return MainScreen(scenario_run(scenario, seed, pace, config.paused), config, scenario.title)
         case 2:
             return lesson_screen(LessonSession(Course(), rng.choice(lesson_names())), config)
         case _:
-            return MainScreen(fresh(Spec(), seed, pace, config.paused), config)
+            return MainScreen(new_cluster_run(Spec(), seed, pace, config.paused), config)
 
 
 class Monkey:

@@ -11,7 +11,7 @@ from playground.runs.scenarios.scenario import load
 from tui.dashboard.board import Board
 from tui.drawing.canvas import Canvas
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import staged
+from tui.live.runs import scenario_run
 
 SMALL_TILE, TILE, LESSON, SMALL_ZOOM, ZOOM, LARGE_ZOOM = SIZES = (
     (25, 9), (36, 16), (60, 20), (76, 14), (116, 20), (150, 38),
@@ -66,7 +66,7 @@ def microseconds(cell):
 def played(name):
     """A built-in scenario at its start, to be used in a `with` statement."""
     scenario = load(name)
-    return closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True)))
+    return closing(Watched(run=scenario_run(scenario, scenario.seed, AUTOMATIC, paused=True)))
 
 
 def step_until(board, condition):

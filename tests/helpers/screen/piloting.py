@@ -19,7 +19,7 @@ from tui.config import Config
 from tui.dashboard.layout import TILE
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
-from tui.live.runs import fresh
+from tui.live.runs import new_cluster_run
 from tui.screens.main import MainScreen
 from tui.widgets.console import Console
 
@@ -36,7 +36,7 @@ async def opened(
     size: tuple[int, int] = (120, 36), at: int = 1_000_000, spec: Spec | None = None, config: Config | None = None
 ) -> AsyncIterator[tuple[PlaygroundApp, Pilot[int]]]:
     """The app, paused at `at` (us)."""
-    app = PlaygroundApp(main_screen(fresh(spec or Spec(), 7, Pace(1.0), paused=True), config or Config()))
+    app = PlaygroundApp(main_screen(new_cluster_run(spec or Spec(), 7, Pace(1.0), paused=True), config or Config()))
     app.main.run.max_blocking_time = inf
     async with app.run_test(size=size) as pilot:
         app.main.run.run_to(at)

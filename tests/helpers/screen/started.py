@@ -8,16 +8,16 @@ from math import inf
 from playground.session.spec import Spec
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
-from tui.live.runs import fresh, run_until_ready
+from tui.live.runs import new_cluster_run, run_until_ready
 
 _KEYFRAMES = {}
 
 
 def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = True, then: int = 0) -> LiveRun:
-    """What `fresh` and `run_until_ready` give, `then` microseconds later."""
+    """What `new_cluster_run` and `run_until_ready` give, `then` microseconds later."""
     key = repr(spec), seed, then
     if key not in _KEYFRAMES:
-        with closing(fresh(spec, seed, pace, defers_host=True)) as first:
+        with closing(new_cluster_run(spec, seed, pace, defers_host=True)) as first:
             run_until_ready(first)
             first.run_to(first.now + then)
             assert first.keep()

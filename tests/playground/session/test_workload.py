@@ -17,7 +17,7 @@ from algorithms.replicated.client_settings import LogClientSettings
 from playground.checks.histories.history import HistoryRecorder
 from playground.session.session import Session
 from playground.session.spec import Spec
-from playground.session.workload import NEXT, KvOperations, Life, Workload, WorkloadSpec
+from playground.session.workload import LOOP_TIMER, KvOperations, Life, Workload, WorkloadSpec
 
 SECOND = 1_000_000
 
@@ -33,7 +33,7 @@ class Leaving(KvOperations):
 
 def workload(spec: WorkloadSpec, seed: int | str = 1, lives: int = 0) -> Workload:
     made = Workload(LogClient("c1", ("n1",), LogClientSettings()), spec, "c1", seed)
-    made.handle(Started(Saved((Cell(NEXT, Life(lives)),) if lives else ())), 0)
+    made.handle(Started(Saved((Cell(LOOP_TIMER, Life(lives)),) if lives else ())), 0)
     return made
 
 
@@ -41,7 +41,7 @@ def commands(spec: WorkloadSpec, count: int, seed: int | str = 1, lives: int = 0
     made = workload(spec, seed, lives)
     found = []
     for _ in range(count):
-        for effect in made.handle(TimerFired(NEXT), 0):
+        for effect in made.handle(TimerFired(LOOP_TIMER), 0):
             if isinstance(effect, Invoke):
                 assert isinstance(effect.command, kv.Command)
                 found.append(effect.command)
@@ -122,19 +122,19 @@ def test_a_question_from_outside_goes_to_the_client_as_it_is() -> None:
 
 def test_its_own_requests_cannot_be_mistaken_for_somebody_elses() -> None:
     made = workload(WorkloadSpec())
-    ids = [each.request_id for each in made.handle(TimerFired(NEXT), 0) if isinstance(each, Invoke | Answer)]
+    ids = [each.request_id for each in made.handle(TimerFired(LOOP_TIMER), 0) if isinstance(each, Invoke | Answer)]
     assert ids == [-1]
 
 
 def test_a_workload_can_be_pickled_in_the_middle() -> None:
     made = workload(WorkloadSpec())
-    made.handle(TimerFired(NEXT), 0)
+    made.handle(TimerFired(LOOP_TIMER), 0)
     copy = pickle.loads(pickle.dumps(made))
-    assert made.handle(TimerFired(NEXT), 0) == copy.handle(TimerFired(NEXT), 0)
+    assert made.handle(TimerFired(LOOP_TIMER), 0) == copy.handle(TimerFired(LOOP_TIMER), 0)
 
 
 def test_the_first_loop_that_ends_does_what_must_be_done_last_and_no_other_does() -> None:
     made = Workload(LogClient("c1", ("n1",), LogClientSettings()), WorkloadSpec(until=SECOND), "c1", 1, Leaving())
     made.handle(Started(), 0)
-    ends = [made.handle(TimerFired(NEXT), SECOND) for _ in range(2)]
+    ends = [made.handle(TimerFired(LOOP_TIMER), SECOND) for _ in range(2)]
     assert [[each.command for each in effects if isinstance(each, Invoke)] for effects in ends] == [[BYE], []]

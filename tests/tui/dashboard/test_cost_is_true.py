@@ -23,7 +23,7 @@ from playground.session.default_cluster import showcase
 from playground.status.slow_threshold import SLOW_THRESHOLD
 from tui.dashboard.cost_rows import MOST_ROWS
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import fresh
+from tui.live.runs import new_cluster_run
 
 LARGE = (66, 30)
 ROUNDING = 50 * MS
@@ -41,7 +41,9 @@ class Audit:
         """By instant: the report's figures before its commands."""
         self._lost = {}
         """By service: the lost writes that the table has shown last."""
-        with closing(Watched(run=fresh(recording.spec, recording.seed, AUTOMATIC, paused=True))) as self._board:
+        with closing(
+            Watched(run=new_cluster_run(recording.spec, recording.seed, AUTOMATIC, paused=True))
+        ) as self._board:
             self._truth = Truth(self._board.run.session)
             for command in recording.interventions:
                 self._check_at(command.at)

@@ -27,7 +27,7 @@ from tui.dashboard.cost_table import columns_of
 from tui.dashboard.layout import COSTS, tile_id
 from tui.dashboard.regions import regions
 from tui.live.pace import AUTOMATIC, UNLIMITED, Pace
-from tui.live.runs import fresh, presented
+from tui.live.runs import new_cluster_run, scenario_run_for_viewer
 
 SYSTEMS = ("ring", "raft", "broker")
 BOARDS = ((80, 23), (120, 35), (200, 59))
@@ -78,7 +78,7 @@ def disagreements(seed):
     scenario = scenario_of(drawn_sequence(seed))
     result = played(scenario).result()
     entries = [entry for entry in timeline_of_run(result, verbose=True).entries if entry.heading != "start of the run"]
-    with closing(Watched(run=presented(scenario, seed, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, seed, Pace(UNLIMITED)))) as board:
         board.run.run_to(result.overview.until)
         table = table_of(board)
 
@@ -143,7 +143,7 @@ def test_an_outage_that_is_repeated_under_a_later_action_is_noticed(monkeypatch)
 @pytest.mark.parametrize(("service", "seed"), cases(slow=[("broker", 1)], long=product(SYSTEMS, range(2, 12))))
 def test_the_latest_rows_are_the_same_without_the_earlier_time(service, seed, monkeypatch):
     recording = random_play(spec_of(service, ()), seed, moves=12)
-    with closing(Watched(run=fresh(recording.spec, seed, AUTOMATIC, paused=True))) as board:
+    with closing(Watched(run=new_cluster_run(recording.spec, seed, AUTOMATIC, paused=True))) as board:
         for command in recording.interventions:
             board.run.run_to(command.at)
             cheap = cost_rows.rows_so_far(board.run, [service])
@@ -209,7 +209,7 @@ def test_no_outage_is_denied_while_nobody_asks(board):
 
 
 def test_a_fault_at_the_very_start_has_its_row():
-    with closing(Watched(run=fresh(spec_of("raft", ()), 1, AUTOMATIC, paused=True))) as board:
+    with closing(Watched(run=new_cluster_run(spec_of("raft", ()), 1, AUTOMATIC, paused=True))) as board:
         board.do("kill n1 n2 n3", then=1_500 * MS)
         board.do("calm", then=500 * MS)
         assert re.match(r"was down for 1\.\d s", table_of(board).rows[0]["raft"])

@@ -14,7 +14,7 @@ from tui.dashboard import layout
 from tui.dashboard.about import description_of
 from tui.dashboard.regions import regions
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.runs import presented
+from tui.live.runs import scenario_run_for_viewer
 from tui.screens.main import MainScreen
 
 STORY = f"First words. {'It goes on. ' * 35}Last words."
@@ -26,7 +26,7 @@ SCENARIO = read_scenario(f'title = "t"\nstory = "{STORY}"\nsteps = """{STEPS}"""
 @pytest.mark.parametrize("zoom", ["", layout.TILE])
 @pytest.mark.parametrize("size", [(80, 23), (90, 40), (120, 35), (200, 59)])
 def test_no_part_moves_and_the_tile_keeps_its_width_and_its_figures(size, zoom):
-    with closing(Watched(run=presented(SCENARIO, 1, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(SCENARIO, 1, Pace(UNLIMITED)))) as board:
         view = board.view
         view.description = description_of(SCENARIO)
         view.zoom = zoom
@@ -42,7 +42,7 @@ def test_no_part_moves_and_the_tile_keeps_its_width_and_its_figures(size, zoom):
 
 
 def on_screen():
-    return PlaygroundApp(MainScreen(presented(SCENARIO, 1, Pace(UNLIMITED)), Config(), SCENARIO.title))
+    return PlaygroundApp(MainScreen(scenario_run_for_viewer(SCENARIO, 1, Pace(UNLIMITED)), Config(), SCENARIO.title))
 
 
 @pytest.mark.slow
@@ -70,7 +70,7 @@ async def test_a_jump_past_the_end_stops_on_the_result_and_the_next_one_goes_on(
 
 
 def test_a_jump_that_takes_several_frames_stops_on_the_result_too():
-    with closing(presented(SCENARIO, 1, Pace(1.0))) as run:
+    with closing(scenario_run_for_viewer(SCENARIO, 1, Pace(1.0))) as run:
         run.max_blocking_time = 0.0
         run.rush_to(2 * END)
         while not run.standing:

@@ -22,7 +22,7 @@ from playground.session.recording import read, save
 from tui.filming.replay import Replay
 from tui.live.effects import PostFaultRun
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.runs import fresh, go_to_result, presented
+from tui.live.runs import go_to_result, new_cluster_run, scenario_run_for_viewer
 from tui.screens.comparison import Side
 
 COUNTED = ("requests", "served", "failed", "waiting", "slow", "longest_outage", "total_outage", "peak")
@@ -88,9 +88,9 @@ def assert_one_story(text):
     notes = Notes(scenario.spec, whole=False)
     running = played(scenario, notes.observers)
     result = running.result()
-    with closing(presented(scenario, scenario.seed, Pace(UNLIMITED))) as run:
+    with closing(scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED))) as run:
         run.run_to(result.overview.until)
-        run.note_branch()
+        run.update_branch()
         assert_same_overview(run, result.overview)
         assert_same_on_tiles(run, result.overview)
         assert_same_in_what_if(run, result.overview)
@@ -106,7 +106,7 @@ def test_tiles_overview_what_if_result_and_a_saved_run_agree_with_the_report(see
 
 def test_a_saved_run_opens_before_its_final_healing_which_is_still_to_come():
     recording, origin = stored_run_of(scenario_of('set services=["raft"]\nwait 1s\nkill n1 n2 n3\nwait 1s'))
-    with closing(fresh(recording.spec, recording.seed, Pace(UNLIMITED))) as run:
+    with closing(new_cluster_run(recording.spec, recording.seed, Pace(UNLIMITED))) as run:
         go_to_result(run, recording, origin)
         assert run.is_at_the_end
         assert run.monitor.services["raft"].outcome().is_down

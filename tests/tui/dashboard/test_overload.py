@@ -147,7 +147,7 @@ def test_raft_serves_fewer_requests_with_more_nodes_and_more_without_retries():
     with board_of("raft", may_go_back=True) as board:
         run = board.run
         board.do("load 3", then=SECOND)
-        run.note_branch()
+        run.update_branch()
         spec = run.session.spec
         questions = suggestions(run, WhatIf(spec), last_fault(run.session.interventions, spec), ["raft"])
         more_nodes, no_retries = (

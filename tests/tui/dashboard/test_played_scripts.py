@@ -15,7 +15,7 @@ from tui.dashboard.about import description_of
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.telling import choose_telling
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.runs import presented
+from tui.live.runs import scenario_run_for_viewer
 
 STALE = 'set services=["ring"]\npartition n1 n2 app2 | *\nwait 2s\n'
 LOST = 'set services=["broker"]\nset broker.client.acks=1\npartition n1 app2 | *\nwait 2s\n'
@@ -26,7 +26,7 @@ NEVER = 'set services=["raft"]\nwhen n1 sends InstallSnapshot kill n1\nwait 1s\n
 def test_a_script_opens_on_its_cluster():
     scenario = script_scenario(STALE, "a.chaos", "a.chaos")
     view = Viewpoint(("ring",), description=description_of(scenario))
-    with closing(presented(scenario, 1, Pace(UNLIMITED))) as run:
+    with closing(scenario_run_for_viewer(scenario, 1, Pace(UNLIMITED))) as run:
         choose_telling(view, run, 120, 35)
     assert not view.telling
 
@@ -42,7 +42,7 @@ def test_the_screen_and_the_report_give_one_verdict(text_or_seed):
     is_seed = isinstance(text_or_seed, int)
     text = as_script(random_play(showcase(), text_or_seed, moves=4)) if is_seed else text_or_seed
     scenario = script_scenario(text, "a.chaos", "a.chaos")
-    with closing(presented(scenario, scenario.seed, Pace(UNLIMITED))) as run:
+    with closing(scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED))) as run:
         run.paused = False
         while not run.standing:
             run.advance(0.03)

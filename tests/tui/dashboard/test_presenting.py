@@ -11,7 +11,7 @@ from playground.session.spec import Spec
 from tui.app import STEADY, PlaygroundApp
 from tui.dashboard.request_strip import ACTION
 from tui.live.pace import AUTOMATIC, UNLIMITED, Pace
-from tui.live.runs import presented
+from tui.live.runs import scenario_run_for_viewer
 from tui.screens.main import MainScreen
 
 
@@ -62,7 +62,9 @@ async def test_a_presenter_stops_at_each_outcome_and_steps_between_them(pace):
 @pytest.mark.slow
 async def test_a_scenario_stops_on_its_result_again_after_going_back():
     scenario = load("raft-leader-crash")
-    app = without_frames(PlaygroundApp(MainScreen(presented(scenario, 1, Pace(UNLIMITED), from_zero=True), STEADY)))
+    app = without_frames(
+        PlaygroundApp(MainScreen(scenario_run_for_viewer(scenario, 1, Pace(UNLIMITED), from_zero=True), STEADY))
+    )
     app.main.run.max_blocking_time = inf
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "R")

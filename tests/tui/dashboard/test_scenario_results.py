@@ -27,7 +27,7 @@ from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.input.keys import KEYS
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.runs import presented, staged
+from tui.live.runs import scenario_run, scenario_run_for_viewer
 from tui.screens.main import MainScreen
 
 SIZE = Size(120, 35)
@@ -90,7 +90,7 @@ def watch_at_every_size(board):
 @pytest.mark.parametrize("name", cases(slow=IN_CI, long=(each for each in built_in() if each not in IN_CI + HEAVY)))
 def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothing_clipped(name):
     scenario = load(name)
-    with closing(Watched(run=presented(scenario, scenario.seed, Pace(1.0)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, scenario.seed, Pace(1.0)))) as board:
         run, view = board.run, board.view
         view.title, view.description = scenario.title, description_of(scenario)
         view.keys = {key.action: key.shown for key in KEYS}
@@ -126,7 +126,7 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
 @pytest.mark.slow
 async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they_are_known():
     scenario = load("primary-backup-lost-write")
-    app = PlaygroundApp(MainScreen(presented(scenario, 1, Pace(UNLIMITED)), Config(), scenario.title))
+    app = PlaygroundApp(MainScreen(scenario_run_for_viewer(scenario, 1, Pace(UNLIMITED)), Config(), scenario.title))
     async with app.run_test(size=(120, 36)) as pilot:
         await pilot.pause()
         assert "Press space to start" in shown(app)
@@ -159,7 +159,7 @@ async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they
 )
 def test_lost_or_stale_data_is_never_green_also_without_a_result(name, service, harm):
     scenario = load(name)
-    with closing(Watched(run=staged(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         while board.run.story.due() is not None:
             board.do(then=200_000)
         assert board.run.monitor.services[service].harm.words == harm
@@ -172,7 +172,7 @@ def test_lost_or_stale_data_is_never_green_also_without_a_result(name, service, 
 
 def steps_of(name, *commands):
     scenario = load(name)
-    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         board.do(*commands)
         play(board.run)
         return [each.text for each in _entries(Board().take(board.run, board.view), 0) if each.number]
@@ -204,7 +204,7 @@ def test_a_line_that_repeats_itself_does_not_scroll_the_others_away():
 def test_a_description_in_wide_characters_is_whole_and_a_narrow_screen_has_the_next_step_too():
     story = "领导者崩溃之后，其余的服务器选出新的领导者。" * 6
     scenario = read_scenario(f'title = "t"\nstory = "{story}"\nsteps = "kill n1"', "t", "t.toml")
-    with closing(Watched(run=presented(scenario, 1, Pace(1.0)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, 1, Pace(1.0)))) as board:
         board.view.description = description_of(scenario)
         seen = board.whole((80, 23))
         assert story in "".join(each for each in seen if each in story)
@@ -213,7 +213,7 @@ def test_a_description_in_wide_characters_is_whole_and_a_narrow_screen_has_the_n
 
 def test_a_description_of_one_line_is_shown_on_a_narrow_screen():
     scenario = read_scenario('title = "My outage"\nsteps = "kill n1"', "t", "t.toml")
-    with closing(Watched(run=presented(scenario, 1, Pace(1.0)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, 1, Pace(1.0)))) as board:
         board.view.description = description_of(scenario)
         assert "│ My outage " in board.whole((80, 23))
 
@@ -230,7 +230,7 @@ def test_a_story_of_two_rows_wraps_a_long_sentence_or_answer():
 def test_a_step_shows_the_answer_to_its_request_and_no_tick_if_there_was_none():
     steps = "wait 1s\nput x 7\nwait 1s\nget x\nwait 1s\nkill all\nput x 8 refused\nwait 5s"
     with closing(
-        Watched(run=staged(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t"), 1, Pace(1.0)))
+        Watched(run=scenario_run(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t"), 1, Pace(1.0)))
     ) as board:
         board.do(then=8_000_000)
         rows = [" ".join(each.strip(" │").split()) for each in board.text(layout.ABOUT, (80, 12)).splitlines()]
@@ -239,7 +239,7 @@ def test_a_step_shows_the_answer_to_its_request_and_no_tick_if_there_was_none():
 
 
 def test_what_a_step_has_waited_for_stands_above_the_next_step():
-    with closing(Watched(run=presented(load("primary-backup-lost-write"), 1, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(load("primary-backup-lost-write"), 1, Pace(UNLIMITED)))) as board:
         play(board.run)
         text = board.text(layout.ABOUT, (120, 20))
         assert text.index("Kill n1") < text.index("takes over") < text.index("reads x")
@@ -248,14 +248,14 @@ def test_what_a_step_has_waited_for_stands_above_the_next_step():
 def test_a_long_list_of_steps_opens_at_its_first_and_counts_the_hidden_ones():
     steps = "wait 1s\nkill n1\nwait 1s\nrestart n1\n" * 5
     scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
-    with closing(Watched(run=presented(scenario, 1, Pace(1.0), from_zero=True))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, 1, Pace(1.0), from_zero=True))) as board:
         text = board.text(layout.ABOUT, (60, 6))
         assert "1  Kill n1." in text
         assert "6 more steps" in text
 
 
 def test_a_scenario_without_steps_has_no_end():
-    with closing(presented(read_scenario('title = "t"', "t", "t.toml"), 1, Pace(1.0))) as run:
+    with closing(scenario_run_for_viewer(read_scenario('title = "t"', "t", "t.toml"), 1, Pace(1.0))) as run:
         run.paused = False
         run.advance(0.03)
         run.work(5.0)
@@ -286,7 +286,7 @@ def test_a_shared_run_opens_on_its_result_although_a_client_still_waits():
 def test_a_write_that_a_later_leader_brings_back_is_not_counted_as_lost():
     """The second leader lacks x1. The first one then returns with x1, and lacks y1."""
     scenario = load("broker-fast-double-failover")
-    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         play(board.run)
         told = [line.text for line in board.run.monitor.story]
         assert "1 lost write reappeared from a server that had retained it." in told
@@ -294,7 +294,7 @@ def test_a_write_that_a_later_leader_brings_back_is_not_counted_as_lost():
 
 
 def test_past_its_end_a_scenario_says_where_its_result_is():
-    with closing(Watched(run=presented(load("raft-leader-crash"), 1, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(load("raft-leader-crash"), 1, Pace(UNLIMITED)))) as board:
         play(board.run)
         end = board.run.now
         board.do(then=1_000)
@@ -311,7 +311,7 @@ def test_the_steps_say_when_the_load_ends_and_give_no_rate_for_a_closed_loop():
 @pytest.mark.parametrize("typed", [(), ("restart n2",)])
 def test_a_scenario_states_its_point_only_if_nobody_has_interfered(typed):
     scenario = load("raft-retry-once")
-    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         board.do(*typed)
         play(board.run)
         assert ("counted once" in str(conclude(board.run.finale.ending).notes)) == (not typed)
@@ -320,7 +320,7 @@ def test_a_scenario_states_its_point_only_if_nobody_has_interfered(typed):
 @pytest.mark.slow
 def test_a_check_that_fails_after_a_good_result_is_shown_and_not_counted_as_passed():
     scenario = load("raft-leader-crash")
-    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         play(board.run)
         board.run.finale.conclusion = conclude(board.run.finale.ending)
         board.do("kill all", "disk all wipe", "restart all", then=400_000)
@@ -331,7 +331,7 @@ def test_a_check_that_fails_after_a_good_result_is_shown_and_not_counted_as_pass
 def test_no_step_gets_the_outcome_of_a_fault_that_it_undoes_in_the_same_instant():
     steps = "wait 1s\ncut n1 n2 n3 -- n4 n5\ncut n1 -- n2 n3\ncut n2 -- n3\nwait 10ms\nheal\nkill all\nwait 10ms"
     scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
-    with closing(Watched(run=staged(scenario, 1, Pace(1.0)))) as board:
+    with closing(Watched(run=scenario_run(scenario, 1, Pace(1.0)))) as board:
         board.do(then=1_100_000)
         assert any("a majority again" in each.text and each.is_outcome for each in board.run.monitor.story)
         assert "again" not in board.text(layout.ABOUT, (120, 20))
@@ -339,7 +339,7 @@ def test_no_step_gets_the_outcome_of_a_fault_that_it_undoes_in_the_same_instant(
 
 def test_no_step_gets_the_outcome_of_a_fault_of_the_users():
     scenario = read_scenario('title = "t"\nsteps = """wait 1s\nput x 1\nwait 5s"""', "t", "t")
-    with closing(Watched(run=staged(scenario, 1, Pace(1.0)))) as board:
+    with closing(Watched(run=scenario_run(scenario, 1, Pace(1.0)))) as board:
         board.do(then=1_100_000)
         board.do("kill leader(raft)", then=1_000_000)
         assert any("wins term 2" in each.text for each in board.run.monitor.story)
@@ -357,7 +357,7 @@ def test_a_quick_answer_names_the_fault_that_came_before_it():
 def test_a_wait_shows_its_limit_and_a_tick_claims_only_that_a_loop_or_a_trigger_is_set():
     steps = "every 1s for 5s get x\nwhen n2 syncs hard_state kill it\nwait until not up(n1) within 3s"
     scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
-    with closing(Watched(run=staged(scenario, 1, Pace(1.0)))) as board:
+    with closing(Watched(run=scenario_run(scenario, 1, Pace(1.0)))) as board:
         board.do(then=1_000)
         text = board.text(layout.ABOUT, (120, 20))
         for each in ("✓ 1  Start a loop: every 1 s", "✓ 2  Set a trigger: as soon as", "n1 is down, for at most 3 s."):
@@ -371,7 +371,7 @@ def test_the_request_of_a_client_that_is_down_is_not_sent():
 @pytest.mark.slow
 def test_harm_of_the_final_checks_is_no_fact_of_the_run_that_goes_on():
     scenario = load("raft-forced-recovery")
-    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+    with closing(Watched(run=scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
         board.do("pause n1")
         play(board.run)
         result = board.run.finale.conclusion = conclude(board.run.finale.ending)

@@ -19,7 +19,7 @@ from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.input.actions import add_machine
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import staged
+from tui.live.runs import scenario_run
 
 MS = 1_000
 
@@ -199,7 +199,7 @@ SCENARIOS = (
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_every_system_has_a_tile_with_all_its_servers_that_ascii_can_show(name):
     scenario = load(name)
-    with closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True))) as board:
+    with closing(Watched(run=scenario_run(scenario, scenario.seed, AUTOMATIC, paused=True))) as board:
         for large in ((80, 22), (200, 58)):
             board.do(then=1_200 * MS)
             for size in ((1, 1), (13, 40), (40, 9), large):
@@ -240,7 +240,7 @@ def test_with_acks_1_the_tile_shows_that_acknowledged_records_are_lost():
 
 def test_in_a_scenario_the_users_command_is_told_apart_from_a_step():
     scenario = read_scenario('title = "t"\nsteps = """at 10ms kill n1\nwait 1s"""', "t", "t.toml")
-    with closing(Watched(run=staged(scenario, 1, AUTOMATIC, paused=True))) as board:
+    with closing(Watched(run=scenario_run(scenario, 1, AUTOMATIC, paused=True))) as board:
         board.do(then=20 * MS)
         board.do("kill n2")
         assert re.findall(r"(\w+) +Killed (n\d)", board.text("story", (120, 8))) == [("step", "n1"), ("you", "n2")]

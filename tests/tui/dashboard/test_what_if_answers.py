@@ -30,7 +30,7 @@ from tui.live.contrast import differences, sentence
 from tui.live.effects import Effect
 from tui.live.last_fault import last_fault
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import staged
+from tui.live.runs import scenario_run
 from tui.live.what_if import WhatIf, concerned, suggestions
 from tui.systems.what_if import FaultKind, Question
 
@@ -104,7 +104,7 @@ def after(service, *commands, at=SECOND):
     run.session.run_until(at)
     for command in commands:
         run.session.do(command)
-    run.note_branch()
+    run.update_branch()
     return run
 
 
@@ -159,7 +159,7 @@ def test_after_stale_reads_a_strict_quorum_comes_first_and_trades_those_of_the_t
     run.session.run_until(6 * SECOND)
     run.session.do(then)
     run.session.run_until(7 * SECOND)
-    run.note_branch()
+    run.update_branch()
     found = asked(run, offered(run)[0])
     old, new = (effect.figures for effect in found.effects)
     assert found.question.settings == ("ring.sloppy_quorum=false",)
@@ -191,7 +191,7 @@ def test_the_figures_are_those_of_the_present_run_and_of_the_one_that_the_user_c
     for at in (*range(SECOND, recording.until, 2 * SECOND), recording.until):
         play_again(run.session, recording, at)
         run.keep()
-    run.note_branch()
+    run.update_branch()
     found = asked(run, random.Random(seed).choice(offered(run)))
     assert_true_of_both_runs(found, seed)
     unwatched = run.branches.with_settings(run.session, found.question.settings, False, found.service)
@@ -200,9 +200,9 @@ def test_the_figures_are_those_of_the_present_run_and_of_the_one_that_the_user_c
 
 @pytest.mark.slow
 def test_a_fault_of_a_scenario_is_measured_from_when_its_step_comes_in_each_run():
-    with closing(staged(load("raft-leader-crash"), 1, AUTOMATIC)) as run:
+    with closing(scenario_run(load("raft-leader-crash"), 1, AUTOMATIC)) as run:
         run.run_to(2 * SECOND)
-        run.note_branch()
+        run.update_branch()
         found = asked(run, offered(run)[0])
     new = found.repetition.finish()
     assert found.effects[1].since == last_fault(new.interventions, new.spec).at != found.effects[0].since
@@ -214,7 +214,7 @@ def test_the_present_run_is_not_played_from_its_start_and_the_progress_rises_to_
     run = after("raft", at=8 * SECOND)
     run.keep()
     run.session.run_until(9 * SECOND)
-    run.note_branch()
+    run.update_branch()
     seen = []
 
     class InTurn:
@@ -273,6 +273,6 @@ async def test_a_question_leads_to_its_answer_then_to_both_runs_and_then_into_th
 @pytest.mark.parametrize(("chosen", "others"), [((), ["nodes=4", "nodes=5"]), (("nodes=5",), ["nodes=3", "nodes=4"])])
 def test_the_other_values_that_a_script_compares_are_offered_first(chosen, others):
     present = WhatIf(load("three-or-five"), chosen)
-    with closing(staged(present.applied(), 1, AUTOMATIC)) as run:
+    with closing(scenario_run(present.applied(), 1, AUTOMATIC)) as run:
         offered = suggestions(run, present, last_fault([], run.session.spec), ["raft"])
     assert [each.settings for each in offered[:2]] == [(setting,) for setting in others]

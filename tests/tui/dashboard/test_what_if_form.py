@@ -11,7 +11,7 @@ from playground.session.recording import read
 from playground.session.spec import Spec, service_of
 from tui.dashboard.form import Form
 from tui.dialogs.waiting import Waiting
-from tui.live.runs import started
+from tui.live.runs import ready_cluster_run
 from tui.live.what_if import WhatIf
 from tui.screens.restarting import Replaced, Shown
 
@@ -124,7 +124,9 @@ async def test_a_restart_that_another_run_has_overtaken_shows_its_own_services()
     app = without_frames(newcomer(working(Spec(services=(service_of("ring"),)))))
     async with app.run_test(size=(120, 36)) as pilot:
         before = app.main
-        app.post_message(Replaced(Shown(started(working(Spec()), 1, before.run.pace)), "Started.", keeps_view=True))
+        app.post_message(
+            Replaced(Shown(ready_cluster_run(working(Spec()), 1, before.run.pace)), "Started.", keeps_view=True)
+        )
         while not has_replaced(app, before):
             await pilot.pause()
         assert app.main.view.viewpoint.tiles == ("raft",)

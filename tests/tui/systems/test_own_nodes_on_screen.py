@@ -15,7 +15,7 @@ from playground.runs.scenarios.scenario import load
 from tui.app import PlaygroundApp
 from tui.config import Config, from_environment
 from tui.live.pace import Pace
-from tui.live.runs import staged
+from tui.live.runs import scenario_run
 
 
 def write(path: Path, mood: str) -> None:
@@ -25,7 +25,7 @@ def write(path: Path, mood: str) -> None:
 @pytest.mark.slow
 async def test_a_changed_file_makes_the_same_moment_anew_and_a_broken_one_changes_nothing(tmp_path: Path) -> None:
     write(path := tmp_path / "mine.py", "'gloomy'")
-    app = PlaygroundApp(main_screen(staged(load(str(path)), 1, Pace(1.0), paused=True), Config()))
+    app = PlaygroundApp(main_screen(scenario_run(load(str(path)), 1, Pace(1.0), paused=True), Config()))
 
     async def until_shown(words: str) -> None:
         async with asyncio.timeout(120):

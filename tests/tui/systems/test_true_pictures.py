@@ -12,7 +12,7 @@ from playground.status.values import Health
 from tui.dashboard.layout import TILE as TILE_ZOOM
 from tui.dashboard.narrative import lines_of
 from tui.live.pace import AUTOMATIC
-from tui.live.runs import fresh
+from tui.live.runs import new_cluster_run
 
 MS = 1_000
 
@@ -25,7 +25,7 @@ def cluster(tmp_path):
     def open_one(*lines):
         path = tmp_path / "cluster.toml"
         path.write_text("\n".join(('title = "A cluster"', 'steps = "wait 1s"', "[cluster]", *lines)), encoding="utf-8")
-        opened.append(Watched(run=fresh(load(str(path)).spec, 1, AUTOMATIC, paused=True)))
+        opened.append(Watched(run=new_cluster_run(load(str(path)).spec, 1, AUTOMATIC, paused=True)))
         return opened[-1]
 
     yield open_one

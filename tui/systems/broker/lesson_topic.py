@@ -20,7 +20,7 @@ from tui.drawing.wrapping import first_fit
 from tui.frame.scene import Scene
 from tui.systems.broker.hand_overs import former_reader
 from tui.systems.broker.partitions import Partition
-from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of
+from tui.systems.broker.readers import EMPTY_GROUP, Group, clients_of, groups_of
 from tui.systems.broker.replica_logs import Copy
 from tui.tiles.member import draw_dim_chip
 from tui.tiles.traffic import carried, draw_carrier
@@ -67,7 +67,7 @@ class TopicPicture:
         self._scene = scene
         self._state = state
         self._partitions = partitions
-        self._group, *self._others = sorted(groups_of(scene, state), key=lambda group: not group.name) or [NOBODY]
+        self._group, *self._others = sorted(groups_of(scene, state), key=lambda group: not group.name) or [EMPTY_GROUP]
         below = BELOW if scene.shows("sessions") else 1
         pitch = min(4, (canvas.height - 1 - below) // len(partitions))
         first = 2 if canvas.height > 1 + pitch * len(partitions) + below else 1

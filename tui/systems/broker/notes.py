@@ -23,7 +23,7 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Scene
 from tui.systems.broker.partitions import Partition
-from tui.systems.broker.readers import NOBODY, Group, Reader, clients_of
+from tui.systems.broker.readers import EMPTY_GROUP, Group, Reader, clients_of
 
 OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
 """The label for each state in which a transaction blocks consumers."""
@@ -74,7 +74,7 @@ def draw_notes(
         return f"{consumer} (down)" if is_down else consumer
 
     flow = Flow(canvas)
-    group = groups[0] if groups else NOBODY  # `NOBODY` is an empty group.
+    group = groups[0] if groups else EMPTY_GROUP  # `EMPTY_GROUP` is an empty group.
     lists_members = rows_of_members(scene, group, canvas.width) > 0
     for consumers, reason in unassigned_consumers(group, lists_members):
         names = " ".join(map(label, consumers))

@@ -71,7 +71,7 @@ class Group(NamedTuple):
         )
 
 
-NOBODY = Group("", None, (), (), {}, {}, {})
+EMPTY_GROUP = Group("", None, (), (), {}, {}, {})
 
 
 def clients_of(scene: Scene) -> dict[str, BrokerClientView]:

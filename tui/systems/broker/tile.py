@@ -29,7 +29,7 @@ from tui.systems.broker.lesson_partition import draw_partition
 from tui.systems.broker.lesson_topic import TopicPicture, topic_fits
 from tui.systems.broker.notes import draw_notes, rows_of_members, unassigned_consumers
 from tui.systems.broker.partitions import Partition, partitions_of
-from tui.systems.broker.readers import NOBODY, Group, groups_of
+from tui.systems.broker.readers import EMPTY_GROUP, Group, groups_of
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs
 from tui.systems.broker.table import Table
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits, rows_of_strip
@@ -191,7 +191,7 @@ def _draw_panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
         if not scene.shows("status"):  # Draw the partitions as if they were healthy.
             listed = [partition._replace(trouble=(), is_down=False, away=()) for partition in partitions]
         highlighted = featured.name if featured and budget.logs else scene.chosen
-        table = Table(scene, state, listed, groups[0] if groups else NOBODY)
+        table = Table(scene, state, listed, groups[0] if groups else EMPTY_GROUP)
         y = table.draw(canvas.part(0, 0, width, budget.table), highlighted)
         y += draw_notes(canvas.part(0, y, width, height - y - budget.logs), scene, state, partitions, groups)
 
@@ -227,7 +227,7 @@ def _allocate_rows(
         return _RowBudget(table=0, logs=log_rows)
 
     table_rows = min(partition_count, USUAL_PARTITIONS) + 1  # With the heading.
-    group = groups[0] if groups else NOBODY
+    group = groups[0] if groups else EMPTY_GROUP
     member_rows = rows_of_members(scene, group, canvas.width)
     note_rows = len(unassigned_consumers(group, lists_members=member_rows > 0))
     if member_rows:

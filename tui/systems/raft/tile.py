@@ -28,8 +28,8 @@ from tui.drawing.paper import clip
 from tui.frame.scene import Flight, Scene
 from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words, unsynced
 from tui.tiles.election import (
-    LINGERS,
     NO_VOTE,
+    RESULT_DISPLAY_SECONDS,
     Campaign,
     Reasons,
     campaigning,
@@ -335,8 +335,8 @@ def _leader_member(scene: Scene, member: Member, state: State) -> Member:
     """Add the winning tally to a leader's `member` for a short time after its election."""
     leaderships = reversed(scene.timeline.leaderships)
     won_at = next((leadership.since for leadership in leaderships if leadership.node == state.name), 0)
-    # The caption of an `ill` member reports a problem, which matters more. `LINGERS` is in seconds on the screen.
-    if member.ill or not (scene.is_news(won_at, LINGERS) or won_at == scene.world.now):
+    # The caption of an `ill` member reports a problem, which matters more.
+    if member.ill or not (scene.is_news(won_at, RESULT_DISPLAY_SECONDS) or won_at == scene.world.now):
         return member
 
     tally = _count_votes(state)

@@ -68,13 +68,13 @@ class Shape(NamedTuple):
 def shape_of(scene: Scene, spread: Spread, width: int, height: int) -> Shape:
     """The largest ring that leaves room for the names of a few keys, or else for those of its tokens."""
     stretch = 1.25 if height < 10 else 1.0  # A low circle has no room for words in its middle.
-    if spread.is_named and len(spread.keys) > 1 and height >= 9:
+    if spread.has_few_keys and len(spread.keys) > 1 and height >= 9:
         margin = 2 + max(min(LONGEST, cell_len(name)) for name in spread.keys)
         if width - 2 * margin >= 18:
             stretch = 1.25 if height < 12 else 1.0
             return Shape(Oval.within(width, height, margin, 1, stretch), margin, Keys.NAMES)
     if min(height, width // 2 - 2) >= LOWEST_DOTTED:
-        keys = Keys.HIDDEN if spread.is_named or scene.is_calm else Keys.DOTS
+        keys = Keys.HIDDEN if spread.has_few_keys or scene.is_calm else Keys.DOTS
         return Shape(Oval.within(width, height, NAMES, 1), NAMES, keys)
     if height < LOWEST_NAMED or width < 2 * (LOWEST_NAMED + NAMES):
         return Shape(Oval.within(width, height, stretch=stretch), 0, is_bare=True)
@@ -155,7 +155,7 @@ class RingPicture:
         return labels
 
     def _arrow(self) -> str:
-        if self._spread.is_named and self._is_plain:  # The lesson's boxes give the hashes as numbers.
+        if self._spread.has_few_keys and self._is_plain:  # The lesson's boxes give the hashes as numbers.
             return "0 →"
         return "clockwise →" if self._oval.across >= 15 and not self._shape.is_bare else "→"
 
@@ -213,7 +213,7 @@ class RingPicture:
             return False
         if not self._move.is_shown or self._move.beat == LANDING:
             return False
-        replicas = spread.settings.n if spread.is_named else 1
+        replicas = spread.settings.n if spread.has_few_keys else 1
         return set(owners_at(spread.old, bound, replicas)) != set(owners_at(spread.new, bound, replicas))
 
     def _explain(self, canvas: Canvas, arcs: list[Arc]) -> None:
@@ -276,4 +276,4 @@ class RingPicture:
             return "●", canvas.color_of(receivers[0])
         if self._key is not None and self._key.key == name:
             return "•", colors.bright
-        return "•", colors.dim if self._spread.is_named else colors.faint
+        return "•", colors.dim if self._spread.has_few_keys else colors.faint

@@ -69,7 +69,7 @@ def wordings_of(scene: Scene, spread: Spread, move: Move, key: KeyFace | None, i
         return _progress(spread, move)
     if not scene.shows("statistics"):
         return ()
-    if move.is_shown and spread.beats is not None and spread.moves and not spread.is_named:
+    if move.is_shown and spread.beats is not None and spread.moves and not spread.has_few_keys:
         return _result(spread.beats, spread.has_rival)
     return scene.cached("counts", (spread, is_crowded), lambda: _counts(scene, spread, is_crowded))
 

@@ -83,7 +83,7 @@ def _is_recent(scene: Scene, spread: Spread) -> bool:
     if spread.old == spread.new:
         return False
     rebalance = log_of(scene).rebalance
-    if spread.is_named or not scene.shows("table"):
+    if spread.has_few_keys or not scene.shows("table"):
         return True
     if rebalance is None:
         return False

@@ -51,8 +51,8 @@ def _versions(
     """The longest first."""
     colors = canvas.colors
     is_done = move.beat == DONE
-    present = colors.bright if spread.is_named else colors.text
-    are_thick = spread.is_named and not spread.is_striped
+    present = colors.bright if spread.has_few_keys else colors.text
+    are_thick = spread.has_few_keys and not spread.is_striped
     texts = (beats.tokens(), beats.arcs(are_thick), beats.travel(is_done, len(spread.keys)))
     head = []
     if with_headline and spread.moves:
@@ -68,7 +68,7 @@ def _versions(
         if move.beat == LANDING:
             rest = brief_rest = []
     yield head + every + rest
-    if spread.is_named:  # Of a few keys, the names say more than a percentage.
+    if spread.has_few_keys:  # Of a few keys, the names say more than a percentage.
         yield from (every + rest, now + rest, now + brief_rest, now)
     else:
         yield from (head + every, head + now, head or now)

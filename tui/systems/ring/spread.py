@@ -65,7 +65,7 @@ class Spread(Struct, frozen=True, eq=False):
         return bool(self.ring.coming)
 
     @property
-    def is_named(self) -> bool:
+    def has_few_keys(self) -> bool:
         """Whether the keys are few enough to be shown one by one."""
         return len(self.keys) <= NAMED
 

@@ -162,7 +162,7 @@ def _is_upright(canvas: Canvas, spread: Spread) -> bool:
 
 def _rows_below(spread: Spread) -> int:
     """Return the rows that the upright layout reserves below the bars."""
-    has_few_keys = spread.is_named
+    has_few_keys = spread.has_few_keys
     return LEAST_BELOW if has_few_keys else BELOW
 
 
@@ -172,7 +172,7 @@ class _TileLayout:
     With `needs_key`, the key panel shows an example key if the user has neither selected nor followed one.
 
     Of the `Spread`, the layouts read `stored` (each node's keys), `moves` (the keys that the latest membership change
-    moves), `is_moving` (that change is in progress) and `is_named` (the keys are few enough to be shown one by one).
+    moves), `is_moving` (that change is in progress) and `has_few_keys` (few enough to be shown one by one).
     """
 
     def __init__(self, scene: Scene, spread: Spread, needs_key: bool) -> None:
@@ -354,7 +354,7 @@ class _TileLayout:
             line_spacing = 2 if height >= 2 * file_rows - 1 else 1
             top = (height + 1 - line_spacing * file_rows) // 2
             draw_file(canvas.part(0, top, width, height), scene, spread, file, line_spacing)
-        elif uses_ring and not spread.is_named:
+        elif uses_ring and not spread.has_few_keys:
             draw_key_counts(canvas, spread, self._ring_and_bars.bars)
         else:
             draw_boxes(canvas, spread, has_numbers=scene.shows("statistics"))
@@ -435,7 +435,7 @@ class _TileLayout:
             flow.say(f"By default, a write waits for {counted(settings.w, noun)}, and a read for {settings.r}.")
 
         flow.gap(needed=2)
-        if flow.rows_left >= rows_per_sentence and spread.hottest and not spread.is_named:
+        if flow.rows_left >= rows_per_sentence and spread.hottest and not spread.has_few_keys:
             hot_keys = ", ".join(visible(key[-_HOT_KEY_LENGTH:]) for key in spread.hottest)
             flow.say(f"Hottest keys: {hot_keys}.")
 

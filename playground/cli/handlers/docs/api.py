@@ -14,7 +14,7 @@ from typing import Any
 import playground
 
 
-def described(exports: Mapping[str, str]) -> str:
+def describe_exports(exports: Mapping[str, str]) -> str:
     """A section in Markdown for each name. The members of a class are listed only if the class is stable."""
     first_class: dict[object, str] = {}
     return "\n".join("\n\n".join(_section(name, first_class)) + "\n" for name in exports)

@@ -32,7 +32,7 @@ from algorithms.machine import Microseconds, Record
 from playground import PROVISIONAL, STABLE, SUPPORTING
 from playground.checks.invariants import GUARANTEE, INVARIANTS
 from playground.cli.handlers.docs import clusters
-from playground.cli.handlers.docs.api import described
+from playground.cli.handlers.docs.api import describe_exports
 from playground.cli.handlers.docs.command_line import command_line
 from playground.cli.handlers.docs.limits import limits
 from playground.io.errors import BadInput, nearest
@@ -65,7 +65,7 @@ OWN_TABLE_FROM = 10
 """The number of limits with the same effect from which they get a separate table."""
 
 
-def stale(folder: Path) -> dict[Path, str]:
+def regenerate_stale_pages(folder: Path) -> dict[Path, str]:
     """Return the up-to-date text of each stale page in `folder`, by path.
 
     Raise BadInput if no page has a generated table, or if a page names an unknown one.
@@ -110,7 +110,7 @@ def _format_names(names: Iterable[str]) -> str:
 # ---------------------------------------------------------------- the command language
 
 
-def language(what: str, forms: Iterable[Form | Question]) -> str:
+def forms_table(what: str, forms: Iterable[Form | Question]) -> str:
     """Return the table of these forms and their help texts. `what` is the heading of the first column."""
     return table((what, "meaning"), map(_form_row, forms))
 
@@ -129,19 +129,19 @@ def _form_row(entry: Form | Question) -> tuple[str, str]:
 
 def _commands_table() -> str:
     """Return the table of all commands other than client requests."""
-    return language("command", (command for command in COMMANDS if not command.form.startswith(REQUEST)))
+    return forms_table("command", (command for command in COMMANDS if not command.form.startswith(REQUEST)))
 
 
 def _requests_table() -> str:
     """Return the table of client requests."""
-    return language("request", (command for command in COMMANDS if command.form.startswith(REQUEST)))
+    return forms_table("request", (command for command in COMMANDS if command.form.startswith(REQUEST)))
 
 
 def _questions_table() -> str:
     """Return the table of questions. Questions about metrics are only listed, because another page defines them."""
     metric_question_names = BY_QUESTION.keys()
     metrics = _format_names(question.form for question in QUESTIONS if question.name in metric_question_names)
-    others = language("function", (question for question in QUESTIONS if question.name not in metric_question_names))
+    others = forms_table("function", (question for question in QUESTIONS if question.name not in metric_question_names))
     return f"These functions give the [metrics](figures.md) of the run so far: {metrics}.\n\n{others}"
 
 
@@ -373,8 +373,8 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "command line": lambda: command_line(table),
     "commands": _commands_table,
     "requests": _requests_table,
-    "selectors": lambda: language("selector", SELECTORS),
-    "steps": lambda: language("step", STEPS),
+    "selectors": lambda: forms_table("selector", SELECTORS),
+    "steps": lambda: forms_table("step", STEPS),
     "questions": _questions_table,
     "reserved words": reserved_words,
     "settings": settings,
@@ -391,8 +391,8 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "names of variables": lambda: table_from_module("hosts.variables.names"),
     "Redis commands": lambda: table_from_module("protocols.redis.served"),
     "ZooKeeper requests": lambda: table_from_module("protocols.zookeeper.served"),
-    "stable API": lambda: described(STABLE),
-    "provisional API": lambda: described(PROVISIONAL),
+    "stable API": lambda: describe_exports(STABLE),
+    "provisional API": lambda: describe_exports(PROVISIONAL),
     "supporting types": lambda: _format_names(SUPPORTING) + "\n",
 }
 """The function that generates each table, by the name in the table's opening comment."""
@@ -403,7 +403,7 @@ def update_pages(folder: Path, write: bool) -> int:
 
     Return the exit code: 1 if any page is still stale, and otherwise 0.
     """
-    stale_pages = stale(folder)
+    stale_pages = regenerate_stale_pages(folder)
     for path, text in stale_pages.items():
         if write:
             path.write_text(text, encoding="utf-8")

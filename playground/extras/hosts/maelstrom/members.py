@@ -11,7 +11,7 @@ ADD = "add node"
 REMOVE = "remove node"
 
 
-def must_be_possible(world: World, service: str, verb: str, node: str) -> None:
+def validate_membership_change(world: World, service: str, verb: str, node: str) -> None:
     """Raises BadInput."""
     shared = lives(world, service)[0].shared
     if not shared.referee.declared.handles_members:
@@ -23,7 +23,7 @@ def must_be_possible(world: World, service: str, verb: str, node: str) -> None:
         raise BadInput(f"{node} is the last member, and cannot leave")
 
 
-def change(world: World, service: str, node: str) -> None:
+def toggle_membership(world: World, service: str, node: str) -> None:
     """Let the node join, or leave if it is a member. A new one has booted just now, and knows nobody's news yet."""
     servers = lives(world, service)
     shared = servers[0].shared

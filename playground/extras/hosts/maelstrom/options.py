@@ -28,7 +28,7 @@ from playground.runs.steps.line import Line
 from playground.session.language import read_duration, write_duration
 from playground.session.language.steps import Now, StepAction, StepActions, Wait
 from playground.session.language.values import Named, OnLinks
-from playground.session.set_option import changed
+from playground.session.set_option import apply_set_options
 from playground.session.spec import Spec
 
 FAULTS = {**GROUPS, "none": ()}
@@ -59,7 +59,7 @@ def varied(scenario: Scenario, changes: str, node: str = "") -> Scenario:
     is_program = bool(node) and class_in(node) is None
     if "time" in asked:
         scenario = _lasting(scenario, _time("time", asked["time"]))
-    scenario = replace(scenario, spec=changed(scenario.spec, list(_settings(scenario.spec, asked)), "--with"))
+    scenario = replace(scenario, spec=apply_set_options(scenario.spec, list(_settings(scenario.spec, asked)), "--with"))
     if asked.get("workload") == OWN:
         scenario = replace(scenario, title="Requests and rules of your own", story="")
     if asked.get("faults") == UNSTATED:
@@ -72,7 +72,7 @@ def varied(scenario: Scenario, changes: str, node: str = "") -> Scenario:
         scenario = _with_interval(scenario, _time("nemesis_interval", asked["nemesis_interval"]))
     if "recovery" in asked and scenario.spec.work(service := hosted(scenario.spec).name):
         until = f"workload.{service}.until={write_duration(_duration(scenario))}"
-        scenario = replace(scenario, spec=changed(scenario.spec, [until]))
+        scenario = replace(scenario, spec=apply_set_options(scenario.spec, [until]))
     if "server_latency" in asked:
         scenario = _with_server_latency(scenario, asked["server_latency"], is_program)
     return scenario

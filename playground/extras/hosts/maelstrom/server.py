@@ -59,7 +59,7 @@ from playground.extras.hosts.maelstrom.guests.guest import (
     Output,
 )
 from playground.extras.hosts.maelstrom.guests.python_class import ClassGuest
-from playground.extras.hosts.maelstrom.guests.transcript import Transcript, known, next_key
+from playground.extras.hosts.maelstrom.guests.transcript import Transcript, next_key, shared_transcript
 from playground.extras.hosts.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
 from playground.extras.hosts.maelstrom.rules.declared import ASSERTIONS, Violation
 from playground.extras.hosts.maelstrom.setting_up import next_look
@@ -488,7 +488,7 @@ class Server:
         self._inputs.append(Input(line, now, key, lives.wants_attributes, lives.shared.referee.named))
         # A real process may act differently a second time, so going back in time must not ask it again.
         is_repeatable = self._settings.mode in REPEATABLE and not self._is_polled
-        shared = {} if is_repeatable and not self._settings.transcript else known(lives.setup)
+        shared = {} if is_repeatable and not self._settings.transcript else shared_transcript(lives.setup)
         output = shared[key] = shared.get(key) or self._ask_guest()
         if self._settings.node:
             is_for_rules = output.attributes and not self._settings.attributes

@@ -35,8 +35,8 @@ from playground.checks.histories.history import Compound, HistoryRecorder, Key
 from playground.extras.hosts.maelstrom.checks import GUARANTEES, Answers, Conduct
 from playground.extras.hosts.maelstrom.client import ENDED, Call, ClientLives, FinalRead, WindDown
 from playground.extras.hosts.maelstrom.guests.guest import ADMITTED, INHERITED
-from playground.extras.hosts.maelstrom.guests.transcript import Transcript, known, packed
-from playground.extras.hosts.maelstrom.members import ADD, REMOVE, change, must_be_possible
+from playground.extras.hosts.maelstrom.guests.transcript import Transcript, packed, shared_transcript
+from playground.extras.hosts.maelstrom.members import ADD, REMOVE, toggle_membership, validate_membership_change
 from playground.extras.hosts.maelstrom.report import Ledger, excuse, lives, section, servers
 from playground.extras.hosts.maelstrom.rules.declared import declared_in, requests_of
 from playground.extras.hosts.maelstrom.server import DIES, LEADS, REPORTS, RESIGNS, Lives
@@ -144,7 +144,7 @@ class MaelstromMachines(Machines):
         runs_user_code = settings.node and not settings.transcript  # `node` is the user's file or command.
         if runs_user_code:
             _admit_code(settings.node, spec)
-        known(setup)  # Load the transcript now, so that a corrupt one is rejected before the run starts.
+        shared_transcript(setup)  # Load the transcript now, so that a corrupt one is rejected before the run starts.
         return cast(Factory, factory(setup))
 
 
@@ -248,7 +248,7 @@ class MaelstromRequests(Requests):
 
         verb = verb_of(request)
         if verb in (ADD, REMOVE):
-            must_be_possible(world, service.name, verb, *names_in(nodes_of(request)))
+            validate_membership_change(world, service.name, verb, *names_in(nodes_of(request)))
             return ask
         if not isinstance(request, PluginRequest):  # It is a put, get or cas.
             if workload != "lin-kv":
@@ -276,7 +276,7 @@ class MaelstromRequests(Requests):
         """
         if verb_of(ask.request) not in (ADD, REMOVE):
             return ask.request
-        change(session.world, ask.service or NAME, *names_in(nodes_of(ask.request)))
+        toggle_membership(session.world, ask.service or NAME, *names_in(nodes_of(ask.request)))
         return MembersChanged()
 
     def has_no_result(self, request: Record) -> bool:

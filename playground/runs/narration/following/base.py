@@ -14,7 +14,7 @@ from algorithms.machine import Received, Started
 from nodes.faults import Fault, Kill, When
 from nodes.losses import BY_CHANCE, IS_DOWN, NO_SERVICE, WENT_DOWN
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
-from playground.runs.commands.no_effect import is_void, worth_telling
+from playground.runs.commands.no_effect import changes_nothing, faults_to_log
 from playground.runs.narration.following.ending import Ending
 from playground.runs.narration.story.actions import action_lines, attribute_to_trigger
 from playground.runs.narration.story.monitor import Monitor
@@ -140,7 +140,7 @@ class BaseFollower:
     def observe(self, observation: Observation) -> None:
         """Take one observation of the world."""
         if type(observation) is Injected:
-            self._faults.setdefault(observation.fault, is_void(observation.fault, self._session.world))
+            self._faults.setdefault(observation.fault, changes_nothing(observation.fault, self._session.world))
             self._trigger = self._session.world.firing
             if self._session.world.is_exiting:
                 self._exits.append(observation.fault)
@@ -169,7 +169,7 @@ class BaseFollower:
         if dead := self._dead_sender(turn):
             caused = [at for at in range(told, len(trail.steps)) if trail.steps[at].nodes != (dead,)]
             for at in [at for at in caused if turn.node in trail.steps[at].nodes][:1]:
-                trail.steps[at] = replace(trail.steps[at], text=trail.steps[at].text + posthumous(dead))
+                trail.steps[at] = replace(trail.steps[at], text=trail.steps[at].text + describe_crashed_sender(dead))
 
     def _dead_sender(self, turn: Turn) -> str:
         """The sender of the message that this turn takes, if it is down by now."""
@@ -183,7 +183,7 @@ class BaseFollower:
         if self._faults and isinstance(self._tracer, Reaction):
             self._trail.begin_anew()
             self._tracer.notice_action()
-        faults = worth_telling(self._faults)
+        faults = faults_to_log(self._faults)
         self._faults = {}
         world = self._session.world
         clients = self._session.spec.clients
@@ -296,7 +296,7 @@ def _comes_with_faults(seen: Observation) -> bool:
     return type(seen.event) is Started if type(seen) is Turn else type(seen) in (Lost, Booted)
 
 
-def posthumous(sender: str) -> str:
+def describe_crashed_sender(sender: str) -> str:
     """Without this, a step would seem to say that a dead node acts."""
     return f" The message from {sender} was sent before it went down." if sender else ""
 

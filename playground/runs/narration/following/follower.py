@@ -21,9 +21,14 @@ from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTim
 from nodes.node import CLIENT_WENT_DOWN
 from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
-from playground.runs.narration.following.base import STALL_THRESHOLD, BaseFollower, following_of, posthumous
+from playground.runs.narration.following.base import (
+    STALL_THRESHOLD,
+    BaseFollower,
+    describe_crashed_sender,
+    following_of,
+)
 from playground.runs.narration.story.monitor import Monitor
-from playground.session.events.sentences import in_all
+from playground.session.events.sentences import reason_for_all_attempts
 from playground.session.language import Ask, write
 from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Followed, Remark, Step, Tone
@@ -248,7 +253,7 @@ class Follower(BaseFollower):
             return
         world = self._session.world
         answers = self._session.answers
-        answers.look(world)  # Collects the outcomes that have arrived since the last call.
+        answers.copy_outcomes_from(world)  # Collects the outcomes that have arrived since the last call.
         outcome = answers.outcome(self.request_id)
         if outcome is not None:
             answered_at = world.answered_at.get(self.request_id, world.now)
@@ -349,7 +354,7 @@ class Follower(BaseFollower):
     def _describe_response(self, outcome: Record, after: str) -> _Response:
         """Describe any outcome. `after` is the phrase for the latency, such as " after 5 ms", or empty."""
         if isinstance(outcome, Failed):
-            text = f"The request fails{after}, and has changed nothing: {in_all(outcome.reason)}."
+            text = f"The request fails{after}, and has changed nothing: {reason_for_all_attempts(outcome.reason)}."
             return _Response("failed", text, tone="bad")
         if isinstance(outcome, Unknown):
             return _Response("unknown", self._describe_unknown(outcome, after), tone="bad")
@@ -362,7 +367,7 @@ class Follower(BaseFollower):
             return f"{client} is down, and does not know the outcome."
         if outcome.reason == CLIENT_WENT_DOWN.format(client):
             return f"{client} has restarted, and does not know the outcome."
-        return f"{client} gives up{after}, and cannot know the outcome: {in_all(outcome.reason)}."
+        return f"{client} gives up{after}, and cannot know the outcome: {reason_for_all_attempts(outcome.reason)}."
 
     def _describe_success(self, outcome: Record, after: str) -> _Response:
         """Describe a successful outcome. A write has the tone "waiting" as long as a fault can still undo it."""
@@ -387,7 +392,9 @@ class Follower(BaseFollower):
             summary = f"{trail.client} takes the write for sent."
         else:
             summary = f"{trail.client} gets its answer{after}: {status}."
-        crashed_sender_note = posthumous(self._crashed_sender)  # Explains a response from a node that is down by now.
+        crashed_sender_note = describe_crashed_sender(
+            self._crashed_sender
+        )  # Explains a response from a node that is down by now.
         text = f"{summary} {explanation}".rstrip() + crashed_sender_note
         return _Response(status, text, tone)
 

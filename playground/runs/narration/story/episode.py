@@ -8,7 +8,7 @@ from typing import Protocol
 
 from nodes.faults import Calm
 from nodes.world import World
-from playground.runs.commands.no_effect import is_void
+from playground.runs.commands.no_effect import changes_nothing
 from playground.runs.narration.story.outcome import Account
 from playground.status.slow_threshold import SLOW_THRESHOLD
 
@@ -80,4 +80,4 @@ class Episode:
 
     def _has_faults(self) -> bool:
         is_stopping = any(node.is_shutting_down for node in self._world.nodes.values())
-        return is_stopping or not is_void(Calm(), self._world)
+        return is_stopping or not changes_nothing(Calm(), self._world)

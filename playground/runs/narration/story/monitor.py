@@ -26,7 +26,7 @@ from playground.figures.balance import BalanceMeter
 from playground.figures.recovery import RecoveryWork
 from playground.runs.commands.add_and_remove_nodes import removed_nodes
 from playground.runs.commands.halts import Halts
-from playground.runs.commands.no_effect import ends_partition, is_void, worth_telling
+from playground.runs.commands.no_effect import changes_nothing, ends_partition, faults_to_log
 from playground.runs.narration.story.actions import action_line, attribute_to_trigger, can_share_line
 from playground.runs.narration.story.episode import Episode
 from playground.runs.narration.story.service_monitor import ServiceMonitor
@@ -229,7 +229,7 @@ class Monitor:
             return
 
         # A fault without effect, such as a needless `heal`, must not reset the metrics on the dashboard.
-        has_no_effect = is_void(fault, world)
+        has_no_effect = changes_nothing(fault, world)
         if not has_no_effect:
             self.episode.note_action(at, restarts_recovery=not _degrades_link(fault))
 
@@ -272,7 +272,7 @@ class Monitor:
 
     def _end_command(self) -> None:
         """Log a finished command's link faults as one line, and any change that it made to the load."""
-        link_faults = worth_telling(self._pending_link_faults)
+        link_faults = faults_to_log(self._pending_link_faults)
         self._pending_link_faults = {}
         if link_faults:
             self.tell(action_line(self._world.now, link_faults, self._servers()))

@@ -29,7 +29,7 @@ from playground.session.spec import LoadSpec
 from playground.session.timelines import narrator_of
 from playground.session.workload import WorkloadSpec
 from playground.status.response import Response, Stage, response_of
-from playground.status.slow_threshold import LONG, SILENCE, VERY_LONG
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, LONG, VERY_LONG
 from playground.status.state import WHOLE, ServiceState
 from playground.status.timeline import Timeline
 from playground.status.values import HEADLINE, RECOVERING, SENTENCE, Health, Line, Status
@@ -154,7 +154,7 @@ class ServiceMonitor:
             state = self.state()
             begin = self._last_seen
             status = self.narrator.status(state)
-            longest = max(SILENCE, self.meter.slow_threshold)
+            longest = max(CLIENT_IDLE_TIME, self.meter.slow_threshold)
             for at in range(begin, min(self._world.now, begin + longest + 2 * CALM_LOOK), CALM_LOOK):
                 yield at, self._with_clients(state, status, at).health
 
@@ -201,7 +201,7 @@ class ServiceMonitor:
         self._disturbed_at = None
         # A turn is observed before its timers are set, so the look after a cue comes soon.
         is_soon = turn is not None or self.narrator.is_expecting
-        is_unsettled = status.episode or (self._last_fault and now - self._last_fault < SILENCE)
+        is_unsettled = status.episode or (self._last_fault and now - self._last_fault < CLIENT_IDLE_TIME)
         self._next_look = now + (1 if is_soon else CLOSE_LOOK if is_unsettled else CALM_LOOK)
 
     def _tell_outage(self, status: Status) -> None:
@@ -428,7 +428,9 @@ class ServiceMonitor:
         is_tried = bool(requests.waiting(now)) or requests.last_failed >= changed_at
         stalled = len(outages.present(now)) if is_tried else 0
         # Without a leader, a few requests can wait for one dead server while any other would answer at once.
-        if stalled and (state.has_leaders or stalled >= SILENCE or _are_cut_off(state, requests.unserved(now))):
+        if stalled and (
+            state.has_leaders or stalled >= CLIENT_IDLE_TIME or _are_cut_off(state, requests.unserved(now))
+        ):
             if client := self._stray(state, now):
                 sentence = _cut_off(state, [client])
                 return replace(

@@ -12,7 +12,7 @@ from playground.checks.harm import Harm
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.runs.playing.background import without_background
-from playground.runs.playing.evidence import ProgramWatcher, decided, evidence_of, must_show_work
+from playground.runs.playing.evidence import ProgramWatcher, evidence_of, requires_evidence, with_evidence_verdict
 from playground.runs.playing.result import LIVENESS, STEPS, RunResult, expected
 from playground.runs.playing.run import Run, allowed_to_fail
 from playground.runs.playing.scoreboard import COLUMNS
@@ -31,7 +31,7 @@ from playground.runs.reports.on_screen.ending import Cell, Ending
 from playground.runs.reports.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
 from playground.runs.reports.timeline import timeline_of_run
 from playground.runs.steps.line import Claim
-from playground.runs.steps.show import GAP, ReportBlock, WalkBlock
+from playground.runs.steps.show import VALUE_PLACEHOLDER, ReportBlock, WalkBlock
 from playground.session.plugin.followed import Tone
 from playground.status.words import as_sentence
 
@@ -101,8 +101,8 @@ def _played(ending: Ending) -> tuple[Run, RunResult]:
     run = Run(ending.scenario, ending.recording.seed)
     programs = ProgramWatcher(run)
     result = run.play().result()
-    if must_show_work(run):
-        result = decided(result, evidence_of(run, result, programs))
+    if requires_evidence(run):
+        result = with_evidence_verdict(result, evidence_of(run, result, programs))
     return run, with_suspects_tested(result, ending.scenario)
 
 
@@ -176,7 +176,7 @@ def _own_words(run: Run, result: RunResult) -> Iterator[Cell]:
     if result.outcome != "pass" or result.failed_steps or run.scenario.is_edited:
         return
     names = (*run.session.world.names, *run.session.timelines)
-    points = [line for block in run.script.shown if GAP in block.label for line in block.lines]
+    points = [line for block in run.script.shown if VALUE_PLACEHOLDER in block.label for line in block.lines]
     reasons = [result.because.strip()] if result.because and broken_checks(result) else []
     yield from (Cell(as_sentence(clause, names)) for clause in (*points, *reasons))
 

@@ -40,9 +40,9 @@ _CONTINUOUS_CHECKS = (*groups.NAMES, *replication.NAMES, *isr_joins.NAMES, *stal
 """The checks that record their findings during the run, and not at its end."""
 NAMES = (*log_anomalies.NAMES, *_CONTINUOUS_CHECKS, HANGING, processing.PROCESSED_ONCE)
 """The checks, in the order in which a report lists them."""
-LOOK = 100_000
+COMPARISON_INTERVAL = 100_000
 """The minimum virtual time between two comparisons of logs and groups (us)."""
-_NEVER_COMPARED = -LOOK
+_NEVER_COMPARED = -COMPARISON_INTERVAL
 """A time of the last comparison that makes the next one due at any virtual time."""
 GUARANTEES = {
     **log_anomalies.GUARANTEES,
@@ -111,8 +111,8 @@ class BrokerChecker:
                 self.groups.broker_turn(observation, machine.state)
 
     def look(self, world: World) -> None:
-        """Run the periodic checks and record their findings, unless they ran within the last `LOOK` microseconds."""
-        if world.now >= self._last_compared_at + LOOK:
+        """Run the periodic checks and record their findings, at most once per `COMPARISON_INTERVAL`."""
+        if world.now >= self._last_compared_at + COMPARISON_INTERVAL:
             self._last_compared_at = world.now
             self.replication.look()
             self.groups.look()

@@ -18,7 +18,7 @@ ALL = -1
 NOT_KEPT = "it is not on its disk"
 
 
-def named(partition: TopicPartition) -> str:
+def format_partition(partition: TopicPartition) -> str:
     """`orders/2`, as commands name it."""
     return f"{shown(partition.topic)}/{partition.partition}"
 
@@ -106,7 +106,7 @@ class Copies:
         if node == self.leader and replica.leading is not None and node in self.offsets and not self.is_committed:
             self._look_at_watermark(node, replica, replica.leading.in_sync_replicas)
 
-    def look_at_disks(self) -> None:
+    def update_from_disks(self) -> None:
         """A copy can come and go without a turn of its replica: a disk gets room or is wiped, or a replica moves."""
         for node in [broker for broker in self._unwritten if self._trail.can_write(broker)]:
             del self._unwritten[node]
@@ -134,7 +134,7 @@ class Copies:
     def _takes_over(self, node: str, in_sync: tuple[str, ...]) -> None:
         if node == self.leader and node in self.offsets:
             return
-        text = f"The controller makes {node} the leader of {named(self.partition)}."
+        text = f"The controller makes {node} the leader of {format_partition(self.partition)}."
         if node in self.offsets:
             self.leader = node
             self.in_sync = in_sync

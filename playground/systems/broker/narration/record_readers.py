@@ -16,7 +16,7 @@ from algorithms.machine import Answer, Received, Record
 from nodes.observation import Turn
 from playground.session.plugin.following import Trail, sends, shown
 from playground.systems.broker.lookup import leading_replica
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 from playground.systems.broker.state.brokers import Brokers
 
 
@@ -120,7 +120,7 @@ class Readers:
     def why_blocked(self, reader: str, partition: TopicPartition, offset: int) -> str:
         """Return a sentence about why an `expected` group or consumer has not read the record; empty if unknown."""
         trail = self._trail
-        partition_name = named(partition)
+        partition_name = format_partition(partition)
         nodes = Brokers(trail.world, trail.service, clients=())
         replica = leading_replica(trail.world, trail.service, partition)
         if replica is None or not nodes.runs(replica.leader):

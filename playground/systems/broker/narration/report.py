@@ -38,11 +38,11 @@ def recovery_in(turn: Turn) -> list[str]:
     return [RECOVERY[effect.rule] for effect in turn.effects if type(effect) is Note and effect.rule in RECOVERY]
 
 
-MOST = 6
+MAX_LINES_PER_KIND = 6
 """The maximum number of topics, and of groups, that get a line."""
-FEW = 2
+BRIEF_TOPICS = 2
 """The number of topics in a report without -v."""
-FEW_GROUPS = 3
+BRIEF_GROUPS = 3
 """The number of groups in a report without -v: enough to compare the three kinds of rebalance."""
 
 
@@ -133,7 +133,7 @@ def section_of(world: World, service: str, ledger: BrokerLedger) -> Section | No
         groups=tuple(groups),
         leading=tuple(partitions_led),
     )
-    brief = (*map(_format_topic_briefly, topics[:FEW]), *map(_format_group, groups[:FEW_GROUPS]))
+    brief = (*map(_format_topic_briefly, topics[:BRIEF_TOPICS]), *map(_format_group, groups[:BRIEF_GROUPS]))
     return Section(service, lines=_format_section(facts, world.now), facts=facts, brief=brief)
 
 
@@ -198,8 +198,8 @@ def _format_section(facts: BrokerFacts, now: int) -> tuple[str, ...]:
         f"{facts.brokers} brokers ({facts.fenced} fenced) and {controller} after all faults were cleared; "
         f"{facts.consumed:,} records consumed"
     )
-    topics = [_format_topic(topic, now) for topic in facts.topics[:MOST]]
-    groups = [_format_group(group) for group in facts.groups[:MOST]]
+    topics = [_format_topic(topic, now) for topic in facts.topics[:MAX_LINES_PER_KIND]]
+    groups = [_format_group(group) for group in facts.groups[:MAX_LINES_PER_KIND]]
     return (summary, *topics, *groups)
 
 

@@ -10,8 +10,8 @@ turn advances its request. `FOLLOWING`, which the broker's `System` names, picks
 
 `trail.tell` adds a step about the given nodes, and `trail.tell_once` does so only the first time that it gets its
 first argument as a key. `trail.client` is the node that made the request, and `trail.outcome` is its result, or None
-while it waits. `trail.machine(node)` is None while that node is down. `shown` and `named` format a value and a
-partition for a sentence.
+while it waits. `trail.machine(node)` is None while that node is down. `shown` and `format_partition` format a value
+and a partition for a sentence.
 """
 
 from __future__ import annotations
@@ -33,13 +33,13 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import Answer, Asked, Received, Record, counted
 from nodes.observation import Turn
 from nodes.world import World
-from playground.session.events.sentences import in_all
+from playground.session.events.sentences import reason_for_all_attempts
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import ONLY_SENT, Following, Reaction, Tracer, Trail, sends, shown
 from playground.status.words import listed, they
 from playground.systems.broker.lookup import leading_replica, record_of
 from playground.systems.broker.narration.fault_walkthrough.walk import BrokerReaction
-from playground.systems.broker.narration.record_copies import ALL, Copies, named
+from playground.systems.broker.narration.record_copies import ALL, Copies, format_partition
 from playground.systems.broker.narration.record_readers import Readers
 
 SAMPLE_KEY = "x"
@@ -54,8 +54,8 @@ def _describe_leader(trail: Trail, name: str, partition: TopicPartition) -> str:
     """Describe a request's target as `n3, the leader of orders/2`, noting if the client's metadata is out of date."""
     replica = leading_replica(trail.world, trail.service, partition)
     if replica is not None and replica.leader == name:
-        return f"{name}, the leader of {named(partition)}"
-    return f"{name}, which it considers the leader of {named(partition)}"
+        return f"{name}, the leader of {format_partition(partition)}"
+    return f"{name}, which it considers the leader of {format_partition(partition)}"
 
 
 class ProduceTracer(Tracer):
@@ -101,7 +101,7 @@ class ProduceTracer(Tracer):
         if copies is None:
             return
 
-        copies.look_at_disks()  # A replica can change without a turn, for example when a disk is wiped.
+        copies.update_from_disks()  # A replica can change without a turn, for example when a disk is wiped.
         if isinstance(machine, BrokerMachine):
             copies.take(turn)
             self.index = copies.offset
@@ -190,7 +190,7 @@ class ProduceTracer(Tracer):
 
     def _report_any_error(self, source: str, message: Record) -> None:
         if (error := self._error_in(message)) is not Error.NONE:
-            text = f"{source} answers: {in_all(error.value)}."
+            text = f"{source} answers: {reason_for_all_attempts(error.value)}."
             self.trail.tell_once(("error", error), text, source, tone="waiting")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
@@ -252,7 +252,7 @@ class ProduceTracer(Tracer):
         copies = self._copies
         if copies is None or copies.offset is None or copies.is_deleted:
             return ""
-        copies.look_at_disks()
+        copies.update_from_disks()
 
         # Only a leader's log is conclusive. Without one, the record may be in flight or on the next leader's disk.
         replica = leading_replica(self.trail.world, self.trail.service, copies.partition)
@@ -373,7 +373,7 @@ class ReadTracer(Tracer):
                 self._report_response(turn.node, response)
 
         if turn.node == client and not self._fetch_ids:
-            text = f"{client} first finds the leader of {named(partition)}, and where to begin."
+            text = f"{client} first finds the leader of {format_partition(partition)}, and where to begin."
             self.trail.tell_once("looks", text, client)
 
     def _report_response(self, node: str, response: FetchResponse) -> None:

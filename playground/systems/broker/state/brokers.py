@@ -32,7 +32,9 @@ class Brokers(Servers):
             return trouble
         return "shut down" if self.is_shut_down(name) else NO_SPACE if self.is_out_of_space(name) else trouble
 
-    def wait(self, role: str, name: str, awaited: str, deadline: int, timeout: int) -> tuple[str, int]:
+    def describe_session_timer(
+        self, role: str, name: str, awaited: str, deadline: int, timeout: int
+    ) -> tuple[str, int]:
         """The reading of a session's timer at this broker, and the true time of its `deadline`; 0 if that is past."""
         clock = self.world.node(name).clock
         now = self.world.now

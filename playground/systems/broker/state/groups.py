@@ -27,11 +27,11 @@ from playground.systems.broker.language.consumers import subscribed_topics
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.brokers import Brokers
 
-LAG = 1_500_000
+FALL_BEHIND_AGE = 1_500_000
 """A group falls behind if it has not read what was readable this long ago (us)."""
-CAUGHT_UP = 500_000
+CATCH_UP_AGE = 500_000
 """A group stays behind until it has read what was readable this long ago (us). A single limit would make it flap."""
-FEW = 5
+IGNORED_LAG = 5
 """A lag of up to this many records is ignored, because an open transaction alone causes a small lag."""
 CANNOT_REBALANCE = 'The group "{}" cannot rebalance: too few in-sync replicas.'
 
@@ -164,11 +164,11 @@ class GroupState:
 
     @property
     def is_behind(self) -> bool:
-        """Whether the group is not keeping up with the producers, as defined by `LAG`, `CAUGHT_UP` and `FEW`."""
+        """Whether the group lags behind the producers. See `FALL_BEHIND_AGE`, `CATCH_UP_AGE` and `IGNORED_LAG`."""
         was_behind = self.name in self._timeline.behind
-        max_age = CAUGHT_UP if was_behind else LAG
+        max_age = CATCH_UP_AGE if was_behind else FALL_BEHIND_AGE
         earlier_ends = self._timeline.progress_before(max_age)
-        if self.lag <= FEW:
+        if self.lag <= IGNORED_LAG:
             return False
         return any(self._first_unread(partition) < earlier_ends.get(partition, 0) for partition in self.positions)
 
@@ -196,7 +196,7 @@ class GroupState:
     def _session_timeout_status(self, expiring: list[Member]) -> Status:
         """Return a status that counts down to the first session expiry among these unreachable members."""
         first = min(expiring, key=lambda member: member.deadline)
-        sentence, due = self._servers.wait(
+        sentence, due = self._servers.describe_session_timer(
             role="Coordinator",
             name=self.coordinator,
             awaited=first.client,

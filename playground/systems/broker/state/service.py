@@ -213,7 +213,7 @@ class BrokerState(PartitionState):
         controller = self.states[self.leader]
         timeout = self.settings.broker_session_timeout
         last_contact, broker = min((controller.active.contact.get(name, controller.now), name) for name in silent)
-        sentence, due = self.servers.wait(
+        sentence, due = self.servers.describe_session_timer(
             role="Controller", name=self.leader, awaited=broker, deadline=last_contact + timeout, timeout=timeout
         )
         return Status(health, headline, sentence, episode="fail-over", due=due)

@@ -39,7 +39,7 @@ from playground.systems.raft.checks.results import Rule, Violation
 MOST_VIOLATIONS = 100
 """The maximum number of recorded violations, because one violation causes many others."""
 
-SWEEP = 1_000
+FORGET_THRESHOLD = 1_000
 """The number of committed entries that the checker must be holding before it tries to forget the compacted ones."""
 
 _UNKNOWN_TERM = -1
@@ -497,7 +497,7 @@ class RaftInvariants:
             if successor.role == "leader":
                 self._check_completeness(election.leader, successor)
 
-        if self._frontier >= self._forgotten_below + SWEEP:
+        if self._frontier >= self._forgotten_below + FORGET_THRESHOLD:
             self._forget_compacted()
 
     def _forget_compacted(self) -> None:

@@ -75,7 +75,7 @@ NAMES = tuple(GUARANTEES)
 
 TOMBSTONE_TIMER = "tombstones"
 """The name of the timer on which a server collects old tombstones."""
-LOOK = 100_000
+COMPARISON_INTERVAL = 100_000
 """The minimum virtual time between two comparisons of the replicas (us)."""
 
 
@@ -134,7 +134,7 @@ class RingChecker:
         if world.now <= 0:  # Later, writes that were not observed may have replaced the preloaded values.
             self._record_preloaded(settings)
         self._poll_all_tables()
-        self.convergence.all_is_well()  # Start the time limit for convergence.
+        self.convergence.start_time_limit()  # Start the time limit for convergence.
 
     def _record_preloaded(self, settings: RingSettings) -> None:
         """Record each preloaded value as an acknowledged write."""
@@ -162,7 +162,7 @@ class RingChecker:
         if isinstance(observation, Injected):
             self._fault(observation.fault)
         elif isinstance(observation, Crashed) and observation.node not in self.evidence.clients:
-            self.moved.ends(observation.node)
+            self.moved.on_process_ended(observation.node)
             self._damage.append(_DamagedDisk(observation.node, f"{observation.node} crashed ({observation.reason})"))
 
     def _on_client_turn(self, turn: Turn) -> None:
@@ -180,7 +180,7 @@ class RingChecker:
                 continue
             request = effect.message
             if type(request) is ReadRequest or type(request) is WriteRequest:
-                is_first_attempt = ledger.asked(turn.node, turn.at, request)
+                is_first_attempt = ledger.record_request(turn.node, turn.at, request)
                 if is_first_attempt and isinstance(request, WriteRequest):
                     self.moved.written(request.key, request.version)
                 if self._live:
@@ -189,7 +189,7 @@ class RingChecker:
     def _on_response(self, at: int, source: str, response: RingResponse) -> None:
         """Process a response that a client received from the coordinator `source`. Only the first success counts."""
         ledger = self.evidence.ledger
-        pending = ledger.ended(response)  # Completes the request; None for a failure or a duplicate.
+        pending = ledger.complete_request(response)  # Completes the request; None for a failure or a duplicate.
         if pending is None:
             return
 
@@ -199,9 +199,9 @@ class RingChecker:
         elif self._live:
             self.reads.count_if_stale(pending, response.versions)
         else:
-            responders = self.quorums.behind(response)
+            responders = self.quorums.responders_for(response)
             self.reads.check_read(pending, source, response, at, responders)
-            self.monotonic.came_back(pending, source, response, at)
+            self.monotonic.check_read(pending, source, response, at)
 
     def _on_acknowledgement(self, written: Written) -> None:
         """Process a write whose acknowledgement has reached its client."""
@@ -216,7 +216,7 @@ class RingChecker:
         if type(event) is Received:
             message = event.message
             if type(message) is Stored or type(message) is Fetched:
-                self.quorums.answered(turn.node, event.source, message)
+                self.quorums.on_replica_response(turn.node, event.source, message)
             elif type(message) is KeysFetched:
                 self.moved.fetches(turn.node, message)
         elif type(event) is Started:
@@ -226,11 +226,11 @@ class RingChecker:
             if type(effect) is Send:
                 message = effect.message
                 if type(message) is RingResponse:
-                    self.quorums.told(turn, message)
+                    self.quorums.on_response_sent(turn, message)
                 elif type(message) is Store and message.hint_for:
                     self.quorums.hinted(turn.node, effect.target, message)
                 elif type(message) is Compare and message.span is not None:
-                    self.moved.asks(turn.node, effect.target, message)
+                    self.moved.on_range_comparison(turn.node, effect.target, message)
             elif type(effect) is Save:
                 self._on_save(turn, effect.cell, effect.value)
             elif type(effect) is Erase:
@@ -295,7 +295,7 @@ class RingChecker:
             for name in newly_expelled(previous, ring):
                 self.durable.expelled(name)
         if self.evidence.calm_since is not None:
-            self.convergence.all_is_well()
+            self.convergence.start_time_limit()
 
     # ------------------------------------------------------------ faults
 
@@ -315,10 +315,10 @@ class RingChecker:
         node = evidence.world.node(name)
         disk = node.disk
         if node.up:  # The process ends, and takes its count of received bytes with it.
-            self.moved.ends(name)
+            self.moved.on_process_ended(name)
         if isinstance(fault, WipeDisk) or (isinstance(fault, PowerLoss) and disk.lying):
             # A lying disk reports syncs that it has not done. The node must fetch its lost data again.
-            self.moved.forgot(name)
+            self.moved.on_data_lost(name)
 
         now = evidence.world.now
         if isinstance(fault, WipeDisk):
@@ -336,10 +336,10 @@ class RingChecker:
         self._is_healed = isinstance(fault, Calm) or stays_healed
         if self._is_healed:
             evidence.calm_since = evidence.world.now
-            self.convergence.all_is_well()
+            self.convergence.start_time_limit()
         else:
             evidence.calm_since = None
-            self.convergence.something_is_wrong()
+            self.convergence.suspend()
 
     def _reread_damaged_disks(self) -> None:
         """Reread the disks that a fault has affected, and check that the writes on them are still durable."""
@@ -352,10 +352,10 @@ class RingChecker:
     # ------------------------------------------------------------ periodic checks and verdicts
 
     def look(self, world: World) -> None:
-        """Compare the replicas and the nodes' ring tables, at most once per `LOOK` interval."""
+        """Compare the replicas and the nodes' ring tables, at most once per `COMPARISON_INTERVAL` interval."""
         if self._damage:
             self._reread_damaged_disks()
-        if world.now >= self._compared_at + LOOK:
+        if world.now >= self._compared_at + COMPARISON_INTERVAL:
             self._compared_at = world.now
             self._poll_all_tables()
             self.convergence.look()
@@ -380,7 +380,7 @@ class RingChecker:
 
         `expired` is part of the `Checker` interface. It is ignored, because these checks do not search.
         """
-        self._compared_at = -LOOK  # Force a comparison, however recent the last one was.
+        self._compared_at = -COMPARISON_INTERVAL  # Force a comparison, however recent the last one was.
         self.look(world)
 
         results = (

@@ -147,7 +147,7 @@ class Ledger:
         elif isinstance(command, Write | Delete):
             self._bases.setdefault((client, command.key), Basis.COMMAND)
 
-    def asked(self, client: str, at: int, request: ReadRequest | WriteRequest) -> bool:
+    def record_request(self, client: str, at: int, request: ReadRequest | WriteRequest) -> bool:
         """A client sends a request. Returns whether it is the first attempt."""
         name = request.client_id, request.sequence
         if name in self._known:
@@ -191,7 +191,7 @@ class Ledger:
             return None
         return self.writes[asking.key].get(asking.request.version.dot)
 
-    def ended(self, response: RingResponse) -> PendingRequest | None:
+    def complete_request(self, response: RingResponse) -> PendingRequest | None:
         """Complete a request. Returns None if it was already complete, or did not succeed."""
         if response.status != "ok":
             return None

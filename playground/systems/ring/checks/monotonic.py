@@ -41,7 +41,7 @@ class MonotonicReads:
         self._first = ""
         self._seen: dict[tuple[str, str], Seen] = {}
 
-    def came_back(self, asking: PendingRequest, source: str, response: RingResponse, at: int) -> None:
+    def check_read(self, asking: PendingRequest, source: str, response: RingResponse, at: int) -> None:
         """Compare a read with the last one by the same client that ended before it began."""
         self.count += 1
         siblings = response.versions.siblings

@@ -144,7 +144,7 @@ class LeastMoved:
         most = max((value_bytes(replica.siblings) for replica in copies.values()), default=0)
         change.excuse += len(nodes) * (value_bytes((version,)) + most)
 
-    def asks(self, node: str, peer: str, question: Compare) -> None:
+    def on_range_comparison(self, node: str, peer: str, question: Compare) -> None:
         """A node compares a range with a peer. It may be behind, or still lack the writes of a former owner."""
         change = self._change
         machine = self.evidence.world.machine(node, self.evidence.service)
@@ -177,7 +177,7 @@ class LeastMoved:
                     size += value_bytes((version,))
         return size
 
-    def ends(self, node: str) -> None:
+    def on_process_ended(self, node: str) -> None:
         """A node's life ends, and its counter with it."""
         change = self._change
         if change is None:
@@ -187,7 +187,7 @@ class LeastMoved:
         change.before[node] = change.latest[node] = 0
         change.gone[node] = change.gone.get(node, 0) + max(0, taken)
 
-    def forgot(self, node: str) -> None:
+    def on_data_lost(self, node: str) -> None:
         """The node has lost data that it had received, and must copy it again."""
         if self._change is not None:
             self._change.gone[node] = 0

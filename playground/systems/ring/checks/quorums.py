@@ -36,11 +36,11 @@ class Quorums:
         self._behind: dict[tuple[str, int], tuple[str, ...]] = {}
         """By client and request: the nodes on whose answers the latest report of success rests."""
 
-    def behind(self, response: RingResponse) -> tuple[str, ...]:
+    def responders_for(self, response: RingResponse) -> tuple[str, ...]:
         """The nodes that had answered when the coordinator sent this; empty if that is no longer known."""
         return tuple(sorted(self._behind.get((response.client_id, response.sequence), ())))
 
-    def answered(self, node: str, source: str, message: Stored | Fetched) -> None:
+    def on_replica_response(self, node: str, source: str, message: Stored | Fetched) -> None:
         """A coordinator receives an answer from a replica."""
         heard = self._heard.get((node, message.operation), ())
         if source not in heard:
@@ -51,7 +51,7 @@ class Quorums:
         earlier = self._stand_ins.get((node, message.operation), ())
         _keep(self._stand_ins, (node, message.operation), (*earlier, (target, message.hint_for)))
 
-    def told(self, turn: Turn, response: RingResponse) -> None:
+    def on_response_sent(self, turn: Turn, response: RingResponse) -> None:
         """A coordinator reports success. The event that caused this identifies the operation."""
         operation = _operation(turn.event)
         asking = self.evidence.ledger.asking(response)

@@ -78,11 +78,11 @@ class Convergence:
         self._longest = 0
         self._equal = 0
 
-    def all_is_well(self) -> None:
+    def start_time_limit(self) -> None:
         """Start the time limit for every key."""
         self._differing = {key: Differing(self.evidence.world.now) for key in self.evidence.holdings.copies}
 
-    def something_is_wrong(self) -> None:
+    def suspend(self) -> None:
         """Suspend the check until there are no faults."""
         self._differing.clear()
 

@@ -19,7 +19,7 @@ from playground.checks.evidence import Evidence, Remark
 from playground.extras.hosts.maelstrom import hosting
 from playground.extras.hosts.program.real_ports import how_to_serve
 from playground.extras.own_code.programs.streaks import MESSAGE_FLOOD
-from playground.extras.own_code.slowness import blaming_a_flood, where_the_time_goes
+from playground.extras.own_code.slowness import blaming_a_flood, profile_slow_run
 from playground.extras.serving.cluster import allowing, served_scenario
 from playground.io.deadline import OUT_OF_TIME
 from playground.search.causes import new_causes
@@ -319,7 +319,7 @@ TRAFFIC = {
 @pytest.mark.parametrize("kind", cases(slow=TRAFFIC))
 def test_a_flood_is_told_from_other_traffic(kind):
     source, is_flood = TRAFFIC[kind]
-    remarks = where_the_time_goes(scenario(source, steps="wait 3s", nodes=3), 1, 1)
+    remarks = profile_slow_run(scenario(source, steps="wait 3s", nodes=3), 1, 1)
     assert [remark.kind == MESSAGE_FLOOD for remark in remarks] == [is_flood]
 
 

@@ -26,7 +26,7 @@ from playground.extras.own_code.recipe import Recipe
 from playground.extras.own_code.retrial import Retrial
 from playground.extras.own_code.run_report import _groups
 from playground.extras.own_code.search import Examination
-from playground.extras.own_code.slowness import where_the_time_goes
+from playground.extras.own_code.slowness import profile_slow_run
 from playground.session.recording import Intervention
 
 
@@ -151,7 +151,7 @@ for number in range(10**6):
 def test_a_slow_run_shows_where_its_time_goes(source, words, monkeypatch):
     """Each turn takes the same time on this clock. On the real one, a busy machine makes the start take longest."""
     monkeypatch.setattr("playground.extras.own_code.slowness.monotonic", count(monotonic(), 0.0001).__next__)
-    (remark,) = where_the_time_goes(scenario(source, steps="wait 2s", nodes=2), 1, 1_000)
+    (remark,) = profile_slow_run(scenario(source, steps="wait 2s", nodes=2), 1, 1_000)
     assert words in remark.fact
 
 

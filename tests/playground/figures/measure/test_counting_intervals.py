@@ -11,7 +11,7 @@ from helpers.outage_histories import (
 from msgspec.structs import replace
 
 from playground.figures.measure.intervals import joined, within
-from playground.figures.measure.summary import is_further, longest_of, peak_of, present_outage
+from playground.figures.measure.summary import is_missing_from_outages, longest_of, peak_of, present_outage
 from playground.status.unavailability import MissingResource, Unavailability, Work
 
 BOTH_KINDS = log_of(sent=[False, True])
@@ -80,4 +80,4 @@ def test_the_peak_varies_if_fewer_shards_were_down_for_more_than_two_slow_reques
 )
 def test_a_stoppage_adds_to_the_outages_if_it_lasts_and_no_request_can_show_it(changes, is_new):
     stoppage = Unavailability(Work.COMMITS, MissingResource.LEADER, "", until=1_000 * MS)
-    assert is_further(replace(stoppage, **changes), log_of()) == is_new
+    assert is_missing_from_outages(replace(stoppage, **changes), log_of()) == is_new

@@ -10,7 +10,7 @@ from playground.runs.scenarios.scenario import built_in, load, read_scenario
 from playground.runs.steps.script import Script
 from playground.session.session import Session
 from tui.live.pace import UNLIMITED, Pace
-from tui.live.runs import presented
+from tui.live.runs import scenario_run_for_viewer
 
 QUICK = ("raft-leader-crash", "paxos-happy-path", "raft-split-vote")
 SLOW = ("broker-acks-1-loss",)
@@ -35,14 +35,16 @@ def test_a_scenario_opens_just_before_its_first_fault_and_knows_whom_that_strike
 
 
 def test_a_scenario_about_the_start_opens_on_the_first_election():
-    with closing(presented(load("raft-split-vote"), 1, Pace(1.0))) as run:
+    with closing(scenario_run_for_viewer(load("raft-split-vote"), 1, Pace(1.0))) as run:
         assert 0 < run.now <= 300_000
         assert any(run.session.world.in_flight())
 
 
 @pytest.mark.parametrize("steps", ["wait 100ms", "wait 1s\\nput x 1\\nwait until answer() within 1s"])
 def test_a_short_scenario_does_not_open_on_its_end(steps):
-    with closing(presented(read_scenario(f'title = "t"\nsteps = "{steps}"', "t", "t"), 1, Pace(1.0))) as run:
+    with closing(
+        scenario_run_for_viewer(read_scenario(f'title = "t"\nsteps = "{steps}"', "t", "t"), 1, Pace(1.0))
+    ) as run:
         assert (run.now > 0, run.story.due() is not None) == (True, True)
 
 
@@ -51,9 +53,9 @@ def test_a_short_scenario_does_not_open_on_its_end(steps):
 )
 def test_the_opening_changes_nothing_in_the_run(name):
     scenario = load(name)
-    with closing(presented(scenario, scenario.seed, Pace(UNLIMITED))) as run:
+    with closing(scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED))) as run:
         assert run.now > 0
         end = run.now + 500_000
         opened = played_to(run, end)
-    with closing(presented(scenario, scenario.seed, Pace(UNLIMITED), from_zero=True)) as run:
+    with closing(scenario_run_for_viewer(scenario, scenario.seed, Pace(UNLIMITED), from_zero=True)) as run:
         assert played_to(run, end) == opened

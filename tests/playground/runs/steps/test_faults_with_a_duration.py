@@ -3,7 +3,7 @@
 import pytest
 
 from playground.io.errors import BadInput
-from playground.runs.commands.no_effect import is_void
+from playground.runs.commands.no_effect import changes_nothing
 from playground.runs.narration.story.steps import coming_step
 from playground.runs.scenarios.chaos_script import read_steps, without_comments
 from playground.runs.steps.line import Line
@@ -41,7 +41,7 @@ def world_at(script, seconds):
 
 def is_calm(world):
     is_right = all(node.clock.wall_offset == 0 for node in world.nodes.values())
-    return is_void(faults_of(parse("calm"))[0], world) and is_right
+    return changes_nothing(faults_of(parse("calm"))[0], world) and is_right
 
 
 @pytest.mark.parametrize("fault", LASTING)

@@ -33,7 +33,14 @@ from playground.session.events.lines import event, text_lines
 from playground.session.events.log_line import LogLine, Sort
 from playground.session.events.run_log import RunLog
 from playground.session.events.selection import Selection
-from playground.session.events.sentences import fault_sentence, in_all, is_routine, log_of, note_clause, sentence
+from playground.session.events.sentences import (
+    fault_sentence,
+    is_routine,
+    log_of,
+    note_clause,
+    reason_for_all_attempts,
+    sentence,
+)
 from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.spec import Spec
 
@@ -314,6 +321,8 @@ def test_every_event_under_random_faults_has_all_its_words(system):
 
 
 def test_a_reason_of_several_tries_claims_nothing_that_only_the_last_one_shows() -> None:
-    """`in_all` rewords these errors' own texts, so it has to change with them."""
-    assert "written" not in in_all(Error.NOT_ENOUGH_REPLICAS.value)
-    assert in_all(f"{Error.REQUEST_TIMED_OUT.value} (delivery.timeout.ms)").startswith("no acknowledgement")
+    """`reason_for_all_attempts` rewords these errors' own texts, so it has to change with them."""
+    assert "written" not in reason_for_all_attempts(Error.NOT_ENOUGH_REPLICAS.value)
+    assert reason_for_all_attempts(f"{Error.REQUEST_TIMED_OUT.value} (delivery.timeout.ms)").startswith(
+        "no acknowledgement"
+    )

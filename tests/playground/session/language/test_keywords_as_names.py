@@ -9,7 +9,7 @@ import pytest
 from playground.io.errors import BadInput
 from playground.session.language import COMMANDS, STEPS, Names, complete, parse, parse_step, write_step
 from playground.session.language.grammar import keywords, lexed, literals, parser
-from playground.session.language.keywords import RESERVED, read
+from playground.session.language.keywords import RESERVED, classify_keywords
 from playground.session.language.parser_tables import grammar, make_parser
 from playground.session.spec import Spec, service_of
 
@@ -64,7 +64,7 @@ def test_no_keyword_can_be_mistaken_for_a_name_in_any_example():
     for example in dict.fromkeys(each.example for each in (*COMMANDS, *STEPS)):
         tokens, _ = lexed(example)
         interactive = parser().parse_interactive("", start="step")
-        for token in read(parser(), tokens, "step").tokens:
+        for token in classify_keywords(parser(), tokens, "step").tokens:
             interactive.feed_token(token)
             rivals = [literals()[each] for each in interactive.choices() if literals().get(each) in FREE]
             before, rest = example[: token.end_pos], example[token.end_pos :]
@@ -90,13 +90,13 @@ def test_a_new_verb_takes_no_name_away():
         grammar().replace("?client_request: ", '?client_request: "scan" key | "get" "range" key key | ')
     )
     for line in ("put scan range", "get range", "scan: get range", "kill scan"):
-        tokens = read(later, list(later.lex(line)), "command").tokens
+        tokens = classify_keywords(later, list(later.lex(line)), "command").tokens
         assert {each.type for each in tokens if each in ("scan", "range")} == {"NAME"}
 
 
 @pytest.mark.parametrize("word", RESERVED)
 def test_a_reserved_word_is_a_keyword_where_that_fits_and_a_name_in_quotes(word):
-    tokens = read(parser(), lexed(RESERVED[word])[0], "step").tokens
+    tokens = classify_keywords(parser(), lexed(RESERVED[word])[0], "step").tokens
     assert next(each for each in tokens if each == word).type != "NAME"
     for line in (f'consume "{word}"', f'put x "{word}"', f'kill "{word}"'):
         step = parse_step(line)

@@ -16,7 +16,7 @@ from algorithms.ring.commands import AddNode, Delete, FileFound, Found, GetFile,
 from algorithms.ring.versions import Chunk, Manifest
 from playground.checks.histories.history import Compound, HistoryRecorder
 from playground.session.session import Session
-from playground.session.workload import NEXT, Workload, WorkloadSpec
+from playground.session.workload import LOOP_TIMER, Workload, WorkloadSpec
 from playground.systems.ring.checks.translator import RingTranslator
 from playground.systems.ring.system import SYSTEM
 from playground.systems.ring.workload import RingOperations
@@ -83,7 +83,7 @@ def working(spec: WorkloadSpec) -> Workload:
 
 def commands(spec: WorkloadSpec, count: int = 200) -> list[Record]:
     made = working(spec)
-    effects = [effect for _ in range(count) for effect in made.handle(TimerFired(NEXT), 0)]
+    effects = [effect for _ in range(count) for effect in made.handle(TimerFired(LOOP_TIMER), 0)]
     return [effect.command for effect in effects if isinstance(effect, Invoke)]
 
 
@@ -122,9 +122,9 @@ def test_skew_makes_the_first_key_hot() -> None:
 
 def test_a_workload_can_be_pickled_in_the_middle() -> None:
     made = working(USUAL)
-    made.handle(TimerFired(NEXT), 0)
+    made.handle(TimerFired(LOOP_TIMER), 0)
     copy = pickle.loads(pickle.dumps(made))
-    assert made.handle(TimerFired(NEXT), 0) == copy.handle(TimerFired(NEXT), 0)
+    assert made.handle(TimerFired(LOOP_TIMER), 0) == copy.handle(TimerFired(LOOP_TIMER), 0)
 
 
 def test_the_factory_of_a_workload_can_be_pickled() -> None:

@@ -42,7 +42,7 @@ def unpacked(text: str, most: int) -> bytes:
     return unpack(lambda: b64decode(text), most, WHAT)
 
 
-def known(setup: Setup) -> Transcript:
+def shared_transcript(setup: Setup) -> Transcript:
     """The transcript that all worlds of this run share: at first that of its recording. Raises BadInput."""
     return _recorded(setup) if setup.settings.transcript else _live(setup)
 

@@ -33,7 +33,7 @@ LATENCY = STEP // 10
 """The latency of the clients' links (us). A request and its reply fit between two steps."""
 
 
-def realized(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) -> Run:
+def replay_in_simulator(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) -> Run:
     """The run at its end. `spec` has the user's code. Raises BadInput if a move is impossible."""
     plan = plan.for_run(setting)
     run = Run.of(_cluster(spec, plan, setting, moves), setting.seed, settle=plan.settle)

@@ -43,7 +43,7 @@ from playground.extras.hosts.maelstrom.search.batch import Lead, Result, Searche
 from playground.extras.hosts.maelstrom.search.coverage import Tally, evidence_of
 from playground.extras.hosts.maelstrom.search.following import Schedule
 from playground.extras.hosts.maelstrom.search.plan import Plan, Tolerance
-from playground.extras.hosts.maelstrom.search.realization import is_stuck, realized
+from playground.extras.hosts.maelstrom.search.realization import is_stuck, replay_in_simulator
 from playground.extras.hosts.maelstrom.search.steps import CALM
 from playground.extras.hosts.maelstrom.search.unrepeated import unrepeated
 from playground.extras.hosts.maelstrom.server import SHORTEST_TO_ITSELF
@@ -93,7 +93,7 @@ MOST_DOUBTS = 3
 # When shrinking and describing a failure must end, as fractions of the time between the end of the runs and the
 # caller's deadline. The remaining time is for reproducing the failure in the simulator.
 SHRINKING_ENDS = 0.35
-TELLING_ENDS = 0.7
+DESCRIBING_ENDS = 0.7
 
 LASTING = 2 * SECOND
 """The value of the `lasting` setting while the simulator confirms a liveness failure (us)."""
@@ -212,7 +212,7 @@ def _batch_deadlines(end: float) -> _Deadlines | None:
         return None
     callers_deadline = part_way(share=1)
     spare_time = callers_deadline - end
-    return end, end + SHRINKING_ENDS * spare_time, end + TELLING_ENDS * spare_time
+    return end, end + SHRINKING_ENDS * spare_time, end + DESCRIBING_ENDS * spare_time
 
 
 class Findings:
@@ -288,7 +288,7 @@ class Findings:
 
         forget()  # Drop cached output, so that the simulator runs the user's code again.
         try:
-            run = realized(self._spec, plan, lead.setting, lead.moves)
+            run = replay_in_simulator(self._spec, plan, lead.setting, lead.moves)
             has_failed = is_stuck(run) if check == LIVENESS else run.is_broken(check)
             if not has_failed and not lead.is_stuck:
                 raise BadInput("the check passed there")

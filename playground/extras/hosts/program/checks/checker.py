@@ -84,7 +84,7 @@ MAX_RECOVERY_TIMEOUTS = 4
 """The recovery timeouts that `longest_wait` allows for. With `awaits_late_records`, outstanding input adds more."""
 MOST_PLACES = 3
 """The maximum number of waiting programs that a finding lists, and of source locations for each."""
-OF_LOST_RECORDS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
+LOST_RECORD_CHECKS = (AT_LEAST_ONCE, DURABLE_OUTPUT)
 """The checks that fail when a record is lost."""
 USUAL_DELAY = 2_000_000
 """Work that has been outstanding for less than this does not count as a backlog.
@@ -535,7 +535,7 @@ class PromiseChecker:
         """Describe where the programs that should have acted are waiting, and return whether one is deadlocked."""
         program_nodes = {*self._long_running, *self._settings.ends}
         # The nodes of a lost record are not necessarily those that should process it.
-        names_debtors = debt.nodes and debt.check not in OF_LOST_RECORDS and program_nodes.issuperset(debt.nodes)
+        names_debtors = debt.nodes and debt.check not in LOST_RECORD_CHECKS and program_nodes.issuperset(debt.nodes)
         debtors = debt.nodes if names_debtors else self._long_running
 
         descriptions = []
@@ -691,7 +691,7 @@ class PromiseChecker:
             return Backlog.OVERDUE
 
         # A consumer that is killed after an early commit looks like any other until it has rejoined its group.
-        has_lost_consumer = bool(self._faults.changed_at) and any(debt.check in OF_LOST_RECORDS for debt in debts)
+        has_lost_consumer = bool(self._faults.changed_at) and any(debt.check in LOST_RECORD_CHECKS for debt in debts)
         return Backlog.PENDING if longest_wait > USUAL_DELAY or has_lost_consumer else Backlog.NONE
 
     # ------------------------------------------------------------ results
@@ -706,7 +706,7 @@ class PromiseChecker:
         for name in self.names:
             if name in self._raft.names:
                 continue
-            findings = overdue if name in (EVENTUALLY, *OF_LOST_RECORDS) else self._findings
+            findings = overdue if name in (EVENTUALLY, *LOST_RECORD_CHECKS) else self._findings
             results.append(findings.result(name, GUARANTEES[name]))
 
         results[0] = replace(results[0], seen=self._evidence())
@@ -724,7 +724,7 @@ class PromiseChecker:
             if debt.check == DURABLE_OUTPUT and not is_deadlock:
                 cause = SYNC_FIRST
 
-            is_lasting = debt.check in OF_LOST_RECORDS  # A lost record is dated by when its debt arose.
+            is_lasting = debt.check in LOST_RECORD_CHECKS  # A lost record is dated by when its debt arose.
             at = debt.since if is_lasting else None
             findings.add(
                 debt.check,

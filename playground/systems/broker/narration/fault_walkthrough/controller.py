@@ -24,7 +24,7 @@ from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.replicas import ReplicaSteps
 from playground.systems.broker.narration.fault_walkthrough.waiting import controller_with_majority, overdue
 from playground.systems.broker.narration.fault_walkthrough.wording import several, users_first
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 
 ELECTIONS = {
     rules.ELECT: "The controller picks a new leader from the ISR, which has every committed record: {choices}.",
@@ -181,7 +181,7 @@ class ControllerSteps:
             if not self._trail.is_first("election", rule, *fenced):
                 continue
             records.sort(key=lambda record: users_first(record.partition))
-            choices = listed([f"{record.leader} for {named(record.partition)}" for record in records], 3)
+            choices = listed([f"{record.leader} for {format_partition(record.partition)}" for record in records], 3)
             text = ELECTIONS[rule].format(choices=choices, partitions=several(record.partition for record in records))
             leaders = [record.leader for record in records if record.leader]
             is_bad = rule in (rules.OFFLINE, rules.ELECT_UNCLEAN)

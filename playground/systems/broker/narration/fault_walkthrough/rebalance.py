@@ -29,7 +29,7 @@ from playground.session.plugin.sparing import SparingReaction
 from playground.status.words import listed
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.wording import several, worded
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 
 _EPOCH = ", so coordinator @ raises the epoch of group {group} to {epoch}."
 SENTENCES: dict[Rule | None, str] = {
@@ -279,7 +279,7 @@ class RebalanceSteps:
             found = f"that the group has committed offset {offset}, so it resumes from there"
         if self._is_first(request.group, "offset"):
             self._walk.tell(
-                f"{node} takes over {named(moved[0])}, and its OffsetFetch finds {found}.", node, tone="good"
+                f"{node} takes over {format_partition(moved[0])}, and its OffsetFetch finds {found}.", node, tone="good"
             )
 
 

@@ -16,7 +16,7 @@ from playground.status.words import listed, they
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.waiting import outside_the_isr
 from playground.systems.broker.narration.fault_walkthrough.wording import several, users_first, worded
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 
 TRUNCATIONS = {
     rules.TRUNCATE_TO_LEADER.id: "the leader answers its Fetch that epoch {epoch} ends at offset {offset}",
@@ -82,8 +82,8 @@ class ReplicaSteps:
         given = values(note)
         if record is not None and (record.partition, record.leader_epoch) == (given["partition"], given["epoch"]):
             text = (
-                f"{node} sees its election in the metadata log, so it leads {named(record.partition)} from offset "
-                f"{given['offset']} on, in the new leader epoch {record.leader_epoch}."
+                f"{node} sees its election in the metadata log, so it leads {format_partition(record.partition)} "
+                f"from offset {given['offset']} on, in the new leader epoch {record.leader_epoch}."
             )
             self._walk.tell(text, node, tone="good", rule=note.rule)
 
@@ -97,8 +97,8 @@ class ReplicaSteps:
             if target == record.leader and wanted in asked:
                 self._has_told_fetch = True
                 text = (
-                    f"{node} reads in the metadata log that {target} is the leader of {named(record.partition)}, "
-                    "so it sends its Fetch there."
+                    f"{node} reads in the metadata log that {target} is the leader of "
+                    f"{format_partition(record.partition)}, so it sends its Fetch there."
                 )
                 self._walk.tell(text, node, sent=[(target, fetch)])
 
@@ -107,8 +107,8 @@ class ReplicaSteps:
         if self._deposed.pop(given["partition"], "") == node and self._trail.is_first("deposed", node):
             self._draw(given["partition"])
             text = (
-                f"{node} reads in the metadata log that {given['leader']} has {named(given['partition'])} in leader "
-                f"epoch {given['epoch']}, so it stops leading it."
+                f"{node} reads in the metadata log that {given['leader']} has {format_partition(given['partition'])} "
+                f"in leader epoch {given['epoch']}, so it stops leading it."
             )
             self._walk.tell(text, node, given["leader"], rule=note.rule)
 
@@ -118,7 +118,8 @@ class ReplicaSteps:
         why = TRUNCATIONS[note.rule].format(**given["reason"].values)
         if given["reason"].values.get("epoch", 0) < 0:  # Kafka's UNDEFINED_EPOCH.
             why = rules.NO_COMMON_EPOCH.sentence
-        cut = f"{node} truncates {named(given['partition'])} from offset {given['before']} back to {given['offset']}"
+        partition_name = format_partition(given["partition"])
+        cut = f"{node} truncates {partition_name} from offset {given['before']} back to {given['offset']}"
         self._draw(given["partition"])
         if is_loss:
             cut += ", which is below its high watermark"
@@ -135,7 +136,7 @@ class ReplicaSteps:
     def _tell_alteration(self, turn: Turn, state: State, note: Note) -> None:
         node = state.name
         given = values(note)
-        partition = named(given["partition"])
+        partition = format_partition(given["partition"])
         if "follower" in given:
             followers = (given["follower"],)
             why = f"{followers[0]}'s Fetch shows that it has caught up with {partition}"
@@ -160,7 +161,8 @@ class ReplicaSteps:
                 was_in = name in old.in_sync_replicas
                 is_in = name in now.in_sync_replicas
                 if was_in and not is_in and image.is_active(name) and self._trail.is_first("dropped"):
-                    text = f"The controller takes {name} out of the ISR of {named(now.partition)}, as its leader asks."
+                    partition_name = format_partition(now.partition)
+                    text = f"The controller takes {name} out of the ISR of {partition_name}, as its leader asks."
                     self._walk.tell(text, state.name, name, tone="waiting")
                 elif is_in and not was_in and name != now.leader:
                     self._added.add(name)

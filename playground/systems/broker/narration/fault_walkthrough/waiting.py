@@ -14,7 +14,7 @@ from playground.session.plugin.following import Trail, shown
 from playground.status.words import are_needed, listed, they
 from playground.systems.broker import lookup
 from playground.systems.broker.narration.fault_walkthrough.wording import several
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 
 
 def controller_with_majority(trail: Trail) -> State | None:
@@ -69,7 +69,7 @@ def of_brokers(trail: Trail, failed_over: PartitionRecord | None) -> Iterator[st
     if stopping := [state.name for state in near if state.is_shutting_down and not state.is_shut_down]:
         yield f"{they(stopping, 'has', 'have')} not finished shutting down."
     if failed_over is not None and (unaware := [state.name for state in near if _is_unaware(state, failed_over)]):
-        yield f"{they(unaware, 'has', 'have')} not yet learned who leads {named(failed_over.partition)}."
+        yield f"{they(unaware, 'has', 'have')} not yet learned who leads {format_partition(failed_over.partition)}."
     if outside := outside_the_isr(trail):
         yield f"{they(outside, 'has', 'have')} not caught up with every partition yet."
     led = [record for record in image.partitions.values() if trail.is_working(record.leader)]
@@ -78,7 +78,8 @@ def of_brokers(trail: Trail, failed_over: PartitionRecord | None) -> Iterator[st
     for record in image.partitions.values():
         lacking = [name for name in record.replicas if name not in (*record.in_sync_replicas, *record.removing)]
         if lacking and (record.adding or record.removing):
-            yield f"The reassignment of {named(record.partition)} ends once {they(lacking, 'is', 'are')} in sync."
+            partition_name = format_partition(record.partition)
+            yield f"The reassignment of {partition_name} ends once {they(lacking, 'is', 'are')} in sync."
     if offline := [record for record in image.partitions.values() if not record.leader]:
         able = {name for record in offline for name in (*record.in_sync_replicas, *record.eligible_leader_replicas)}
         awaited = listed([name for name in image.brokers if name in able]) or "the last leader"

@@ -10,7 +10,7 @@ from algorithms.machine import Note, counted
 from algorithms.wording import filled
 from playground.session.plugin.following import values
 from playground.status.words import listed
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 
 MOST_PARTITIONS = 3
 """Of more partitions, a sentence gives only the number."""
@@ -23,7 +23,7 @@ def users_first(partition: TopicPartition) -> tuple[bool, str, int]:
 
 def several(partitions: Iterable[TopicPartition]) -> str:
     """`orders/0 and orders/1`, `6 partitions`, or `nothing`."""
-    names = [named(partition) for partition in sorted(partitions, key=users_first)]
+    names = [format_partition(partition) for partition in sorted(partitions, key=users_first)]
     return counted(len(names), "partition") if len(names) > MOST_PARTITIONS else listed(names) or "nothing"
 
 
@@ -36,7 +36,7 @@ def worded(note: Note, node: str, sentence: str = "") -> str:
 
 def _shown(value: object) -> object:
     if isinstance(value, TopicPartition):
-        return named(value)
+        return format_partition(value)
     if isinstance(value, tuple) and value and isinstance(value[0], TopicPartition):
         return several(value)
     return value.name if isinstance(value, Error) else value

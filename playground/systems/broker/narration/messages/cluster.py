@@ -12,7 +12,7 @@ from algorithms.replicated.messages import Carried
 from playground.session.plugin.registry import load_system
 from playground.session.plugin.speech import Saying, Sayings, few, numbered, worded
 from playground.systems.broker.narration.messages.exchange import places, request, response
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 from playground.systems.servers.speech import ENDS
 
 RAFT = load_system("raft").speech.sayings
@@ -32,7 +32,7 @@ def _fact(record: metadata.MetadataRecord) -> str:
             return f"{record.topic} is deleted"
         case metadata.PartitionRecord():
             in_sync = len(record.in_sync_replicas)
-            return f"{record.leader or 'nobody'} leads {named(record.partition)}, {in_sync} in sync"
+            return f"{record.leader or 'nobody'} leads {format_partition(record.partition)}, {in_sync} in sync"
         case metadata.ProducerIdsRecord():
             return f"{record.broker} gets producer ids"
         case metadata.BrokerConfigRecord():
@@ -93,8 +93,8 @@ def _alter_partition(asked: kafka.AlterPartitionRequest) -> str:
 
 def _reassign(asked: kafka.AlterPartitionReassignmentsRequest) -> str:
     if not asked.replicas:
-        return f"Cancel the move of {named(asked.partition)}."
-    return f"Move {named(asked.partition)} to {few(asked.replicas, 'broker', 4)}."
+        return f"Cancel the move of {format_partition(asked.partition)}."
+    return f"Move {format_partition(asked.partition)} to {few(asked.replicas, 'broker', 4)}."
 
 
 def _alter_topic(asked: kafka.AlterTopicRequest) -> str:
@@ -137,7 +137,7 @@ CLUSTER: Sayings = {
     kafka.AlterBrokerRequest: request(lambda it: f"Change {counted(len(it.changes), 'broker setting')}."),
     kafka.AlterPartitionReassignmentsRequest: request(_reassign),
     kafka.ElectLeadersRequest: request(
-        lambda it: f"Let {'any' if it.unclean else 'the first'} replica lead {named(it.partition)}."
+        lambda it: f"Let {'any' if it.unclean else 'the first'} replica lead {format_partition(it.partition)}."
     ),
     kafka.ShutDownRequest: request("Hand over, and then shut down."),
     kafka.AdministrationResponse: response("Done."),

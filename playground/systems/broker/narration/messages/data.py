@@ -10,7 +10,7 @@ from algorithms.broker.records import RecordBatch
 from algorithms.machine import counted
 from playground.session.plugin.speech import Sayings
 from playground.systems.broker.narration.messages.exchange import places, request, response
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 
 
 def record_count(batches: Iterable[RecordBatch]) -> str:
@@ -26,7 +26,7 @@ def _produce(asked: kafka.ProduceRequest) -> str:
 def _produced(answer: kafka.ProduceResponse) -> str:
     match answer.partitions:
         case [one]:
-            return f"Written to {named(one.partition)} at offset {one.base_offset}."
+            return f"Written to {format_partition(one.partition)} at offset {one.base_offset}."
         case many:
             return f"Written to {places(entry.partition for entry in many)}."
 
@@ -35,7 +35,7 @@ def _fetch(asked: kafka.FetchRequest) -> str:
     verb = "copy" if asked.replica else "read"
     match asked.partitions:
         case [one]:
-            return f"Let me {verb} {named(one.partition)} from offset {one.fetch_offset}."
+            return f"Let me {verb} {format_partition(one.partition)} from offset {one.fetch_offset}."
         case many:
             return f"Let me {verb} {places(entry.partition for entry in many)}."
 
@@ -43,9 +43,9 @@ def _fetch(asked: kafka.FetchRequest) -> str:
 def _fetched(answer: kafka.FetchResponse) -> str:
     for part in answer.partitions:
         if part.diverging:
-            return f"We differ: drop {named(part.partition)} from offset {part.diverging.end_offset}."
+            return f"We differ: drop {format_partition(part.partition)} from offset {part.diverging.end_offset}."
         if part.preferred_read_replica:
-            return f"Read {named(part.partition)} from {part.preferred_read_replica}."
+            return f"Read {format_partition(part.partition)} from {part.preferred_read_replica}."
     if full := [partition for partition in answer.partitions if partition.batches]:
         where = places(entry.partition for entry in full)
         return f"Take {record_count(batch for partition in full for batch in partition.batches)} of {where}."
@@ -99,5 +99,7 @@ DATA: Sayings = {
     kafka.OffsetForLeaderEpochResponse: response(_epoch_end),
     kafka.ListOffsetsRequest: request(_list_offsets),
     kafka.ListOffsetsResponse: response(_offsets_listed),
-    kafka.DeleteRecordsRequest: request(lambda it: f"Delete {named(it.partition)} before offset {it.offset}."),
+    kafka.DeleteRecordsRequest: request(
+        lambda it: f"Delete {format_partition(it.partition)} before offset {it.offset}."
+    ),
 }

@@ -10,7 +10,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.wording import join_with_and
 from playground.io.wording import stated_fields
 from playground.session.plugin.speech import Flag, Saying, Text, few, holds, worded
-from playground.systems.broker.narration.record_copies import named
+from playground.systems.broker.narration.record_copies import format_partition
 
 REFUSALS = {
     Error.NOT_LEADER_OR_FOLLOWER: "I do not lead {place}.",
@@ -38,7 +38,7 @@ SHORT_REFUSALS = {Error.REBALANCE_IN_PROGRESS: "join again", Error.UNKNOWN_MEMBE
 
 def places(partitions: Iterable[TopicPartition], most: int = 1) -> str:
     """`orders/0`, or `3 partitions` for more than `most`. A name is not cut, because its number comes last."""
-    names = [named(partition) for partition in partitions]
+    names = [format_partition(partition) for partition in partitions]
     return join_with_and(names) if 0 < len(names) <= most else few(names, "partition", 0)
 
 

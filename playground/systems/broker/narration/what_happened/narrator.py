@@ -47,7 +47,7 @@ from playground.systems.broker.narration.tile_line import broker_response
 from playground.systems.broker.narration.what_happened.groups import CUES, GroupNarrator
 from playground.systems.broker.state.service import BrokerState
 
-GATHERING = 15_000
+MOVE_BATCH_WINDOW = 15_000
 """Reassignments that start within this time share a line (us)."""
 _MAX_NAMED_LEADERS = 3
 """A line about more new partition leaders than this counts them instead of naming them."""
@@ -321,7 +321,7 @@ class BrokerNarrator(Narrator):
         return list(by_broker)
 
     def _report_reassignment(self, state: BrokerState, actors: tuple[str, ...]) -> None:
-        """Report the start of partition moves, in one line per `GATHERING` period, and their end once none is left."""
+        """Report the start of partition moves, in one line per `MOVE_BATCH_WINDOW`, and the end of the last one."""
         moving = state.moving()
         now = self.world.now
         for record in moving:
@@ -331,7 +331,7 @@ class BrokerNarrator(Narrator):
 
         if self._unreported_moves:
             age = now - min(self._unreported_moves.values())
-            if not moving or age >= GATHERING:
+            if not moving or age >= MOVE_BATCH_WINDOW:
                 self._report_started_moves(state, actors)
         if self._moved and not moving:
             self._report_ended_moves(state, actors)

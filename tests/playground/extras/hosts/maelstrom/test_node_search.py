@@ -26,7 +26,7 @@ from playground.extras.hosts.maelstrom.search.endings import Broken
 from playground.extras.hosts.maelstrom.search.guests import BareGuest, SharedCode
 from playground.extras.hosts.maelstrom.search.moves import moves_of
 from playground.extras.hosts.maelstrom.search.plan import Plan, Setting, Tolerance
-from playground.extras.hosts.maelstrom.search.realization import realized
+from playground.extras.hosts.maelstrom.search.realization import replay_in_simulator
 from playground.extras.hosts.maelstrom.settings import MaelstromSettings
 from playground.extras.own_code.preparation import prepare_scenario
 from playground.runs.playing.run import played
@@ -162,7 +162,7 @@ def test_a_stalled_disk_holds_messages_back_and_loses_its_writes_here_and_in_the
     assert not cluster.links
     with pytest.raises(Broken):
         finish(cluster)
-    run = realized(load(written(TICKING)).spec, cluster.plan, cluster.setting, moves_of(cluster))
+    run = replay_in_simulator(load(written(TICKING)).spec, cluster.plan, cluster.setting, moves_of(cluster))
     assert run.is_broken("consistency")
     assert len(run.session.world.node("n0").disk.saved("maelstrom").cells) == spared
 
@@ -220,7 +220,11 @@ def test_an_exception_is_told_with_its_line() -> None:
 
 
 def test_a_failure_that_the_simulator_does_not_repeat_is_not_the_users(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(searching, "realized", lambda spec, plan, setting, moves: realized(spec, plan, setting, ()))
+    monkeypatch.setattr(
+        searching,
+        "replay_in_simulator",
+        lambda spec, plan, setting, moves: replay_in_simulator(spec, plan, setting, ()),
+    )
     found = searched(STALE, 1_000)
     assert found.failure is None
     assert "the simulator did not reproduce a failure of consistency" in found.evidence.doubts[0].fact

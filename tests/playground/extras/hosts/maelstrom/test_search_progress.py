@@ -16,7 +16,7 @@ from playground.extras.hosts.maelstrom.search.cluster import Cluster
 from playground.extras.hosts.maelstrom.search.guests import BareGuest, SharedCode
 from playground.extras.hosts.maelstrom.search.moves import moves_of
 from playground.extras.hosts.maelstrom.search.plan import Plan, Setting, Tolerance
-from playground.extras.hosts.maelstrom.search.realization import realized
+from playground.extras.hosts.maelstrom.search.realization import replay_in_simulator
 from playground.extras.hosts.maelstrom.search.unrepeated import unrepeated
 from playground.extras.hosts.maelstrom.search.values import Writer, changes
 from playground.extras.hosts.maelstrom.settings import MaelstromSettings
@@ -182,7 +182,7 @@ def test_the_power_goes_between_two_saves_that_change_something_here_and_in_the_
     cluster.cuts_power = lambda gaps: offers.append(gaps) or gaps[0]
     cluster.ask("n0", Request(WRITE, 0, 102))
     assert offers == [range(1, 3)]
-    world = realized(load(written(source)).spec, plan, cluster.setting, moves_of(cluster)).session.world
+    world = replay_in_simulator(load(written(source)).spec, plan, cluster.setting, moves_of(cluster)).session.world
     for disk in (cluster.hosts["n0"].disk.saved(""), world.node("n0").disk.saved("maelstrom")):
         assert (disk.cell("a").text, disk.cell("b").text) == ("102", "101")
 

@@ -26,7 +26,7 @@ OFTEN = {"log_retention_check_interval": 200 * MS}
 
 
 def in_edition(monkeypatch, edition: int, *options, **settings) -> Brokers:
-    monkeypatch.setattr(editions, "LATEST", edition)
+    monkeypatch.setattr(editions, "LATEST_PROTOCOL", edition)
     return Brokers(*options, **settings)
 
 

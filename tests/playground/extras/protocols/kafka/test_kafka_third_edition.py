@@ -18,7 +18,7 @@ JOINS = {"rebalance_timeout": 60_000, "subscribed_topic_names": ("t",), "topic_p
 
 
 def in_edition(monkeypatch, edition: int, *options, **settings) -> Brokers:
-    monkeypatch.setattr(editions, "LATEST", edition)
+    monkeypatch.setattr(editions, "LATEST_PROTOCOL", edition)
     return Brokers(*options, **settings)
 
 
