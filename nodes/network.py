@@ -390,7 +390,7 @@ class Link:
 
     @property
     def has_touched_packets(self) -> bool:
-        """Whether the current faults may already have lost, delayed or duplicated a packet."""
+        """Whether a fault may have lost, delayed or duplicated a packet. A loss still counts after `clear_faults`."""
         if self.has_lost or self.latency != self.usual:
             return True
         if any(kind_link.has_touched_packets for kind_link in self.kinds.values()):
@@ -563,6 +563,7 @@ class Link:
         """Queue a message behind the bandwidth limit. Return when its last byte leaves, or None if the queue is full.
 
         An empty queue accepts any message, because one that is larger than the queue would otherwise never pass.
+        The queue of a TCP link has no limit.
         """
         # Newer fields do not count while they have their defaults, so that stored runs keep their timing.
         encoded = later_fields().left_out(msgspec.msgpack.encode(message))

@@ -165,7 +165,7 @@ def add_old_members(module: ModuleType, classes: Mapping[str, str]) -> None:
             if f"{name}.{new}" in OVERRIDABLE:
                 _keep_overrides(kind, old, new)
             else:
-                setattr(kind, old, _alias(new))
+                setattr(kind, old, _Alias(new))
         if issubclass(kind, tuple):
             accept = old_keywords(**names)
             kind.__new__ = staticmethod(accept(kind.__new__))
@@ -196,8 +196,17 @@ def _keep_overrides(kind: Any, old: str, new: str) -> None:
     kind.__init_subclass__ = classmethod(init_subclass)
 
 
-def _alias(new: str) -> property:
-    return property(attrgetter(new), lambda self, value: setattr(self, new, value))
+class _Alias(property):
+    """The old name of a member. It also works on the class, as in `Scenario.under(scenario, seed)`."""
+
+    def __init__(self, new: str) -> None:
+        super().__init__(attrgetter(new), lambda instance, value: setattr(instance, new, value))
+        self._new = new
+
+    def __get__(self, instance: Any, owner: type | None = None) -> Any:
+        if instance is None:
+            return getattr(owner, self._new, self)  # The class lacks an attribute that only `__init__` assigns.
+        return super().__get__(instance, owner)
 
 
 def actions_method(faults: Any) -> Any:

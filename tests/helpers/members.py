@@ -133,7 +133,7 @@ def _attribute_breakage(place):
         return f"{place}: {error}"
     if not member:
         return None
-    if _is_ours(method := getattr(owner, member, None)) and inspect.isfunction(method):
+    if _is_ours(method := inspect.getattr_static(owner, member, None)) and inspect.isfunction(method):
         return f"{place}: is now a method"
     if any(hasattr(kind, member) or member in attributes_of(kind) for kind in (owner, *earlier_forms(owner))):
         return None

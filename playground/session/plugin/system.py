@@ -61,7 +61,7 @@ _TYPO_SIMILARITY = 0.8
 
 
 class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKeywords):
-    """One system: its name and its parts. Only `machines` is required."""
+    """One system: its name and its parts. Every part has a default, but a system needs `machines` to run."""
 
     name: str
     """The value of `kind` that selects this system in a cluster, and the name of its packages."""

@@ -24,7 +24,7 @@ class RecordPlayer(LessonPlayer):
     def has_manual_time(self) -> bool:
         return True
 
-    def _is_outside_script(self) -> bool:
+    def _would_be_free_play(self) -> bool:
         return False
 
     def _in_standard_spelling(self, text: str) -> str:

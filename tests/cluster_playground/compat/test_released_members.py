@@ -56,7 +56,7 @@ BREAKS = {
     "removed tile part": ("tui.tiles.replicas.draw_list", None, "tui.tiles.replicas:draw_list"),
     "removed field": ("tui.tiles.graph.Spoke", PainterWithShiftedField, "tui.tiles.graph:Spoke.source"),
     "shifted field": ("tui.tiles.graph.Painter", PainterWithShiftedField, "tui.tiles.graph:Painter"),
-    "property to method": (f"{CLUSTER}.now", Scenario.under, "playground:Cluster.now"),
+    "property to method": (f"{CLUSTER}.now", Scenario.drawn_for_seed, "playground:Cluster.now"),
     "renamed argument": (f"{CLUSTER}.sleep", sleep_with_renamed_argument, "async playground:Cluster.sleep"),
     "required argument": (f"{CLUSTER}.sleep", sleep_with_required_argument, "async playground:Cluster.sleep"),
     "no longer async": (f"{CLUSTER}.sleep", lambda self, seconds: None, "async playground:Cluster.sleep"),

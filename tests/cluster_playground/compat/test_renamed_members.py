@@ -24,7 +24,8 @@ from playground.systems.replicated.faults import LogFaults
 
 def attributes_assigned_by(kind):
     assigned = set()
-    for _, method in inspect.getmembers(kind, inspect.isfunction):
+    methods = [method for base in kind.__mro__ for method in vars(base).values() if inspect.isfunction(method)]
+    for method in methods:
         if inspect.isfunction(original := inspect.unwrap(method)):
             assigned |= {step.argval for step in dis.get_instructions(original) if step.opname == "STORE_ATTR"}
     return assigned
@@ -40,7 +41,7 @@ def test_each_old_name_reads_a_member_that_the_class_has(place):
         if f"{name}.{new}" in OVERRIDABLE:
             assert getattr(kind, old) is getattr(kind, new)
         else:
-            assert getattr(kind, old).fget(type("Stub", (), {new: 7})()) == 7
+            assert vars(kind)[old].fget(type("Stub", (), {new: 7})()) == 7
 
 
 def test_a_request_is_built_read_and_replaced_by_its_old_name():
@@ -125,3 +126,12 @@ def test_a_renamed_record_keeps_its_json_type(module, old):
     kind = getattr(import_module(module), old)
     assert kind.__name__ != old
     assert kind.__struct_config__.tag == old
+
+
+@pytest.mark.parametrize("place", MEMBERS)
+def test_an_old_method_name_also_works_on_the_class(place):
+    module, _, name = place.partition(":")
+    kind = getattr(import_module(module), name)
+    for old, new in new_names(MEMBERS[place]).items():
+        if callable(getattr(kind, new, None)):
+            assert getattr(kind, old) == getattr(kind, new)
