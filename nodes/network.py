@@ -16,7 +16,7 @@ keep-alives on a separate connection, bypass that queue and may overtake the pac
 from __future__ import annotations
 
 from collections import deque
-from itertools import chain, permutations
+from itertools import permutations
 from typing import Final, NamedTuple, assert_never
 
 import msgspec
@@ -685,8 +685,7 @@ class Network:
 
         Two nodes are separated if they share no group. Nodes that are in no group can still reach all others.
         """
-        members = set(chain.from_iterable(groups))
-        ordered_members = [node for node in self.links_from if node in members]
+        ordered_members = [node for node in self.links_from if any(node in group for group in groups)]
 
         parted_links = []
         for source, target in permutations(ordered_members, 2):

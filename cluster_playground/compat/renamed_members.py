@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import cached_property
 from operator import attrgetter
 from types import ModuleType
 from typing import Any
@@ -190,6 +191,10 @@ def _keep_overrides(kind: Any, old: str, new: str) -> None:
         nearest = next(vars(base) for base in subclass.__mro__ if old in vars(base) or new in vars(base))
         member = nearest[new] if new in nearest else nearest[old]
         if nearest.get(old) is not nearest.get(new):
+            if isinstance(member, cached_property):
+                # The inherited property caches under the new name, so the override must replace that entry.
+                member = cached_property(member.func)
+                member.__set_name__(subclass, new)
             setattr(subclass, old, member)
             setattr(subclass, new, member)
 

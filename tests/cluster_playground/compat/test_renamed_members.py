@@ -3,6 +3,7 @@
 import dis
 import inspect
 import pickle
+from functools import cached_property
 from importlib import import_module
 from operator import attrgetter
 
@@ -20,6 +21,7 @@ from playground.session.language.values import Ask, Calm
 from playground.session.planted_bugs.mutation import Collection
 from playground.status.state import ServiceState
 from playground.systems.replicated.faults import LogFaults
+from playground.systems.ring.state import RingState
 
 
 def attributes_assigned_by(kind):
@@ -135,3 +137,14 @@ def test_an_old_method_name_also_works_on_the_class(place):
     for old, new in new_names(MEMBERS[place]).items():
         if callable(getattr(kind, new, None)):
             assert getattr(kind, old) == getattr(kind, new)
+
+
+def test_a_cached_override_of_an_old_name_replaces_the_inherited_value():
+    class PluginState(RingState):
+        @cached_property
+        def shortage(self):
+            vars(self)["missing_quorum"] = "inherited"  # Reading `super().shortage` caches its value in this way.
+            return "overridden"
+
+    state = PluginState.__new__(PluginState)
+    assert [state.missing_quorum, state.missing_quorum, state.shortage] == ["overridden"] * 3
