@@ -26,6 +26,7 @@ from helpers.released_manuals import COSTLY_PAGES, released_codes
 from helpers.tiers import cases
 
 from algorithms.machine import Record
+from nodes.injection import FaultInjector
 from nodes.network import Link
 from nodes.world import World
 from playground.cli.handlers.docs.tables import BLOCK, TABLES, regenerate_stale_pages
@@ -365,9 +366,9 @@ def test_everything_in_the_overview_of_the_folders_exists() -> None:
 
 
 def test_every_member_of_a_class_that_is_named_exists() -> None:
-    classes = {each.__name__: each for each in (World, Link, Session, System)}
+    classes = {each.__name__: each for each in (World, FaultInjector, Link, Session, System)}
     named = re.findall(rf"`({'|'.join(classes)})\.(\w+)(?:\(\))?`", "".join(ALL.values()))
-    assert ("World", "inject") in named
+    assert ("FaultInjector", "inject") in named
     of_a_world = dir(World(0))  # Some are set when it is made.
     missing = [(name, member) for name, member in named if not hasattr(classes[name], member)]
     assert [each for each in missing if each[0] != "World" or each[1] not in of_a_world] == []
