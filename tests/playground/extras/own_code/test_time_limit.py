@@ -96,7 +96,7 @@ def test_a_failure_is_told_although_its_shrinking_was_broken_off(tested, clock):
 
 @pytest.mark.slow
 def test_a_failure_that_was_not_confirmed_forbids_a_pass(tested, clock):
-    clock.jumps_in(searching, "realized", 1_000)
+    clock.jumps_in(searching, "replay_in_simulator", 1_000)
     code, report, _ = tested("node_class.py", "stalls-early")
     assert code == 3
     assert "a run failed, but there was no time to reproduce the failure (for " in report
