@@ -5,6 +5,7 @@ Nothing is imported before somebody uses an old path, and every other import cos
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Mapping, Sequence
 from functools import partial
@@ -75,6 +76,8 @@ class Aliases:
                 return found
             members = self._members.get(name, {})
             keywords = self._keywords.get(name, {})
+            if (members or keywords) and not _is_ours(found):
+                return found
             loader: Any = _Extending(found.loader, partial(self._moved_name, name), was_package, members, keywords)
             found.loader = loader
             return found
@@ -130,6 +133,15 @@ def _source_of(module: str, path: Sequence[str] | None) -> ModuleSpec | None:
     """A folder without `__init__.py` does not count: `git pull` leaves that of a moved package, with its bytecode."""
     found = PathFinder.find_spec(module, path)
     return found if found is not None and found.loader is not None else None
+
+
+def _is_ours(spec: ModuleSpec) -> bool:
+    """Whether a module was installed beside this package. A user's code may have its own `nodes.world`, for example."""
+    depth = spec.name.count(".") + (spec.submodule_search_locations is not None)
+    root = os.path.dirname(spec.origin or "")
+    for _ in range(depth):
+        root = os.path.dirname(root)
+    return os.path.isdir(os.path.join(root, "cluster_playground"))
 
 
 def _exists(module: str) -> bool:
