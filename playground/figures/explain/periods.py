@@ -24,7 +24,7 @@ def periods_in(log: OutageLog, since: int, until: int) -> list[Period]:
 
     The last of those causes keeps its own end, which may lie beyond the window.
 
-    Requests are under way when a fault strikes, so an outage may begin just before the window to which it belongs.
+    Requests are in flight when a fault strikes, so an outage may begin just before the window to which it belongs.
     """
     found = list(_periods(log.outages, log, since, until, log.clients))
     found += (replace(period, is_asked=False) for period in _periods(log.unasked, log, since, until, ()))

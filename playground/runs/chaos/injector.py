@@ -295,7 +295,7 @@ class Injector(ObservingFaults):
                 yield from self.cut(node, self.picker.present(), (node,))
             else:
                 yield from self.begin(verb, (node,))
-        yield from self.wait(20 * MS)  # Answers that are under way do not count.
+        yield from self.wait(20 * MS)  # Responses in flight do not count.
         before = self.activity.succeeded
         yield from self.wait_for(lambda: self.activity.succeeded, limit, SLOW_POLL_INTERVAL // 5)
         yield from self.end()

@@ -172,7 +172,7 @@ def _depose_the_leader(injector: Injector) -> Lines:
     servers = injector.picker.leader_first()
     verb = injector.picker.any(injector.permits("isolate", "pause"))
     yield from injector.begin(verb, servers[:1])
-    yield from injector.wait(20 * MS)  # Answers that are under way do not count.
+    yield from injector.wait(20 * MS)  # Responses in flight do not count.
     yield from injector.wait_for_a_write(CLIENT_WAIT_TIMEOUT)
     if verb == "pause":
         yield from injector.end(servers[:1])
@@ -266,7 +266,7 @@ def _replace_the_leader(injector: Injector) -> Outcome:
     yield from _disturb_the_last_writes(injector, leader)
     for _ in range(MOST_RESTARTS):
         yield from injector.begin("restart", (leader,))
-        yield from injector.wait(SLOW_POLL_INTERVAL)  # Answers that are under way do not count.
+        yield from injector.wait(SLOW_POLL_INTERVAL)  # Responses in flight do not count.
         before = activity.acknowledged
         yield from injector.wait_for_a_write(_before_its_next_timer(injector, leader), SLOW_POLL_INTERVAL)
         if activity.acknowledged > before:

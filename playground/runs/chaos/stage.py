@@ -82,7 +82,7 @@ class Stage:
 
     def wait_for_writes(self, count: int) -> Lines:
         injector = self.injector
-        yield from injector.wait(2 * GLANCE)  # Answers that are under way do not count.
+        yield from injector.wait(2 * GLANCE)  # Responses in flight do not count.
         for _ in range(count):
             before = injector.activity.acknowledged
             yield from injector.wait_for_a_write(STEP_TIMEOUT, GLANCE // 2)

@@ -31,7 +31,7 @@ def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], mo
     if len(boundaries) <= most + 1:
         overview = _with_experiences(overview, session, monitor, services)
     else:
-        since = boundaries[-most].at - CLIENT_IDLE_TIME  # Requests are under way when a fault strikes.
+        since = boundaries[-most].at - CLIENT_IDLE_TIME  # Requests are in flight when a fault strikes.
         overview = _with_recent_experiences(overview, monitor, services, since)
 
     # A wiped disk loses its writes in the very instant of the command, which would count as before it.

@@ -57,7 +57,7 @@ def _census(state: RingState) -> KeysByReplicaCount | None:
         keys = live_keys([state.stores[name] for name in members], state.settings).keys()
     unreached = _unreached(state)
     if not (state.missing or state.keys_short_of_copies or unreached):
-        return KeysByReplicaCount(len(keys), 0, Counter())  # A write that is under way is no trouble.
+        return KeysByReplicaCount(len(keys), 0, Counter())  # A write in flight is not a problem.
 
     def copies_on(nodes: Iterable[str]) -> Counter[str]:
         counts = Counter[str]()
