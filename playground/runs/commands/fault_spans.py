@@ -46,6 +46,15 @@ class FaultSpan(Record, frozen=True):
     """The nodes that the command names. A `*` stands for none of them."""
     services: tuple[str, ...] = ()
     """The only services that the command can affect; empty if it can affect all."""
+    place: int = 0
+    """The index of the command in the recording, which orders the commands of one instant."""
+    description: str = ""
+    """The command in words, such as "20% packet loss on all links of n4"; empty if the command is clear as it is."""
+
+    @property
+    def in_words(self) -> str:
+        """The text that reports display for the command."""
+        return self.description or self.command
 
     def touches(self, service: str) -> bool:
         return not self.services or service in self.services
@@ -120,7 +129,8 @@ def span_of(fault: GivenCommand, end: int) -> FaultSpan:
     command = _with_stars(recorded, fault.nodes)
     targets = tuple(dict.fromkeys(_targets(command)))
     label = _label(recorded, command)
-    return FaultSpan(label, recorded.at, fault.until(end), targets=targets, services=_touched_services(fault))
+    services = _touched_services(fault)
+    return FaultSpan(label, recorded.at, fault.until(end), targets=targets, services=services, place=fault.place)
 
 
 def _touched_services(given: GivenCommand) -> tuple[str, ...]:

@@ -18,6 +18,7 @@ from playground.status.backlog import Backlog, Deliveries
 from playground.status.holdings import Holders
 from playground.status.state import Member, Past, ServiceState
 from playground.status.story import Narrator
+from playground.status.summary_rows import SummaryValue
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
@@ -228,6 +229,13 @@ class Inspection:
     def section(self, world: World, service: str, ledger: Any) -> Section | None:
         """What a report says of this service, beyond what it says of every service."""
         return None
+
+    def summary(self, world: World, service: str, ledger: Any) -> Iterable[SummaryValue]:
+        """Return the system's own rows for a report's summary. A row replaces a standard row with the same label.
+
+        This is called at the last step, before the final checks clear the faults.
+        """
+        return ()
 
 
 class Messaging:

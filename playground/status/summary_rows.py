@@ -1,0 +1,22 @@
+"""The type in which a system adds its own rows to the summary at the end of a run's report."""
+
+from __future__ import annotations
+
+from algorithms.machine import Record
+
+
+class SummaryValue(Record, frozen=True):
+    """One service's value in one row of a report's summary.
+
+    Services share a row if their values have the same `label`. Return a row in every run, even if its value is zero,
+    so that a reader can tell "it did not happen" from "it was not measured".
+    """
+
+    label: str
+    """The name of the row in lower case, such as "lost writes"."""
+    text: str
+    """The value as it is displayed. Keep it short, because it shares 80 columns with the other services."""
+    number: int | None = None
+    """The main number in the `text`, for programs; None if it has none, or if it was not measured."""
+    details: tuple[str, ...] = ()
+    """Further short phrases, which follow the `text`."""
