@@ -22,6 +22,7 @@ AT_ONCE = 300_000
 """A move that begins so soon after its step needs no time of its own."""
 REASSIGNMENT = "reassignment"
 """The topic of the assumption that says who moves Kafka's replicas."""
+_BROKER = "the broker"
 
 
 def move_sentences(
@@ -30,17 +31,26 @@ def move_sentences(
     time: range,
     verbose: bool = False,
     is_reassignment_known: bool = False,
+    *,
+    compares_modulo: bool = True,
+    names_product: bool = True,
 ) -> Iterator[str]:
-    """Describe a step's moves and under-replication. Only `verbose` includes transient under-replication."""
+    """Describe a step's moves and under-replication. Only `verbose` includes transient under-replication.
+
+    `compares_modulo` adds how many replicas hash mod n would move. `names_product` calls the broker "Kafka".
+    """
+    broker = "Kafka" if names_product else _BROKER
     for moves in by_holding(of_step):
-        if moves[0].kind is Held.REPLICAS:
-            yield from map(visible, _replicas(moves, time, is_explained=not is_reassignment_known))
+        if moves[0].kind is Held.COPIES:
+            yield from map(visible, _copies(moves, time, compares_modulo))
+        elif moves[0].kind is Held.REPLICAS:
+            yield from map(visible, _replicas(moves, time, is_explained=not is_reassignment_known, broker=broker))
         elif words := _BY_KIND.get(moves[0].kind):
             yield from map(visible, words(moves, time))
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
             is_known = is_reassignment_known or has_reassignment(moves)
-            yield from map(visible, _left_uneven(moves[-1], figures, is_reassignment_known=is_known))
+            yield from map(visible, _left_uneven(moves[-1], figures, broker, is_reassignment_known=is_known))
     for period in figures.shortages:
         if period.copies and period.shrunk_at in time:
             yield _too_few_copies(period, *period.copies)
@@ -48,7 +58,7 @@ def move_sentences(
     of_nodes = (period for period in figures.shortages if period.nodes)
     periods = [period for period in of_nodes if (period.widened_at if period.is_open else period.since) in time]
     told = [period for period in periods if verbose or period.is_open or _has_ended_by_move(period, figures.moves)]
-    yield from (_format_under_replication(period, figures) for period in told[-FEW:])
+    yield from (_format_under_replication(period, figures, broker) for period in told[-FEW:])
 
 
 def has_reassignment(of_step: Sequence[Move]) -> bool:
@@ -66,7 +76,7 @@ def _one_of(names: Sequence[str]) -> str:
     return f"{', '.join(names[:-1])} or {names[-1]}" if len(names) > 1 else "".join(names)
 
 
-def _format_under_replication(period: UnderReplication, figures: ServiceFigures) -> str:
+def _format_under_replication(period: UnderReplication, figures: ServiceFigures, broker: str = _BROKER) -> str:
     if period.copies and not period.nodes:
         return _too_few_copies(period, *period.copies)
     if period.copies:  # Its count is of all keys, and not of those that the nodes lack.
@@ -85,7 +95,7 @@ def _format_under_replication(period: UnderReplication, figures: ServiceFigures)
     if period.replaced_after:
         return f"{text}. A node is not replaced until {lasting(period.replaced_after)} after it is marked as down."
     if period.kind is Held.REPLICAS:
-        return f"{text}. Kafka does not replace replicas automatically."
+        return f"{text}. {broker.capitalize()} does not replace replicas automatically."
     return f"{text}. Replicas are rebuilt elsewhere only if you remove the node."
 
 
@@ -144,7 +154,7 @@ def balance_sentences(service: str, figures: ServiceFigures, field: str) -> Iter
 # ---------------------------------------------------------------- data
 
 
-def _copies(moves: Sequence[Move], time: range) -> Iterator[str]:
+def _copies(moves: Sequence[Move], time: range, compares_modulo: bool = True) -> Iterator[str]:
     if len(moves) > FEW:
         whole = added_up(moves)
         yield f"In {len(moves):,} moves, {whole.moved:,} replicas change nodes (the ring holds {whole.total:,})."
@@ -153,7 +163,9 @@ def _copies(moves: Sequence[Move], time: range) -> Iterator[str]:
         if not move.gained:
             yield from (f"{clause}, and no replicas need to move." for clause in _members(move))
             continue
-        beside = [*_least(move), *([f"hash mod n would move {move.by_modulo:,}"] if move.by_modulo else [])]
+        beside = list(_least(move))
+        if compares_modulo and move.by_modulo:
+            beside.append(f"hash mod n would move {move.by_modulo:,}")
         text = _transfer(move, time)
         if len(move.joined) + len(move.left) > 1:  # A second change has come before the first move ended.
             changes = ((move.left, "leaves", "leave"), (move.joined, "joins", "join"))
@@ -162,15 +174,13 @@ def _copies(moves: Sequence[Move], time: range) -> Iterator[str]:
         yield f"{text} ({'; '.join(beside)})." if beside else f"{text}."
 
 
-def _replicas(moves: Sequence[Move], time: range, is_explained: bool = False) -> Iterator[str]:
+def _replicas(moves: Sequence[Move], time: range, is_explained: bool = False, broker: str = _BROKER) -> Iterator[str]:
     move = added_up(moves)
     if move.gained:
-        how = (
-            " through an explicit reassignment (Kafka does not move replicas automatically)"
-            if is_explained and not move.is_open
-            else ""
-        )
-        yield f"{_transfer(move, time)}{how}."
+        text = _transfer(move, time)
+        if is_explained and not move.is_open:
+            text += f" through an explicit reassignment ({broker} does not move replicas automatically)"
+        yield f"{text}."
     elif move.hand_overs and not move.is_open:
         yield f"A reassignment drops {counted(len(move.hand_overs), 'replica')}."
 
@@ -273,7 +283,7 @@ def _longest_stop(moves: Sequence[Move]) -> int:
     return longest
 
 
-def _left_uneven(last: Move, figures: ServiceFigures, *, is_reassignment_known: bool) -> Iterator[str]:
+def _left_uneven(last: Move, figures: ServiceFigures, broker: str, *, is_reassignment_known: bool) -> Iterator[str]:
     """What the last move of a holding has left undone. Missing replicas say already that leaders are amiss."""
     lacks_replicas = any(period.is_open for period in figures.shortages)
     shares = next((holding for holding in figures.holdings if holding.name == last.after.name), last.after)
@@ -283,7 +293,7 @@ def _left_uneven(last: Move, figures: ServiceFigures, *, is_reassignment_known: 
         idle = f"; {they(shares.idle, 'leads', 'lead')} no partitions" if shares.idle else ""
         yield f"{counted(shares.unpreferred, 'partition')} still {verb} a non-preferred leader{idle}."
     elif shares.kind is Held.REPLICAS and not last.is_open and unused:
-        why = "" if is_reassignment_known else " because Kafka does not move them automatically"
+        why = "" if is_reassignment_known else f" because {broker} does not move them automatically"
         yield f"{they(unused, 'receives', 'receive')} no replicas{why}."
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)
