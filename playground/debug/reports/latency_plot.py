@@ -15,7 +15,8 @@ from playground.io.amounts import time_ticks
 from playground.io.svg import Svg, element, picture
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
-from playground.status.words import fitted, lasting
+from playground.runs.reports.strips import STARTING
+from playground.status.words import lasting
 
 LEFT = 60
 WIDTH = 1_060
@@ -26,7 +27,7 @@ HEIGHT = 96
 LETTER = 7
 """These are pixels: the plot and its margins, a lane of faults, a service's heading and plot, and a character."""
 MOST_LANES = 10
-LONGEST_LABEL = 40
+LONGEST_LABEL = 60
 MOST_RATES = 100
 SHORTEST_RATE = 500 * MS
 """The time over which one point of a rate is counted, at least."""
@@ -37,10 +38,11 @@ def fault_lanes(faults: Sequence[FaultSpan], end: int) -> list[list[tuple[FaultS
     lanes: list[list[tuple[FaultSpan, str]]] = [[] for _ in range(MOST_LANES + 1)]
     free_from = [0] * MOST_LANES
     for fault in faults:
-        label = fitted(fault.command, LONGEST_LABEL)
+        label = fault.label(LONGEST_LABEL)
         number = next((number for number, at in enumerate(free_from) if at <= fault.since), MOST_LANES)
         if number < MOST_LANES:
-            free_from[number] = max(fault.until, fault.since + (len(label) + 1) * LETTER * end // WIDTH)
+            label_end = fault.since + (len(label) + 1) * LETTER * end // WIDTH
+            free_from[number] = max(fault.starting_until or fault.until, label_end)
         lanes[number].append((fault, label if number < MOST_LANES else ""))
     return [lane for lane in lanes if lane]
 
@@ -60,7 +62,9 @@ class LatencyPlot:
         for lane in fault_lanes(overview.faults, overview.until):
             for fault, label in lane:
                 x = min(self._x(fault.since) + 4, LEFT + WIDTH + RIGHT - len(label) * LETTER)
-                parts.append(self._band(fault.since, fault.until, top, LANE - 3, "fault", fault.command))
+                parts.append(self._band(fault.since, fault.until, top, LANE - 3, "fault", fault.in_words))
+                if fault.starting_until:
+                    parts += self._startup(fault.until, fault.starting_until, top, x + len(label) * LETTER)
                 parts.append(element("text", label, x=x, y=top + 13))
             top += LANE
         for name, experience in overview.experiences.items():
@@ -84,13 +88,22 @@ class LatencyPlot:
         width = max(2, self._x(until) - self._x(since))
         return element("rect", tip, x=self._x(since), y=y, width=width, height=height, class_=kind)
 
+    def _startup(self, since: int, until: int, top: int, label_end: float) -> Iterator[Svg]:
+        """Draw the start-up of a fault's nodes as a paler band, named if the fault's label leaves room."""
+        yield self._band(since, until, top, LANE - 3, "shade", STARTING)
+        x = max(self._x(since), label_end) + LETTER
+        if x + len(STARTING) * LETTER <= self._x(until):
+            yield element("text", STARTING, x=x, y=top + 13, font_style="italic")
+
     def _service(self, name: str, experience: Experience, top: int) -> Iterator[Svg]:
         bottom = top + HEIGHT
         yield element(
             "text", name if experience.requests else f"{name}: nobody asked", x=LEFT, y=top - 7, font_weight=700
         )
         for fault in self._overview.faults:
-            yield self._band(fault.since, fault.until, top, HEIGHT, "shade", fault.command)
+            yield self._band(fault.since, fault.until, top, HEIGHT, "shade", fault.in_words)
+            if fault.starting_until:
+                yield self._band(fault.until, fault.starting_until, top, HEIGHT, "shade", STARTING)
         log = experience.log
         for label, height, times in (("partly down", 3, log.times), ("outage", 6, log.wholly_down)):
             for time in times(0, log.until):

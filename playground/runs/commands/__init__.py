@@ -7,6 +7,7 @@
     standing_faults        which faults are in force, and how one is ended without the others
     halts                  when nodes have stopped without a command
     given_commands         the commands that a person gave, read back from a recording
+    descriptions           a command as a short phrase, for reports
     fault_spans            from when to when each fault was in force
     no_effect              whether a fault changes nothing, and why
     step_warnings          the commands that have done less than they seem to

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
@@ -11,13 +12,14 @@ from nodes.faults import Fault, Limit
 from nodes.touches import Target
 from playground.figures.recovery import RecoveryWork, Removal
 from playground.io.errors import BadInput
+from playground.runs.commands.descriptions import describe
 from playground.runs.commands.given_commands import GivenCommand, given_commands
 from playground.runs.commands.given_commands import resized_service as resized_service
 from playground.runs.commands.halts import Halt
 from playground.session.language import Ask, Command, faults_of, parse, write
 from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.sockets import is_socket_line
-from playground.session.language.values import Choice, OnLinks, OnNodes, OnPoint, Partition, Some, names_in
+from playground.session.language.values import ZONE, Choice, OnLinks, OnNodes, OnPoint, Partition, Some, names_in
 from playground.session.recording import Intervention
 from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
@@ -28,6 +30,8 @@ _OF_A_CONSUMER = ("consume", "consume stop", "group remove")
 """The requests whose client is also the node that they concern."""
 _SENT_TO_A_NODE = ("propose", "learn", "reconnect")
 """The requests that name a server only as their addressee."""
+_STOPPING = ("kill", "power-loss", "shut down", "restart")
+"""The commands after which a node must boot again."""
 
 
 class FaultSpan(Record, frozen=True):
@@ -50,6 +54,12 @@ class FaultSpan(Record, frozen=True):
     """The index of the command in the recording, which orders the commands of one instant."""
     description: str = ""
     """The command in words, such as "20% packet loss on all links of n4"; empty if the command is clear as it is."""
+    short_description: str = ""
+    """The description for a narrow label, such as "20% packet loss on n4"."""
+    starting_until: int | None = None
+    """If a stopped node was still in its `start_time` after `until`: when that ended, or when the run did."""
+    back_at: int | None = None
+    """When the last stopped node had booted again, if that is later than `until`. None if one did not boot."""
 
     @property
     def in_words(self) -> str:
@@ -58,6 +68,27 @@ class FaultSpan(Record, frozen=True):
 
     def touches(self, service: str) -> bool:
         return not self.services or service in self.services
+
+    def label(self, width: int) -> str:
+        """Return the most informative text that fits in `width` columns. A list of nodes is whole, or is counted."""
+        texts = [text for text in (self.description, self.short_description, self.command) if text]
+        counted = [_with_counts(text, self.targets) for text in texts]
+        for text in (*texts, *counted):
+            if len(text) <= width:
+                return text
+        words = _with_counts(self.short_description or self.in_words, self.targets)
+        whole_words = words[: max(0, width - 2)].rpartition(" ")[0]
+        return f"{whole_words}..." if whole_words else words[:width]
+
+
+def _with_counts(text: str, nodes: Sequence[str]) -> str:
+    """Replace each list of these nodes in the text by its length, as in "kill 3 nodes"."""
+    if len(nodes) < 2:
+        return text
+    name = rf"(?<![\w.-])(?:{'|'.join(map(re.escape, nodes))})(?![\w.-])"
+    # The two ends in "between n1 and n2" are not a list.
+    names = rf"(?<!between ){name}(?:(?:, | and | ){name})+"
+    return re.sub(names, lambda found: f"{len(re.findall(name, found[0]))} nodes", text)
 
 
 def removal_spans(service: str, removals: Sequence[Removal], end: int) -> Iterator[FaultSpan]:
@@ -71,7 +102,7 @@ def removal_spans(service: str, removals: Sequence[Removal], end: int) -> Iterat
 def halt_spans(halts: Sequence[Halt], end: int) -> Iterator[FaultSpan]:
     """A span for each time in which a node had stopped without a command, up to the instant `end`."""
     for halt in halts:
-        if halt.since < end:
+        if halt.since < end and not halt.is_startup:
             until = end if halt.until is None else min(halt.until, end)
             yield FaultSpan(halt.label, halt.since, until, node=halt.node, is_command=False)
 
@@ -94,7 +125,8 @@ def fault_spans(
     commands: Sequence[Intervention], end: int, nodes: Sequence[str] = (), halts: Sequence[Halt] = ()
 ) -> tuple[FaultSpan, ...]:
     """A span for each fault and each change of a cluster that began with these nodes. A repair has none."""
-    return tuple(span_of(given, end) for given in given_commands(commands, nodes, halts) if has_span(given))
+    startups = [halt for halt in halts if halt.is_startup]
+    return tuple(span_of(given, end, startups) for given in given_commands(commands, nodes, halts) if has_span(given))
 
 
 def repair_spans(
@@ -123,14 +155,40 @@ def has_span(given: GivenCommand) -> bool:
     return verb in _CHANGES or (given.is_fault and verb not in _SENT_TO_A_NODE)
 
 
-def span_of(fault: GivenCommand, end: int) -> FaultSpan:
-    """The span of a fault in a run that goes up to the instant `end`."""
+def span_of(fault: GivenCommand, end: int, startups: Sequence[Halt] = ()) -> FaultSpan:
+    """Return the span of a fault in a run that goes up to the instant `end` and has these start-ups of nodes."""
     recorded = fault.recorded
     command = _with_stars(recorded, fault.nodes)
     targets = tuple(dict.fromkeys(_targets(command)))
-    label = _label(recorded, command)
-    services = _touched_services(fault)
-    return FaultSpan(label, recorded.at, fault.until(end), targets=targets, services=services, place=fault.place)
+    typed = _as_typed(recorded) if ZONE in recorded.typed else None  # Parsing is slow, and only zones matter here.
+    span = FaultSpan(
+        _label(recorded, command),
+        recorded.at,
+        fault.until(end),
+        targets=targets,
+        services=_touched_services(fault),
+        place=fault.place,
+        description=describe(command, typed),
+        short_description=describe(command, typed, is_short=True),
+    )
+    if fault.is_fault and isinstance(command, OnNodes) and command.fault in _STOPPING:
+        return _with_startups(span, startups, end)
+    return span
+
+
+def _with_startups(span: FaultSpan, startups: Sequence[Halt], end: int) -> FaultSpan:
+    """Extend the span by the start-ups of its nodes that were in progress when it ended."""
+    ends = []
+    has_booted = True
+    for startup in startups:
+        until = end if startup.until is None else min(startup.until, end)
+        if startup.node in span.targets and span.since <= startup.since <= span.until < until:
+            ends.append(until)
+            # The final healing boots every node at `end`, which says nothing about its start-up.
+            has_booted &= until < end and not startup.is_cancelled
+    if not ends:
+        return span
+    return replace(span, starting_until=max(ends), back_at=max(ends) if has_booted else None)
 
 
 def _touched_services(given: GivenCommand) -> tuple[str, ...]:

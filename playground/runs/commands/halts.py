@@ -23,9 +23,15 @@ class Halt:
     until: int | None = None
     part: Part | None = None
     """The pause or the stopped service; None if the whole process is gone."""
+    is_startup: bool = False
+    """Whether this is the `start_time` after a restart, which belongs to the fault that stopped the node."""
+    is_cancelled: bool = False
+    """Whether another fault ended the start-up before the node had booted."""
 
     def is_down_at(self, at: int) -> bool:
         """Whether a command at this instant found the process gone."""
+        if self.is_startup:
+            return False
         return self.part is None and self.since < at and (self.until is None or at <= self.until)
 
 
@@ -37,6 +43,8 @@ class Halts:
         self._commands = session.interventions
         self.found: list[Halt] = []
         self._open: list[Halt] = []
+        self._startups: dict[str, Halt] = {}
+        """The start-ups in progress, by node."""
         self.attach()
 
     def attach(self) -> None:
@@ -52,15 +60,30 @@ class Halts:
             case Crashed(at, node):
                 self._crash(node, at)
             case Booted(at, node):
+                if node in self._startups:
+                    self._startups.pop(node).until = at
                 self._end([halt for halt in self._open if halt.node == node and halt.part is None], at)
             case Injected(at, fault):
+                self._track_startup(fault, at)
                 self._end([halt for halt in self._open if halt.part and ended_parts([fault], [halt.part])], at)
                 halt = _halt_by(fault, at, self._world)
                 if halt and self._is_running(halt.node) and not self._is_commanded(fault, at):
                     self._begin(halt)
 
+    def _track_startup(self, fault: Fault, at: int) -> None:
+        """Cancel the node's start-up if the fault stops its process, and record a new one for a restart."""
+        if not isinstance(fault, faults.Kill | faults.PowerLoss | faults.ShutDown | faults.Restart):
+            return
+        if cancelled := self._startups.pop(fault.node, None):
+            cancelled.until = at
+            cancelled.is_cancelled = True
+        if isinstance(fault, faults.Restart) and self._world.start_time:
+            startup = Halt(fault.node, f"{fault.node} starting", at, is_startup=True)
+            self._startups[fault.node] = startup
+            self.found.append(startup)
+
     def _crash(self, node: str, at: int) -> None:
-        last = next((halt for halt in reversed(self.found) if halt.node == node), None)
+        last = next((halt for halt in reversed(self.found) if halt.node == node and not halt.is_startup), None)
         if last and last.part is None and last.until == at:  # Its first write has failed, so that start does not count.
             last.until = None
             self._open.append(last)

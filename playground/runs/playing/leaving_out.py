@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from playground.io.errors import BadInput
 from playground.runs.commands.add_and_remove_nodes import behind_the_wall
-from playground.runs.commands.fault_spans import FaultSpan, has_span, span_of
+from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.commands.given_commands import GivenCommand, added_node
 from playground.runs.commands.standing_faults import StandingFault, StandingFaults
 from playground.runs.playing.run import Run
@@ -30,10 +30,8 @@ class Variant(NamedTuple):
     def of(cls, run: Run, without: Collection[FaultSpan]) -> Variant:
         """The run, which has ended, without these of its `fault_spans`."""
         recording = run.recording_before_settling
-        given = run.given_commands()
-        kept = (
-            command for command in given if not (has_span(command) and span_of(command, recording.until) in without)
-        )
+        omitted = {span.place for span in without if span.is_command}
+        kept = (command for command in run.given_commands() if command.place not in omitted)
         return cls(recording.first(0), tuple(kept), run.scenario.expect.settle)
 
     def play(self) -> tuple[Run, list[Intervention]]:

@@ -26,10 +26,11 @@ STYLES = {
     Quality.OUTAGE: "bold red",
     Quality.NOT_ASKED: "dim",
 }
-LONG_LABEL = 32
+LONG_LABEL = 48
 SHORT_LABEL = 12
 LONGEST_NAME = 18
 MOST_LANES = 8
+STARTING = "starting"
 LEVELS = "▁▂▃▄▅▆▇"
 OVERLOADED = "█"
 SMOOTHING = 250 * MS
@@ -94,14 +95,17 @@ class Strips:
         for fault in faults:
             start = self._cell(fault.since)
             inner = self._cell(fault.until) - start - (1 if fault.until == self._overview.until else 2)
-            label = _shortened(visible(fault.command), max(inner, longest))
             bar = f"├{'─' * inner}┤" if inner >= 0 else "│"
+            startup = self._startup_bar(fault, start + len(bar))
+            room_after = self._cells - start - len(bar) - len(startup)
+            room_beside = min(longest, max(start, room_after))
+            label = visible(fault.label(max(inner, room_beside)))
             if len(label) <= inner:
-                text = f"├{label.ljust(inner, '─')}┤"
-            elif (room := self._cells - start - len(bar)) >= min(start, len(label)):
-                text = bar + label[:room]
+                text = f"├{label.ljust(inner, '─')}┤{startup}"
+            elif room_after >= min(start, len(label)):
+                text = bar + startup + label[:room_after]
             else:
-                text = label[:start] + bar
+                text = label[:start] + bar + startup
                 start = max(0, start - len(label))
             number = next((number for number, lane in enumerate(lanes) if len(lane) <= start), len(lanes))
             if number == len(lanes):
@@ -109,9 +113,21 @@ class Strips:
             lanes[number] = lanes[number].ljust(start) + text + ("" if text.endswith("┤") else " ")
         return [lane.rstrip() for lane in lanes]
 
+    def _startup_bar(self, fault: FaultSpan, first_cell: int) -> str:
+        """Draw the time in which the fault's nodes were starting, from this cell on."""
+        if fault.starting_until is None:
+            return ""
+        inner = self._cell(fault.starting_until) - first_cell
+        if inner < 0:
+            return ""
+        label = STARTING if len(STARTING) < inner else ""
+        return f"{label.center(inner, '┄')}┤"
+
     def _shared_lane(self) -> str:
         faults = self._overview.faults
-        signs = {cell: "─" for fault in faults for cell in self._covered(fault.since, fault.until)}
+        startups = (self._covered(fault.until, fault.starting_until) for fault in faults if fault.starting_until)
+        signs = {cell: "┄" for startup in startups for cell in startup}
+        signs |= {cell: "─" for fault in faults for cell in self._covered(fault.since, fault.until)}
         signs |= {self._cell(fault.since): "├" for fault in faults}
         return "".join(signs.get(cell, " ") for cell in range(self._cells)).rstrip()
 
@@ -151,16 +167,13 @@ def names_of_strips(overview: Overview) -> list[str]:
 
 def _bundled(faults: Sequence[FaultSpan]) -> list[FaultSpan]:
     """The faults, with one label for those that begin and end together."""
-    groups = (list(group) for _, group in groupby(faults, lambda fault: (fault.since, fault.until)))
-    return [replace(first, command=f"{first.command} +{len(more)}") if more else first for first, *more in groups]
-
-
-def _shortened(command: str, width: int) -> str:
-    """A command within this width. The amount at its end, such as `30%`, says more than a long list of nodes."""
-    start, _, amount = command.rpartition(" ")
-    if len(command) > width > 2 * len(amount) and amount[:1].isdigit():
-        return f"{fitted(start, width - len(amount) - 1)} {amount}"
-    return fitted(command, width)
+    bundles = []
+    for _, (first, *more) in groupby(faults, lambda fault: (fault.since, fault.until, fault.starting_until)):
+        if more:
+            label = f"{first.label(LONG_LABEL // 2)} +{len(more)}"
+            first = replace(first, command=label, description="", short_description="")
+        bundles.append(first)
+    return bundles
 
 
 def _coloured(signs: str) -> Text:
