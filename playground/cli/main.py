@@ -176,7 +176,7 @@ def app(context: click.Context) -> int:
 # ---------------------------------------------------------------- subcommands
 
 RUN_SECTIONS = {
-    "Common options": "--seed --use --set --verbose --html",
+    "Common options": "--seed --use --set --verbose --markdown --html",
     "Scenario": "--nodes --input --show-script --show-settings",
     "Fault injection": "--each-fault --profile --unfair --plant",
     "Multiple runs": "--compare --seeds --jobs --dask --verify-determinism",
@@ -219,6 +219,7 @@ RUN_EXIT_CODES = (
 @dask_option
 @json_option("the report")
 @click.option("--junit", metavar="FILE", help="Write a JUnit XML report with one test case per check.")
+@click.option("--markdown", metavar="FILE", help="Write a Markdown report to paste into a design review.")
 @click.option("--html", metavar="FILE", help="Write an HTML report with diagrams.")
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
 @click.option("--save", metavar="FILE", help="Save a recording of the run for `playground replay`.")
@@ -262,6 +263,7 @@ def run(
     show_settings: bool = False,
     each_fault: bool = False,
     show_script: bool = False,
+    markdown: str | None = None,
 ) -> int:
     """Run a chaos script or scenario and report the results.
 
@@ -306,6 +308,7 @@ def run(
         events=log,
         junit=junit,
         html=html,
+        markdown=markdown,
     )
 
     comparison = None

@@ -56,6 +56,8 @@ class Experience(NamedTuple):
     """The screen keeps only its latest requests. Some that ended before this instant are missing."""
     load: LoadLog | None = None
     """The load over time, if a report shows it: with a capacity, or after an overload."""
+    stale_clients: Sequence[str] = ()
+    """The client of each stale read."""
 
     @property
     def outages(self) -> Sequence[Interval]:
@@ -194,6 +196,7 @@ class Measurement:
         self._stale_counter = _stale_read_counter(checkers, meter)
         self._stale_reads_seen = 0
         self._stale_at: deque[int] = deque(maxlen=most)
+        self._stale_clients: deque[str] = deque(maxlen=most)
         self._held: Experience | None = None
         """The snapshot that `hold` has taken."""
         self._reset()
@@ -226,6 +229,7 @@ class Measurement:
         stale_reads = self._stale_counter.stale_reads
         newly_stale = stale_reads - self._stale_reads_seen
         self._stale_at.extend([seen.at] * newly_stale)
+        self._stale_clients.extend([ended[-1].client] * newly_stale)
         self._stale_reads_seen = stale_reads
         return ended
 
@@ -285,6 +289,7 @@ class Measurement:
             elected=meter.later_leaders,
             forgotten_until=forgotten_until,
             load=load,
+            stale_clients=tuple(self._stale_clients),
         )
 
     def history(self, now: int) -> RequestHistory:

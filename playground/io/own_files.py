@@ -15,6 +15,8 @@ from typing import Any, Literal
 
 import msgspec
 
+from playground.io.markdown import SIGNATURE
+
 HEAD = 4_000_000
 """Bytes within which the first line of JSON lines, a root element or a whole scenario must end."""
 
@@ -97,6 +99,7 @@ FORMATS: dict[str, tuple[Format, ...]] = {
     ),
     "--events-to": (_json(at=int, nodes=_UNREAD, what=str, why=_UNREAD),),
     "--svg": (_root("svg", "class", "history"),),
+    "--markdown": (lambda content: content[:HEAD].startswith(SIGNATURE.encode()),),
     "--html": (_root("html", "data-made-by", "playground"),),
 }
 """What each option writes."""

@@ -46,6 +46,20 @@ def parts_of(spec: Spec) -> Iterator[tuple[ServiceSpec, Production]]:
             yield service, part
 
 
+def product_names(spec: Spec) -> dict[str, str]:
+    """Return the real system that each service imitates, without its version. Only `production` has any.
+
+    A service that the user has named keeps that name, because several may imitate the same system.
+    """
+    if not spec.production:
+        return {}
+    names = {}
+    for service, part in parts_of(spec):
+        if service.name == system_of(service.kind).name:
+            names[service.name] = part.product.rstrip("0123456789. ")
+    return names
+
+
 def with_named_services(spec: Spec, named: Iterable[ServiceSpec], asked: Mapping[str, Any]) -> Spec:
     """Production with those of the services that it runs only on request. The `asked` settings are yet to apply."""
     rules = _rules_of(asked.get(editions.PRODUCTION_EDITION, spec.production_edition))

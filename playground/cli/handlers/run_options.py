@@ -25,7 +25,8 @@ if TYPE_CHECKING:
 class Options(msgspec.Struct, frozen=True):
     """The options of `playground run` that apply to each scenario.
 
-    `json`, `history`, `save`, `junit` and `html` are the paths of output files, or None if they were not requested.
+    `json`, `history`, `save`, `junit`, `html` and `markdown` are the paths of output files, or None if they were not
+    requested.
     """
 
     seed: int | None = None
@@ -46,6 +47,7 @@ class Options(msgspec.Struct, frozen=True):
     """Additional observers to attach to each run."""
     tells_effort: bool = False
     """Whether every scenario needs evidence of activity to pass, and not only those that `must_show_work` selects."""
+    markdown: str | None = None
 
     @property
     def prints_json(self) -> bool:
@@ -69,8 +71,8 @@ def reject_conflicting_options(plans: Sequence[Scenario | Comparison], options: 
     """Raise BadInput if two results would go to the same file, or to standard output."""
     if len(plans) > 1:
         has_comparison = not all(isinstance(plan, Scenario) for plan in plans)
-        if has_comparison and (options.junit or options.html):
-            raise BadInput("with --seeds or a comparison, --junit and --html work with one scenario only")
+        if has_comparison and (options.junit or options.html or options.markdown):
+            raise BadInput("with --seeds or a comparison, --junit, --html and --markdown work with one scenario only")
 
         single_scenario_paths = (options.json, options.history, options.save, options.given, options.events.file)
         if any(single_scenario_paths):
@@ -89,5 +91,6 @@ def output_files(options: Options, names: list[str]) -> dict[str, Output]:
         FILE: options.events.file,
         "--junit": options.junit,
         "--html": options.html,
+        "--markdown": options.markdown,
     }
     return outputs(paths, force=options.force, inputs=(*names, options.given))

@@ -19,6 +19,7 @@ from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.figures.balance import BalanceMeter
+from playground.figures.end_state import EndState, end_state_of
 from playground.figures.experience import Experience, Measurement, with_misread
 from playground.figures.meter import ServiceMeter
 from playground.figures.record import ServiceFigures
@@ -95,6 +96,8 @@ class CheckedSession:
         self._looked_at = 0
         self._last_step: tuple[int, int] | None = None
         """The number of interventions and the time when the settle phase began."""
+        self._end_states: dict[str, EndState] | None = None
+        """The state of each service at that time."""
 
     def _measurer(self, service: str) -> Observer:
         take = self.measurements[service].take
@@ -174,6 +177,7 @@ class CheckedSession:
     def _end_steps(self) -> None:
         """The settle phase begins, so the figures of what clients got end here."""
         self._last_step = len(self.session.interventions), self._now
+        self._end_states = self._present_states()
         for measurement in self.measurements.values():
             measurement.hold(self._now)
         for balance in self.balance.values():
@@ -233,6 +237,16 @@ class CheckedSession:
     def experiences(self, *services: str) -> dict[str, Experience]:
         """What the clients of these services, or of all, have got. This asks no checker, so it costs little."""
         return {name: self._experience(name) for name in services or self.measurements}
+
+    def end_states(self) -> dict[str, EndState]:
+        """Return the state of each service at the last step, or its present state if the steps have not ended."""
+        return self._present_states() if self._end_states is None else self._end_states
+
+    def _present_states(self) -> dict[str, EndState]:
+        return {
+            name: end_state_of(self.session, name, self.recovery[name], measurement.meter)
+            for name, measurement in self.measurements.items()
+        }
 
     def misread(self, *services: str) -> dict[str, list[Misread]]:
         """The records that groups never get, or get twice, for those of these services that can have groups."""

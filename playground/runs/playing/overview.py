@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec import field
 
 from algorithms.machine import Record
+from playground.figures.end_state import EndState
 from playground.figures.experience import Experience
 from playground.figures.record import ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
@@ -30,6 +31,18 @@ class Overview(Record, frozen=True):
     """For each idle service without a workload: the lines of a script that give it one."""
     repairs: tuple[FaultSpan, ...] = ()
     """The commands that only end faults, such as `heal`."""
+    end_states: dict[str, EndState] = field(default_factory=dict)
+    """The state of each service's servers at the instant `until`."""
+    products: dict[str, str] = field(default_factory=dict)
+    """In `production`: the real system that each service imitates, such as "etcd"."""
+
+    def label_of(self, service: str) -> str:
+        """Return the service's name for the rows and columns of a report."""
+        return self.products.get(service, service)
+
+    def title_of(self, service: str) -> str:
+        """Return the service's name for sentences, such as "the ring" or "etcd"."""
+        return self.products.get(service, self.figures[service].title)
 
     @property
     def has_load(self) -> bool:

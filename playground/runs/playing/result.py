@@ -20,6 +20,7 @@ from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.account import Account
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.real_clients import ClientReport
+from playground.runs.playing.setup import RunSetup
 from playground.runs.playing.weaknesses import DesignFinding
 from playground.runs.steps.line import Claim
 from playground.runs.steps.show import ReportBlock
@@ -103,6 +104,8 @@ class RunResult(Record, frozen=True):
     """The services that a brief report leaves out."""
     account: Account | None = None
     """What a report tells of the steps; see `Run.with_overview`. Programs and real clients have none."""
+    setup: RunSetup | None = None
+    """The cluster and the script, for a report; see `Run.with_overview`."""
 
     def is_summed_up(self, block: ReportBlock) -> bool:
         """Whether the timeline has a line in place of this table."""

@@ -6,18 +6,24 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from playground.figures.end_state import end_state_of
 from playground.runs.commands.fault_spans import fault_spans, repair_spans, testing_times, with_events
 from playground.runs.narration.story.monitor import Monitor
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step, steps_of
 from playground.runs.reports.step_times import boundaries_of
+from playground.session.production import product_names
 from playground.session.session import Session
 from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 
 def overview_so_far(session: Session, monitor: Monitor, services: Sequence[str]) -> Overview:
     """The overview of these services, without the losses and the recovery that show only after the healing."""
-    return _with_experiences(_actions_so_far(session, monitor), session, monitor, services)
+    overview = _with_experiences(_actions_so_far(session, monitor), session, monitor, services)
+    end_states = {}
+    for name in services:
+        end_states[name] = end_state_of(session, name, monitor.recovery[name], monitor.services[name].measurement.meter)
+    return replace(overview, end_states=end_states, products=product_names(session.spec))
 
 
 def latest_steps(session: Session, monitor: Monitor, services: Sequence[str], most: int) -> list[Step]:

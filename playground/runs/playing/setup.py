@@ -1,0 +1,45 @@
+"""Describes what a run has simulated, so that its report can be read without its script."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from algorithms.machine import Record
+from nodes.draws import typical
+from playground.runs.scenarios.scenario import Scenario
+from playground.session.zones import nodes_in, zone_names
+
+
+class RunSetup(Record, frozen=True):
+    """The nodes, network and script of a run. Times are microseconds."""
+
+    servers: tuple[str, ...]
+    """The servers at the start."""
+    zones: dict[str, tuple[str, ...]]
+    """The servers and clients in each zone, including those that were added; empty if there are no zones."""
+    latency: int
+    """The typical one-way latency of a link."""
+    latency_between_zones: int | None
+    """The same for a link between two zones; None if it does not differ."""
+    question: str
+    """The question in the first line of the script; empty if it has none."""
+    script: str
+    """The text of the chaos script; empty for a scenario in TOML."""
+    overrides: tuple[str, ...]
+    """The settings from the command line, which take precedence over those of the script."""
+
+
+def setup_of(scenario: Scenario, nodes: Sequence[str]) -> RunSetup:
+    """Describe a scenario whose cluster ends up with these `nodes`."""
+    spec = scenario.spec
+    network = spec.network
+    source = scenario.source
+    return RunSetup(
+        servers=spec.nodes,
+        zones={zone: nodes_in(spec, zone, tuple(nodes)) for zone in zone_names(spec)},
+        latency=typical(network.latency),
+        latency_between_zones=typical(network.between_zones) if network.between_zones else None,
+        question=scenario.question,
+        script=source.text if source else "",
+        overrides=source.settings if source else (),
+    )

@@ -1,0 +1,314 @@
+"""Divides the requests of a run into phases: the baseline, each step and each repair.
+
+A request counts in the phase in which it was sent, with one exception: if a fault starts while the request is in flight
+and not yet slow, it counts under that fault. Otherwise its timeout would distort the phase before. An outage counts in
+the phase in which it started, with its whole length.
+
+`phase_table` formats the result. Times are microseconds.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from algorithms.machine import Record, counted
+from playground.figures.experience import Experience
+from playground.figures.measure.requests import Request
+from playground.figures.measure.summary import kind_of
+from playground.figures.record import Period
+from playground.figures.request_stats import MIN_LATENCY_GAP, RequestStats, differ, is_slower, stats_of
+from playground.runs.playing.overview import Overview
+from playground.runs.reports.incident import Step
+from playground.runs.reports.step_labels import phase_label
+from playground.status.slow_threshold import SLOW_THRESHOLD
+
+
+class PhaseOutage(Record, frozen=True):
+    """The longest outage that started in a phase, and what all the outages of that phase affected together."""
+
+    length: int
+    is_open: bool
+    """Whether the `length` is a lower bound, because no request succeeded afterwards."""
+    shards: tuple[str, ...] = ()
+    """The shards that were unavailable at some time; empty if all were."""
+    only: str = ""
+    """`reads` or `writes`, if the other kind of request stayed available."""
+
+
+class PhaseRow(Record, frozen=True):
+    """The requests of one phase to one service: all of them, or those of one `client`, of one `kind`, or both."""
+
+    service: str
+    client: str
+    kind: str
+    """`reads` or `writes`; empty for both."""
+    requests: RequestStats
+    outage: PhaseOutage | None = None
+    earlier_outage_until: int | None = None
+    """When the outages end that earlier phases have started; None if none reaches into this phase."""
+    is_slower: bool = False
+    """Whether the median latency is clearly higher than that of the same group of requests in the baseline."""
+    differs: bool = False
+    """Whether the clients, or the kinds of request, clearly differ in this phase. Only then does a table show them."""
+
+    @property
+    def is_total(self) -> bool:
+        """Whether the row has all requests to its service."""
+        return not self.client and not self.kind
+
+    @property
+    def is_unaffected(self) -> bool:
+        """Whether there was no outage, and all requests succeeded as quickly as in the baseline."""
+        has_outage = self.outage is not None or self.earlier_outage_until is not None
+        return self.requests.is_clean and not has_outage and not self.is_slower
+
+
+class Phase(Record, frozen=True):
+    """The time from one step to the next, with a row for each group of requests."""
+
+    since: int
+    until: int
+    label: str
+    rows: tuple[PhaseRow, ...]
+    is_baseline: bool = False
+    """Whether it is the time before the first step."""
+    is_folded: bool = False
+    """Whether it sums up several steps of a long run."""
+    unaffected: tuple[str, ...] = ()
+    """The services that can share one row, because they are unaffected and have similar latencies."""
+    unaffected_requests: RequestStats | None = None
+    """The requests of those services together."""
+
+    def row(self, service: str, client: str = "", kind: str = "") -> PhaseRow | None:
+        """Return the row of one group of requests; None if the phase has none."""
+        wanted = (service, client, kind)
+        return next((row for row in self.rows if (row.service, row.client, row.kind) == wanted), None)
+
+
+class _Group(NamedTuple):
+    """Selects the requests of one client, of one kind, or both. An empty field selects all."""
+
+    client: str = ""
+    kind: str = ""
+
+    def select(self, requests: Sequence[Request]) -> Sequence[Request]:
+        """Return the requests that belong to the group."""
+        if self.client:
+            requests = [request for request in requests if request.client == self.client]
+        if self.kind:
+            requests = [request for request in requests if kind_of(request.is_read) == self.kind]
+        return requests
+
+    def met(self, outages: Sequence[Period]) -> list[Period]:
+        """Return the outages that affect the group. The outage of a single client is not one of its service."""
+        of_client = (outage for outage in outages if outage.client in ("", self.client))
+        return [outage for outage in of_client if not self.kind or outage.only in ("", self.kind)]
+
+
+class _Slice(NamedTuple):
+    """The requests and outages of one service in one phase."""
+
+    requests: Sequence[Request]
+    outages: Sequence[Period]
+    earlier_outages: Sequence[Period]
+    baseline: Sequence[Request]
+    slow_threshold: int
+
+
+def requests_by_step(service: str, experience: Experience, steps: Sequence[Step]) -> list[list[Request]]:
+    """Return the requests to a service that count under each of the steps."""
+    starts = [step.time.start for step in steps]
+    has_fault = [bool(step.faults) and step.reactions[service].is_touched for step in steps]
+
+    by_step: list[list[Request]] = [[] for _ in steps]
+    for request in experience.requests:
+        number = max(0, bisect_right(starts, request.began) - 1)
+        ended_or_slow_at = min(request.ended, request.began + experience.slow_threshold)
+        later = number + 1
+        while later < len(steps) and starts[later] < ended_or_slow_at:
+            if has_fault[later]:
+                number = later
+            later += 1
+        by_step[number].append(request)
+    return by_step
+
+
+def phases_of(
+    overview: Overview,
+    steps: Sequence[Step],
+    requests: Mapping[str, Sequence[Sequence[Request]]],
+    kept: Collection[int] | None = None,
+) -> list[Phase]:
+    """Build the phases of a run from its steps, and from each service's `requests_by_step`.
+
+    If `kept` is given, only the baseline and the steps with these indices get their own phase. Each series of other
+    steps is folded into one.
+    """
+    forgotten_until = max(experience.forgotten_until for experience in overview.experiences.values())
+    baselines: dict[str, Sequence[Request]] = dict.fromkeys(overview.experiences, ())
+    earlier_outages: dict[str, list[Period]] = {service: [] for service in overview.experiences}
+
+    phases = []
+    for numbers, is_folded in _step_groups(steps, kept):
+        own_steps = [steps[number] for number in numbers]
+        since = max(own_steps[0].time.start, forgotten_until)
+        until = min(own_steps[-1].time.stop, overview.until)
+        is_baseline = all(step.is_start for step in own_steps)
+
+        slices = {}
+        for service, experience in overview.experiences.items():
+            own_requests = [request for number in numbers for request in requests[service][number]]
+            outages = _outages_started(service, own_steps)
+            threshold = experience.slow_threshold
+            continuing = [outage for outage in earlier_outages[service] if outage.until >= since + threshold]
+            slices[service] = _Slice(own_requests, outages, continuing, baselines[service], threshold)
+            earlier_outages[service] = [*continuing, *outages]
+            if is_baseline:
+                baselines[service] = own_requests
+
+        has_content = any(part.requests or part.outages for part in slices.values())
+        if until - since >= SLOW_THRESHOLD or (has_content and since <= until):
+            label = counted(len(own_steps), "more step") if is_folded else phase_label(own_steps)
+            phases.append(_phase(range(since, until), label, slices, is_baseline=is_baseline, is_folded=is_folded))
+    return phases
+
+
+def fault_phase(overview: Overview, steps: Sequence[Step]) -> Phase | None:
+    """Build one phase from all the steps during which a fault is active, for comparisons; None without faults."""
+    numbers = [number for number, step in enumerate(steps) if step.faults or step.earlier]
+    if not numbers:
+        return None
+    own_steps = [steps[number] for number in numbers]
+
+    slices = {}
+    for service, experience in overview.experiences.items():
+        by_step = requests_by_step(service, experience, steps)
+        requests = [request for number in numbers for request in by_step[number]]
+        baseline = by_step[0] if steps[0].is_start else []
+        slices[service] = _Slice(
+            requests, _outages_started(service, own_steps), (), baseline, experience.slow_threshold
+        )
+    time = range(own_steps[0].time.start, min(own_steps[-1].time.stop, overview.until))
+    return _phase(time, "during the faults", slices, is_baseline=False, is_folded=len(numbers) > 1)
+
+
+def _step_groups(steps: Sequence[Step], kept: Collection[int] | None) -> list[tuple[list[int], bool]]:
+    """Return the indices of the steps in each phase, and whether the phase is folded."""
+    # No request can distinguish a very short step from the next one, so the two share a phase.
+    groups: list[list[int]] = []
+    for number in range(len(steps)):
+        if number and len(steps[number - 1].time) < SLOW_THRESHOLD:
+            groups[-1].append(number)
+        else:
+            groups.append([number])
+
+    merged: list[tuple[list[int], bool]] = []
+    follows_minor = False
+    for group in groups:
+        is_minor = kept is not None and not any(number in kept or steps[number].is_start for number in group)
+        if is_minor and follows_minor:
+            earlier_numbers, _ = merged.pop()
+            merged.append(([*earlier_numbers, *group], True))
+        else:
+            merged.append((group, False))
+        follows_minor = is_minor
+    return merged
+
+
+def _outages_started(service: str, steps: Sequence[Step]) -> list[Period]:
+    """Return the outages that started in these steps, without those that no request encountered."""
+    outages = []
+    for step in steps:
+        periods = step.reactions[service].figures.periods
+        outages += [period for period in periods if period.is_asked and not period.is_earlier]
+    return outages
+
+
+def _phase(time: range, label: str, slices: Mapping[str, _Slice], *, is_baseline: bool, is_folded: bool) -> Phase:
+    rows_by_service = {service: list(_rows(service, part)) for service, part in slices.items()}
+    rows = tuple(row for own_rows in rows_by_service.values() for row in own_rows)
+
+    unaffected = _similar_and_unaffected(rows_by_service)
+    pooled = None
+    if unaffected:
+        pooled_requests = [request for service in unaffected for request in slices[service].requests]
+        pooled = stats_of(pooled_requests, slices[unaffected[0]].slow_threshold)
+    return Phase(time.start, time.stop, label, rows, is_baseline, is_folded, unaffected, pooled)
+
+
+def _similar_and_unaffected(rows_by_service: Mapping[str, Sequence[PhaseRow]]) -> tuple[str, ...]:
+    """Return the unaffected services, if there are several and one median latency describes them all."""
+    medians = {}
+    for service, (total, *parts) in rows_by_service.items():
+        is_uniform = not any(row.differs for row in parts)
+        if total.is_unaffected and is_uniform and total.requests.latency_p50 is not None:
+            medians[service] = total.requests.latency_p50
+    if len(medians) < 2 or max(medians.values()) - min(medians.values()) >= MIN_LATENCY_GAP:
+        return ()
+    return tuple(medians)
+
+
+def _rows(service: str, part: _Slice) -> Iterator[PhaseRow]:
+    """Yield the row of all requests to a service, and then those of each client and of each kind of request."""
+    yield _row(service, _Group(), part, differs=False)
+
+    cut_off = {outage.client for outage in (*part.outages, *part.earlier_outages) if outage.client}
+    clients = sorted({request.client for request in part.requests} | cut_off)
+    clients_differ = bool(cut_off) or any(_stands_out(client, part) for client in clients)
+    if len(clients) > 1 or cut_off:
+        for client in clients:
+            yield _row(service, _Group(client), part, differs=clients_differ)
+            if clients_differ and _kinds_differ(client, part):
+                yield from _kind_rows(service, client, part, differs=True)
+
+    if len({request.is_read for request in part.requests}) > 1:
+        yield from _kind_rows(service, "", part, differs=not clients_differ and _kinds_differ("", part))
+
+
+def _stands_out(client: str, part: _Slice) -> bool:
+    """Return whether one client's requests clearly differ from those of all other clients."""
+    others = [request for request in part.requests if request.client != client]
+    return differ(_Group(client).select(part.requests), others, part.slow_threshold)
+
+
+def _kinds_differ(client: str, part: _Slice) -> bool:
+    reads = _Group(client, kind_of(is_read=True)).select(part.requests)
+    writes = _Group(client, kind_of(is_read=False)).select(part.requests)
+    return differ(reads, writes, part.slow_threshold)
+
+
+def _kind_rows(service: str, client: str, part: _Slice, *, differs: bool) -> Iterator[PhaseRow]:
+    for is_read in (True, False):
+        yield _row(service, _Group(client, kind_of(is_read)), part, differs=differs)
+
+
+def _row(service: str, group: _Group, part: _Slice, *, differs: bool) -> PhaseRow:
+    requests = group.select(part.requests)
+    earlier_ends = [outage.until for outage in group.met(part.earlier_outages)]
+    return PhaseRow(
+        service=service,
+        client=group.client,
+        kind=group.kind,
+        requests=stats_of(requests, part.slow_threshold),
+        outage=_phase_outage(group.met(part.outages)),
+        earlier_outage_until=max(earlier_ends, default=None),
+        is_slower=is_slower(requests, group.select(part.baseline), part.slow_threshold),
+        differs=differs,
+    )
+
+
+def _phase_outage(outages: Sequence[Period]) -> PhaseOutage | None:
+    if not outages:
+        return None
+    longest = max(outages, key=lambda outage: outage.longest)
+    # The length is that of the longest outage, so a much shorter one must not widen what it applies to.
+    comparable = [outage for outage in outages if 2 * outage.longest >= longest.longest]
+
+    shards = sorted({shard for outage in comparable for shard in outage.shards})
+    if not all(outage.shards for outage in comparable) or len(shards) >= longest.shard_count:
+        shards = []
+    kinds = {outage.only for outage in comparable}
+    only = kinds.pop() if len(kinds) == 1 else ""
+    return PhaseOutage(longest.longest, longest.is_open, tuple(shards), only)

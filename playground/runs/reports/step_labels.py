@@ -1,0 +1,109 @@
+"""Names the steps of a run, for the headings of a report's timeline and for the rows of its phase table."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from playground.io.escaping import visible
+from playground.runs.commands.fault_spans import FaultSpan
+from playground.runs.reports.incident import Step
+from playground.status.words import lasting
+
+STOPPING_COMMANDS = ("kill ", "power-loss ", "shut down ")
+"""Prefixes of the commands that take a node down."""
+MAX_ACTIONS_IN_HEADING = 8
+MAX_ACTIONS_IN_LABEL = 2
+MOST_NAMED = 3
+"""How many faults a heading names, where it has too many to name all."""
+MAX_RECALLED_LENGTH = 16
+"""The length up to which a phase's label repeats a fault that ends, although no other fault is active."""
+
+
+class _Action(NamedTuple):
+    """Something that is done at the start of a step."""
+
+    at: int
+    place: int
+    """Its position among the actions of one instant."""
+    text: str
+    duration: int = 0
+    """The length of a fault that starts here and ends before the run does."""
+
+
+def step_heading(step: Step, run_end: int) -> str:
+    """List what is done at the start of a step, in order, with the duration of each fault."""
+    if step.is_start:
+        return "start of the run"
+
+    texts = []
+    for action in _actions(step, run_end):
+        texts.append(f"{action.text} for {lasting(action.duration)}" if action.duration else action.text)
+    if len(texts) > MAX_ACTIONS_IN_HEADING:
+        texts = [*texts[:MOST_NAMED], f"{len(texts) - MOST_NAMED:,} more faults"]
+    return "; ".join(texts)
+
+
+def phase_label(steps: Sequence[Step]) -> str:
+    """Name the phase that consists of these steps, in a few words."""
+    texts = [action.text for step in steps for action in _actions(step, run_end=0)]
+    if not texts:
+        return "baseline"
+    if len(texts) > MAX_ACTIONS_IN_LABEL:
+        return f"{texts[0]} and {counted(len(texts) - 1, 'more step')}"
+
+    first = steps[0]
+    ends_only_fault = len(texts) == 1 and not first.faults and not first.repairs and not first.earlier
+    if ends_only_fault and len(first.ended[0].in_words) > MAX_RECALLED_LENGTH and not _restarts(first.ended[0], first):
+        return "end of the fault"
+    return "; ".join(texts)
+
+
+def still_active(step: Step) -> str:
+    """Recall the earlier faults that have not ended, for the end of a heading; empty if there are none."""
+    # A repair can end a fault in part, as `restart n1` does `kill n1 n2`. The whole command would then be misleading.
+    repaired = {node for repair in step.repairs for node in repair.targets}
+    faults = [fault for fault in step.earlier if repaired.isdisjoint(fault.targets)]
+    if not faults:
+        return ""
+    if len(faults) > MOST_NAMED:
+        return f"{len(faults):,} earlier faults are still active"
+    return f"still active: {'; '.join(visible(fault.in_words) for fault in faults)}"
+
+
+def _actions(step: Step, run_end: int) -> list[_Action]:
+    repaired_at = {repair.since for repair in step.repairs}
+    actions = []
+    for fault in step.ended:
+        if fault.until not in repaired_at:
+            actions.append(_Action(fault.until, fault.place, _ending(fault, step)))
+    for repair in step.repairs:
+        actions.append(_Action(repair.since, repair.place, visible(repair.in_words)))
+    for fault in step.faults:
+        duration = fault.until - fault.since if fault.until < run_end else 0
+        actions.append(_Action(fault.since, fault.place, _as_typed(fault), duration))
+    return sorted(actions)
+
+
+def _ending(fault: FaultSpan, step: Step) -> str:
+    """Describe the end of a timed fault."""
+    if _restarts(fault, step):
+        return visible(f"restart {' '.join(fault.targets)}")
+    return f"end of {visible(fault.in_words)}"
+
+
+def _restarts(fault: FaultSpan, step: Step) -> bool:
+    """Return whether the end of a timed fault restarts its nodes. It does not if another fault keeps them down."""
+    if not fault.command.startswith(STOPPING_COMMANDS) or not fault.targets:
+        return False
+    stops = [other for other in (*step.earlier, *step.faults) if other.command.startswith(STOPPING_COMMANDS)]
+    still_down = {node for other in stops if other.until > fault.until for node in other.targets}
+    return still_down.isdisjoint(fault.targets)
+
+
+def _as_typed(fault: FaultSpan) -> str:
+    """Return the command. One that went to several services is recorded under the first, which would mislead here."""
+    if len(fault.services) > 1:
+        return visible(fault.in_words.removeprefix(f"{fault.services[0]}: "))
+    return visible(fault.in_words)
