@@ -64,7 +64,7 @@ class Document:
         self._blocks.append("\n".join(lines))
 
     def code(self, text: str, language: str = "text") -> None:
-        """Add a code block. Its fence is longer than any run of backticks in the text, which therefore cannot end it."""
+        """Add a code block. Its fence is longer than any run of backticks in the text, so the text cannot end it."""
         longest_run = max(map(len, re.findall(r"`+", text)), default=0)
         fence = "`" * max(3, longest_run + 1)
         self._blocks.append(f"{fence}{language}\n{visible_lines(text)}\n{fence}")

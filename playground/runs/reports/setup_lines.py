@@ -1,0 +1,37 @@
+"""Formats the setup of a run: its cluster, its zones and its script."""
+
+from __future__ import annotations
+
+from algorithms.machine import counted
+from playground.io.escaping import visible
+from playground.io.markdown import Document
+from playground.runs.playing.setup import RunSetup
+from playground.status.words import lasting
+
+MAX_NODES_PER_ZONE = 8
+"""A zone with more nodes is described by their number."""
+
+
+def zone_line(setup: RunSetup | None) -> str:
+    """List the nodes in each zone; empty if the cluster has no zones."""
+    if setup is None or not setup.zones:
+        return ""
+    zones = []
+    for zone, nodes in setup.zones.items():
+        members = " ".join(nodes) if len(nodes) <= MAX_NODES_PER_ZONE else counted(len(nodes), "node")
+        zones.append(f"{zone} ({members})")
+    return visible(f"zones: {', '.join(zones)}")
+
+
+def add_setup(document: Document, setup: RunSetup, cluster_line: str) -> None:
+    """Add the body of the section "Setup" to a Markdown report. `cluster_line` names the preset, if there is one."""
+    network = f"network: {lasting(setup.latency)} one-way latency"
+    if setup.latency_between_zones is not None:
+        network += f" within a zone, and {lasting(setup.latency_between_zones)} between zones"
+
+    facts = [f"simulation of {counted(len(setup.servers), 'server')}", cluster_line, zone_line(setup), network]
+    if setup.overrides:
+        facts.append(f"settings that override the script: {', '.join(setup.overrides)}")
+    document.bullets(fact[0].upper() + fact[1:] for fact in facts if fact)
+    if setup.script:
+        document.code(setup.script.strip())
