@@ -399,6 +399,10 @@ class Link:
         has_fault = self.blocked or self.held or self.extra or self.limit or self.duplicate or self.reorder
         return bool(has_fault) and self.last_exposed_at > _NEVER
 
+    def has_carried(self, service: str) -> bool:
+        """Return whether the service has ever sent a packet on this link."""
+        return service in self._lanes
+
     @property
     def one_way(self) -> int:
         """The mean one-way delay of a packet, excluding the time spent in a queue."""

@@ -6,7 +6,7 @@ acknowledgements are agenda items that no observer sees. While nothing can get l
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple, Protocol
 
 from algorithms.connections import Cause, Channel, ChannelOf, Disconnected
@@ -80,14 +80,18 @@ class Transport:
 
     def is_backing_off(self, service: str) -> bool:
         """Whether a connection waits for its timer, although its links and both its processes are there."""
-        return any(
-            socket.has_timed_out
-            and socket.service == service
-            and not (socket.link.loses_packets or socket.other.link.loses_packets)
-            and service in self._world.nodes[socket.link.target].machines
-            for socket in self._in_use.values()
-            if socket.recovery is not None or not socket.is_connected  # The meter asks often, and few have lost any.
-        )
+        return any(self.links_in_backoff(service))
+
+    def links_in_backoff(self, service: str) -> Iterator[Link]:
+        """Yield the link of each connection that makes `is_backing_off` true."""
+        for socket in self._in_use.values():
+            if socket.recovery is None and socket.is_connected:  # The meter asks often, and few have lost any.
+                continue
+            if not socket.has_timed_out or socket.service != service:
+                continue
+            has_working_links = not (socket.link.loses_packets or socket.other.link.loses_packets)
+            if has_working_links and service in self._world.nodes[socket.link.target].machines:
+                yield socket.link
 
     def waiting(self) -> list[Arrival]:
         """The messages in the sockets: yet to be sent, to be sent again, or to be read."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from algorithms.machine import counted
 from playground.status.causes import (
@@ -17,7 +17,7 @@ from playground.status.causes import (
 )
 from playground.status.faults import together
 from playground.status.servers import CUT_OFF, PARTLY_CUT_OFF
-from playground.status.words import listed
+from playground.status.words import listed, they
 
 CLAUSES = {
     Reason.STATED: "{subject}",
@@ -45,12 +45,19 @@ CLAUSES = {
     Reason.LEADER_OUT_OF_REACH: "{missing}, which must handle the requests",
     Reason.CLIENT_TIMEOUT: "clients are still waiting for the old leader {awaited}",
     Reason.NOT_RECONNECTED: "{missing}",
-    Reason.TCP_BACKOFF: "the network has recovered, but TCP has not yet retransmitted (exponential backoff)",
+    Reason.TCP_BACKOFF: "the network has recovered, but TCP has not yet retransmitted{on_links} (exponential backoff)",
     Reason.NO_TOPIC: "the topic does not exist yet",
     Reason.LEADER_UNKNOWN: "clients have not yet discovered the new leader",
     Reason.BEHIND_STUCK_WRITE: "writes are queued behind a blocked write to the same broker",
     Reason.OWN_SERVER_LOST: "requests are still being sent to {awaited}",
     Reason.RECONNECTING: "clients are backing off between reconnection attempts",
+    Reason.SLOW_DISK: "{names_are} blocked on disk I/O ({subject} per sync)",
+    Reason.SLOW_LEADER_DISK: "the leader {names_are} blocked on disk I/O ({subject} per sync) and sends no heartbeats",
+    Reason.FULL_DISK: "{names_are} out of disk space and cannot persist writes",
+    Reason.SLOW_NODE: "{names_are} slow to process messages ({subject} each)",
+    Reason.DEGRADED_LINK: "requests are delayed by {subject}{on_links}",
+    Reason.BANDWIDTH: "messages are queued behind a bandwidth limit of {subject}{on_links}",
+    Reason.BLOCKED_MESSAGES: "{subject} messages are blocked{on_links}",
 }
 
 STATE_LABELS = {
@@ -73,6 +80,8 @@ def in_words(cause: Cause | None) -> str:
         missing=missing,
         so=f"{missing}, so " if missing else "",
         awaited=", and ".join(_states(cause.missing, ", which")),
+        names_are=they([absentee.node for absentee in cause.missing], "is", "are"),
+        on_links=_on_links(cause.missing),
         subject=cause.subject,
         error=f" ({cause.subject})" if cause.subject else "",
         present=cause.present,
@@ -89,6 +98,18 @@ def in_words(cause: Cause | None) -> str:
 def state_label(state: str) -> str:
     """Format a node's state for a report."""
     return STATE_LABELS.get(state, state)
+
+
+def _on_links(ends: Sequence[Missing]) -> str:
+    """Format the links from these nodes to their peers, as in ` on the link between n1 and n2`; empty if none."""
+    if not ends:
+        return ""
+    if len(ends) > 1:
+        return f" on links of {listed([end.node for end in ends])}"
+    (end,) = ends
+    if len(end.peers) == 1:
+        return f" on the link between {end.node} and {end.peers[0]}"
+    return f" on {end.node}'s links to {listed(end.peers)}"
 
 
 def _states(missing: Iterable[Missing], joint: str = "") -> list[str]:

@@ -1,7 +1,7 @@
 """Why a shard cannot serve, as a record that is read from the servers. `cause_words` puts it into a clause.
 
-A cause counts what is missing: a majority, a leader or a replica. It names a node only if that node is part of the
-count. So it never names a slow or lossy link, which may or may not matter; `playground blame` can test that.
+Most causes count what is missing: a majority, a leader or a replica. They name a node only if it is part of the count.
+The others name a slow disk, node or link, and only one that pending requests must pass (see `request_paths`).
 """
 
 from __future__ import annotations
@@ -60,12 +60,24 @@ class Reason(StrEnum):
     BEHIND_STUCK_WRITE = "behind-stuck-write"
     """Head-of-line blocking: the leader also leads a shard that is down, and a client waits for a write to that."""
     OWN_SERVER_LOST = "own-server-lost"
-    """A client uses one server at a time, and has not given up on one that is missing."""
+    """Requests are pending on a server that is missing, or that cannot reach the leader."""
     RECONNECTING = "reconnecting"
+    SLOW_DISK = "slow-disk"
+    SLOW_LEADER_DISK = "slow-leader-disk"
+    """The leader's heartbeats wait for its disk too."""
+    FULL_DISK = "full-disk"
+    SLOW_NODE = "slow-node"
+    DEGRADED_LINK = "degraded-link"
+    """A link delays, loses or reorders packets."""
+    BANDWIDTH = "bandwidth"
+    BLOCKED_MESSAGES = "blocked-messages"
+    """A link drops or holds all messages of one type."""
 
 
 OF_MISSING_ALONE = (Reason.CLIENT_CUT_OFF, Reason.TOO_FEW_IN_SYNC, Reason.NO_REPLICA, Reason.NO_REPLICA_IN_SYNC)
 """The reasons that hold for as long as their nodes are missing."""
+OF_BOTTLENECKS = (Reason.SLOW_DISK, Reason.SLOW_LEADER_DISK, Reason.SLOW_NODE, Reason.DEGRADED_LINK, Reason.BANDWIDTH)
+"""The reasons that delay requests without blocking them."""
 
 NO_SPACE = "out of disk space"
 OUT_OF_SYNC = "out of sync"
@@ -75,6 +87,8 @@ CLOSED = "not open to clients"
 TAKEN_FOR_DEAD = "still taken for dead"
 DISCONNECTED = "not reconnected to the clients yet"
 OVERLOADED = "overloaded"
+DEGRADED = "degraded"
+"""The node is a bottleneck, or its links to the `Missing.peers` are."""
 
 
 class Missing(Record, frozen=True, order=True):
@@ -95,7 +109,7 @@ class Cause(Record, frozen=True):
     total: int = 0
     needed: int = 0
     subject: str = ""
-    """What is counted, such as `voters`, or the node or the error that the reason is about."""
+    """What is counted, such as `voters`, or the node, the error or the amount that the reason is about."""
     timeout: str = ""
     """The timeout that runs, by its real name and with its value."""
     lacks_controller: bool = False

@@ -30,6 +30,9 @@ from playground.status.values import Health, Status
 WHOLE = ""
 """Stands for all shards of a service. It is the only shard of one that is not sharded."""
 
+Hop = tuple[str, str]
+"""A node, and another node whose response it is waiting for."""
+
 
 class Past(Protocol):
     """The part of a `Timeline` that a state may read. It is a protocol because `timeline` imports this module."""
@@ -379,7 +382,30 @@ class ServiceState:
         """Return the servers that requests to this shard wait for. `WHOLE` stands for any shard."""
         return self.servers.names
 
+    @property
+    def spare_replicas(self) -> int:
+        """How many of the `servers_of` a shard can be slow or missing without delaying its requests."""
+        if not self.voters:
+            return 0
+        quorum = len(self.voters) // 2 + 1
+        return len(self.servers) - quorum
+
+    @property
+    def disk_blocks_heartbeats(self) -> bool:
+        """Whether a leader sends no heartbeats while it waits for its disk."""
+        return False
+
     # ------------------------------------------------------------ clients
+
+    @classmethod
+    def pending_hops(cls, timeline: Past, client: str) -> list[Hop]:
+        """Return the hops on which a running client's requests are pending, other than those to the leader or replicas.
+
+        The default reads the client's `awaited_servers`, if it has them. This is called at every sample during a fault.
+        """
+        machine = timeline.servers.world.nodes[client].machines[timeline.servers.service]
+        unwrapped = getattr(machine, "client", machine)  # A workload wraps its client.
+        return [(client, server) for server in getattr(unwrapped, "awaited_servers", ())]
 
     @cached_property
     def retry_time(self) -> int | None:

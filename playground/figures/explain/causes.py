@@ -1,6 +1,7 @@
 """Gives measured intervals their causes, from what the servers lacked at the time. It changes no interval.
 
-Where neither servers nor clients lacked anything, an outage has no cause. Times are microseconds of true time.
+For the times in which they lacked nothing, `request_causes` adds the obstacles that requests met.
+Times are microseconds of true time.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from itertools import pairwise
 
 from msgspec.structs import replace
 
+from playground.figures.explain.request_causes import with_obstacles
 from playground.figures.measure.diagnosis import Diagnosis
 from playground.figures.measure.intervals import Interval
 from playground.figures.measure.service_context import ServiceContext
@@ -46,6 +48,11 @@ def phases_of(interval: Interval, context: ServiceContext, clients: Collection[s
             if time.start < interval.since + timeout.length and (old := _silent_leader(interval, first, diagnosis)):
                 _extend(phases, CausePhase(replace(old, timeout=timeout.words), time.start, until))
     return phases or _hold_ups(interval, context) or _full_queues(interval, context)
+
+
+def all_phases_of(interval: Interval, context: ServiceContext, clients: Collection[str]) -> list[CausePhase]:
+    """Return the `phases_of` an outage, together with the slow disks, nodes and links that explain the rest of it."""
+    return with_obstacles(phases_of(interval, context, clients), interval, context, clients)
 
 
 def _full_queues(interval: Interval, context: ServiceContext) -> list[CausePhase]:
@@ -124,7 +131,7 @@ def phases_of_outage(outage: Outage, log: OutageLog, client: str = "") -> tuple[
     shards = outage.shards or log.context.diagnoses.shards_at(outage.since) or (WHOLE,)
     intervals = (Interval(shard, outage.only == kind_of(True), outage.since, outage.until) for shard in shards)
     return common_phases(
-        [phases_of(interval, log.context, [client] if client else log.clients) for interval in intervals]
+        [all_phases_of(interval, log.context, [client] if client else log.clients) for interval in intervals]
     )
 
 

@@ -1,4 +1,4 @@
-"""Tells late answers from missing ones, where the servers show no cause. Times are microseconds of true time.
+"""Tells late answers from missing ones, where the servers lacked nothing. Times are microseconds of true time.
 
 Behind a slow link, answers come in bursts, and each pause between two bursts is measured as an outage. Behind a lossy
 one, requests to all shards are late, and chance decides which shard goes without an answer for long enough to count.
@@ -10,19 +10,21 @@ from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.figures.explain.causes import phases_of
+from playground.figures.explain.causes import common_phases, phases_of
+from playground.figures.explain.request_causes import with_obstacles
 from playground.figures.measure.intervals import Interval, joined, times_of
 from playground.figures.measure.requests import Request
 from playground.figures.measure.service_context import SEVERAL
 from playground.figures.measure.summary import OutageLog
-from playground.figures.record import Period
+from playground.figures.record import CausePhase, Period
+from playground.status.causes import OF_BOTTLENECKS
 from playground.status.slow_threshold import CLIENT_IDLE_TIME
 
 
 def series_in(
     intervals: Sequence[Interval], log: OutageLog, window: range, clients: Collection[str]
 ) -> Iterator[list[Interval]]:
-    """Each series of outages that reaches into the window, and has neither a cause nor a failed request."""
+    """Each series of outages that reaches into the window, and has neither a diagnosed cause nor a failed request."""
     ended = [interval for interval in intervals if not interval.is_open]
     if len(joined(times_of(ended))) < SEVERAL:
         return
@@ -44,13 +46,25 @@ def series_in(
             yield series
 
 
+def series_phases(
+    series: Sequence[Interval], log: OutageLog, window: range, clients: Collection[str]
+) -> tuple[CausePhase, ...]:
+    """Return the causes of a series within the window, as if it were one outage of each of its shards."""
+    since = max(window.start, min(interval.since for interval in series))
+    until = min(window.stop, max(interval.until for interval in series))
+    spans = {interval.shard: replace(interval, since=since, until=until) for interval in series}
+    return common_phases([with_obstacles((), span, log.context, clients) for span in spans.values()])
+
+
 def with_pauses(period: Period, series: Sequence[Interval]) -> Period:
     return replace(period, pauses=len(joined(times_of(series))))
 
 
 def with_slow_shards(period: Period, requests: Sequence[Request], log: OutageLog) -> Period:
     """A client's outage of some shards must not suggest that the others serve it well."""
-    if not period.client or not period.shards or period.phases or period.is_earlier or period.pauses:
+    if not period.client or not period.shards or period.is_earlier or period.pauses:
+        return period
+    if any(phase.cause.reason not in OF_BOTTLENECKS for phase in period.phases):
         return period
     own = (
         request

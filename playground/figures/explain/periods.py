@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from playground.figures.explain.causes import common_phases, main_cause, phases_of
-from playground.figures.explain.lateness import series_in, with_pauses
+from playground.figures.explain.causes import all_phases_of, common_phases, main_cause, phases_of
+from playground.figures.explain.lateness import series_in, series_phases, with_pauses
 from playground.figures.measure.intervals import NEARLY_ALL, Interval, Part, by_part
 from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.summary import OutageLog, kind_of, named
@@ -50,11 +50,12 @@ def _periods(
         late.update(series)
         onset = _onset(series[0], log.context, clients)
         if onset < until:
-            yield with_pauses(replace(_period_of(series), is_earlier=onset < since), series)
+            period = replace(_period_of(series), is_earlier=onset < since)
+            yield with_pauses(replace(period, phases=series_phases(series, log, range(since, until), clients)), series)
     near = (interval for interval in intervals if interval.meets(since, until) and interval not in late)
     onsets = {interval: _onset(interval, log.context, clients) for interval in near}
     inside = [interval for interval, onset in onsets.items() if onset < until]
-    phases = {interval: _within(phases_of(interval, log.context, clients), since, log.until) for interval in inside}
+    phases = {interval: _within(all_phases_of(interval, log.context, clients), since, log.until) for interval in inside}
     parts = by_part(inside)
     alike: dict[tuple[str, bool, bool, Reason | None], list[Interval]] = {}
     for interval in inside:

@@ -12,9 +12,9 @@ from dataclasses import dataclass, field
 from itertools import product
 from typing import NamedTuple
 
-from nodes.node import Node
 from nodes.world import World
 from playground.checks.calls import client_of
+from playground.status.bottlenecks import queue_time
 from playground.status.causes import OVERLOADED, Cause, Missing, Reason, missing_among
 from playground.status.servers import CUT_OFF
 from playground.status.state import WHOLE, ServiceState
@@ -139,11 +139,6 @@ def diagnose(state: ServiceState) -> Diagnosis:
 def _disconnected(world: World, client: str, service: str) -> tuple[str, ...]:
     """The servers to which a client has yet to reconnect, if it keeps a connection to each."""
     return getattr(client_of(world, client, service), "disconnected", ()) if world.transport is not None else ()
-
-
-def queue_time(node: Node) -> int:
-    """How long a message that arrives now waits for the node's processor. A paused node is not overloaded."""
-    return 0 if node.paused else len(node.inbox) * node.service_time
 
 
 def _overloaded_shards(state: ServiceState, running: Sequence[str]) -> dict[str, Cause]:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from playground.figures.measure.diagnosis import ClientTimeout, Diagnoses, Diagnosis, DiagnosisCache
 from playground.figures.measure.down_shards import DownShards
 from playground.figures.measure.load import LoadMeter
+from playground.figures.measure.obstacles import ObstacleLog, ObstacleSampler
 from playground.figures.measure.service_context import ServiceContext
 from playground.figures.measure.unavailability import UnavailabilityTracker
 from playground.status.timeline import Timeline
@@ -28,6 +29,7 @@ class ServerWatch:
         load: LoadMeter | None = None,
     ) -> None:
         self._cache = DiagnosisCache(timeline)
+        self._sampler = ObstacleSampler(timeline)
         self._on_change = on_change
         state = timeline.state()
         timeouts = {
@@ -41,6 +43,7 @@ class ServerWatch:
             clients_take_turns=state.clients_take_turns,
             timeouts=timeouts,
             load=load,
+            obstacles=ObstacleLog(),
         )
         self.down = DownShards(timeline.slow_threshold)
         self.unavailabilities = UnavailabilityTracker(timeline)
@@ -56,13 +59,16 @@ class ServerWatch:
 
     def refresh_diagnosis(self, now: int) -> None:
         self.next_look = now - now % LOOK + LOOK
-        self._take(self._cache.diagnosis(), now)
+        diagnosis = self._cache.diagnosis()
+        self._take(diagnosis, now)
+        self.context.obstacles.add(self._sampler.sample(diagnosis), now)
 
     def disturb(self, now: int, is_fault: bool) -> None:
         """A fault is about to strike, or a node has crashed or booted."""
         if is_fault and (self._before_faults is None or self._before_faults[0] != now):
             self._before_faults = now, self._cache.diagnosis()
         self._cache.forget()
+        self._sampler.forget()
 
     def after_faults(self, now: int) -> None:
         """A command that changes nothing must not make us notice any sooner what had changed before it."""
@@ -73,6 +79,7 @@ class ServerWatch:
         self._cache.forget()
         if (after := self._cache.diagnosis()) != before:
             self._take(after, now)
+        self._sampler.forget()
 
     def _take(self, diagnosis: Diagnosis, now: int) -> None:
         before = self.context.diagnoses.latest

@@ -7,7 +7,7 @@ from itertools import islice
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
-from playground.figures.explain.causes import LEAST_SHARE
+from playground.figures.explain.causes import LEAST_SHARE, main_cause
 from playground.figures.record import CausePhase, Outage, Period
 from playground.io.escaping import visible
 from playground.status.cause_words import in_words
@@ -81,7 +81,9 @@ def _of_series(period: Period, noun: str) -> str:
     if period.is_earlier:
         return f"{answers} remain delayed until {end}."
     pauses = f"{period.pauses:,} pauses of up to {lasting(period.longest)}"
-    return f"{answers} are delayed from {instant(period.since)} to {end}, with {pauses}; {NO_CAUSE}."
+    cause = main_cause(period.phases, length=0)
+    ending = cause_ending(in_words(cause), "") if cause else f"; {NO_CAUSE}"
+    return f"{answers} are delayed from {instant(period.since)} to {end}, with {pauses}{ending}."
 
 
 def _subject(period: Period, noun: str) -> str:

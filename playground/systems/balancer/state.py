@@ -7,11 +7,13 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from algorithms.balancer.balancer import Balancer
+from algorithms.balancer.client import BalancerClient
 from algorithms.balancer.view import BalancerView, WorkerView
 from algorithms.balancer.worker import Worker
 from algorithms.machine import counted
+from playground.checks.calls import client_of
 from playground.status.causes import OVERLOADED, Cause, Missing, Reason
-from playground.status.state import ServiceState
+from playground.status.state import Hop, Past, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.balancer.report import views
@@ -73,6 +75,25 @@ class BalancerState(ServiceState):
             return Cause(Reason.FULL_QUEUES, late, timeout=self.timeline.timeout("try_timeout"))
         slow = _most_workers(waits, self.timeline.slow_threshold)
         return Cause(Reason.OVERLOAD, slow) if slow else None
+
+    @property
+    def spare_replicas(self) -> int:
+        """All servers, because a job is not replicated."""
+        return len(self.servers)
+
+    @classmethod
+    def pending_hops(cls, timeline: Past, client: str) -> list[Hop]:
+        """Return the hop to the client's balancer, and those to the workers that have the client's jobs."""
+        world = timeline.servers.world
+        service = timeline.servers.service
+        machine = client_of(world, client, service)
+        if not isinstance(machine, BalancerClient):
+            return []
+        name = machine.view().balancer
+        balancer = world.machine(name, service)
+        jobs = balancer.pending.values() if isinstance(balancer, Balancer) else ()
+        workers = {job.tried[-1] for job in jobs if job.client == client and job.tried}
+        return [(client, name), *((name, worker) for worker in sorted(workers))]
 
     def _work_time(self, worker: str) -> int:
         """The mean time of a job (us)."""

@@ -19,7 +19,7 @@ from nodes.world import World
 from playground.session.probe import Probe
 from playground.status.causes import Cause, Missing, Reason, missing_among
 from playground.status.elections import CANDIDATE, ELECTED, FOLLOWER, LEADER, ElectionState, Voter
-from playground.status.state import WHOLE, Heading, Member
+from playground.status.state import WHOLE, Heading, Hop, Member, Past
 from playground.status.words import lasting
 from playground.systems.keeper import lookup
 
@@ -109,6 +109,14 @@ class KeeperState(ElectionState):
             case Cause(Reason.LEADER_LOST | Reason.ELECTION) if self._is_backing_off:
                 return {WHOLE: Cause(Reason.TCP_BACKOFF)}
         return causes
+
+    @classmethod
+    def pending_hops(cls, timeline: Past, client: str) -> list[Hop]:
+        """Return the hop to the one server that the client is using."""
+        machine = lookup.client_of(timeline.servers.world, client, timeline.servers.service)
+        if machine is None or not machine.state.server:
+            return []
+        return [(client, machine.state.server)]
 
     def why_stranded(self, client: str) -> Cause | None:
         machine = lookup.client_of(self.world, client, self.service)

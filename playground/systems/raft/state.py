@@ -38,6 +38,10 @@ class RaftState(ElectionState):
         return getattr(self.timeline.spec.client, "round_robin", False)  # A user's Raft has other clients.
 
     @property
+    def disk_blocks_heartbeats(self) -> bool:
+        return getattr(self.settings, "sync_delays_heartbeats", False)  # A user's Raft has other settings.
+
+    @property
     def client_timeout(self) -> str:
         return "client.request_timeout" if self.clients_take_turns else super().client_timeout
 

@@ -225,6 +225,11 @@ class RingState(ServiceState):
         return Unavailability(work, MissingResource.REPLICAS, cause, replicas=self.settings.n, needed=needed)
 
     @property
+    def spare_replicas(self) -> int:
+        """The replicas of a key that neither a read nor a write has to wait for."""
+        return int(self.settings.n - max(self.settings.r, self.settings.w))
+
+    @property
     def clients_take_turns(self) -> bool:
         """Whether clients spread their requests over the servers, as the driver does."""
         return bool(self.timeline.spec.client.retry_policy == "driver")

@@ -112,6 +112,11 @@ class BrokerState(PartitionState):
         return [name for name in self.servers.names if name in needed] or self.servers.names
 
     @property
+    def spare_replicas(self) -> int:
+        """Zero, because a write waits for all the `servers_of` its partition."""
+        return 0
+
+    @property
     def client_timeout(self) -> str:
         """The name of the setting for how long a client waits for an unresponsive broker."""
         return "client.request_timeout"

@@ -1,0 +1,122 @@
+"""Explains why requests waited or failed while the servers were able to serve. Times are microseconds of true time."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from playground.figures.measure.intervals import Interval, joined, times_of
+from playground.figures.measure.service_context import ServiceContext
+from playground.figures.measure.summary import OutageLog
+from playground.figures.record import CausePhase
+from playground.status.causes import Cause, common_cause
+from playground.status.slow_threshold import CLIENT_IDLE_TIME, HOPS, LONG, VERY_LONG
+from playground.status.state import WHOLE
+
+T = TypeVar("T")
+
+
+def request_cause(log: OutageLog, client: str, since: int, until: int) -> Cause | None:
+    """Return why a client's requests in this window failed or were slow, outside the outages; None if nothing shows it.
+
+    Of several causes, this returns the one that held for longest. An empty `client` stands for all clients. The result
+    does not imply that any request was affected, so call this only for a window that has such requests.
+    """
+    context = log.context
+    clients = [client] if client else log.clients
+    own_outages = [outage for outage in log.of_clients.get(client, ()) if outage.shard == WHOLE]
+    # An outage starts with its first request, a moment after its cause. That moment says nothing about other requests.
+    margin = LONG * context.slow_threshold
+    down = [range(time.start - margin, time.stop) for time in (*log.wholly_down(since, until), *times_of(own_outages))]
+
+    phases: list[CausePhase] = []
+    for time in _gaps(range(since, until), down):
+        phases += _obstacle_phases(context, clients, WHOLE, time, wait=context.slow_threshold)
+    if not phases:
+        for time in _gaps(range(since, until), [*down, *log.times(since, until)]):
+            phases += _diagnosed_phases(context, clients, WHOLE, time)
+    if not phases:
+        return None
+    return common_cause(phase.cause for phase in _longest_mechanism(phases))
+
+
+def with_obstacles(
+    phases: Sequence[CausePhase], outage: Interval, context: ServiceContext, clients: Collection[str]
+) -> list[CausePhase]:
+    """Return the phases of an outage, with causes added for the times that they leave unexplained."""
+    shortest_gap = LONG * context.slow_threshold if phases else 0
+    wait = min(outage.length, VERY_LONG * context.slow_threshold)
+    explained = [range(phase.since, phase.until) for phase in phases]
+    gaps = _gaps(range(outage.since, outage.until), explained)
+
+    found = list(phases)
+    while gaps:
+        gap = gaps.pop()
+        if len(gap) < shortest_gap:
+            continue
+        samples = list(_obstacle_phases(context, clients, outage.shard, gap, wait))
+        samples = samples or list(_diagnosed_phases(context, clients, outage.shard, gap))
+        if samples:
+            phase = _longest_phase(samples)
+            found.append(phase)
+            gaps += _gaps(gap, [range(phase.since, phase.until)])
+            shortest_gap = LONG * context.slow_threshold
+    return sorted(found, key=lambda phase: phase.since)
+
+
+def _obstacle_phases(
+    context: ServiceContext, clients: Collection[str], shard: str, time: range, wait: int
+) -> Iterator[CausePhase]:
+    """Yield the obstacles of these clients that are severe enough to make a request `wait` for this long."""
+    for part, obstacles in context.obstacles.between(time.start, time.stop):
+        for client in clients:
+            for obstacle in _for_shard(obstacles.get(client, {}), shard):
+                if HOPS * obstacle.delay >= wait:
+                    yield CausePhase(obstacle.cause, part.start, part.stop)
+
+
+def _diagnosed_phases(
+    context: ServiceContext, clients: Collection[str], shard: str, time: range
+) -> Iterator[CausePhase]:
+    """Yield the causes in the diagnoses that affect any of these clients, however briefly."""
+    for part, diagnosis in context.diagnoses.between(time.start, time.stop):
+        causes = [diagnosis.stranded[client] for client in clients if client in diagnosis.stranded]
+        for by_shard in (diagnosis.down_for_writes, diagnosis.overloaded, diagnosis.held_up):
+            causes += _for_shard(by_shard, shard)
+        for cause in causes:
+            yield CausePhase(cause, part.start, part.stop)
+
+
+def _for_shard(by_shard: Mapping[str, T], shard: str) -> list[T]:
+    """Return the values that concern a shard. `WHOLE` stands for all shards, both as a key and as the argument."""
+    return [value for key, value in by_shard.items() if WHOLE in (key, shard) or key == shard]
+
+
+def _longest_mechanism(phases: Iterable[CausePhase]) -> list[CausePhase]:
+    """Return the phases of the cause that held for longest, whichever nodes it names."""
+    by_mechanism: dict[Cause, list[CausePhase]] = {}
+    for phase in phases:
+        by_mechanism.setdefault(replace(phase.cause, missing=()), []).append(phase)
+    return max(by_mechanism.values(), key=lambda alike: sum(phase.length for phase in alike))
+
+
+def _longest_phase(samples: Sequence[CausePhase]) -> CausePhase:
+    """Join the samples of the main cause across short pauses, because a queue or a disk is idle now and then."""
+    alike = _longest_mechanism(samples)
+    times = joined((range(phase.since, phase.until) for phase in alike), pause=CLIENT_IDLE_TIME)
+    longest = max(times, key=len)
+    cause = common_cause(phase.cause for phase in alike if phase.since in longest)
+    return CausePhase(cause, longest.start, longest.stop)
+
+
+def _gaps(time: range, taken: Iterable[range]) -> list[range]:
+    """Return the parts of `time` that lie outside all the `taken` times."""
+    gaps = []
+    start = time.start
+    for other in joined(taken):
+        gaps.append(range(start, min(other.start, time.stop)))
+        start = max(start, other.stop)
+    gaps.append(range(start, time.stop))
+    return [gap for gap in gaps if gap]
