@@ -50,6 +50,7 @@ MEMBERS = {
     "playground.figures.experience:Experience": "patience=slow_threshold",
     "playground.figures.measure.diagnosis:Diagnosis": "stoppages=unavailabilities",
     "playground.figures.measure.full_outages:FullOutages": "patience=slow_threshold",
+    "playground.figures.measure.history:Quality": "TROUBLED=SLOW",
     "playground.figures.measure.server_watch:ServerWatch": (
         "witness=context stoppages=unavailabilities look=refresh_diagnosis"
     ),

@@ -66,4 +66,5 @@ def _strips(canvas: Canvas, report: ReportSoFar) -> None:
     for y, (name, history) in enumerate(report.strips, len(report.faults)):
         canvas.part(0, y, report.margin - 1, 1).fitted(0, 0, name, canvas.colors.text)
         seen |= draw_strip(canvas.part(report.margin, y, canvas.width, 1), history, 0, history.until + 1)
-    draw_legend(canvas.part(0, len(report.faults) + len(report.strips), canvas.width, 1), report.margin, seen)
+    legend_row = canvas.part(0, len(report.faults) + len(report.strips), canvas.width, 1)
+    draw_legend(legend_row, report.margin, seen, [history for _, history in report.strips])

@@ -6,10 +6,11 @@ been seen of the branch.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import groupby
 
 from playground.figures.measure.history import Quality, RequestHistory
-from playground.figures.words.labels import SIGNS
+from playground.figures.words.labels import SIGNS, legend_of, legend_width
 from tui.dashboard.picture import Picture
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
@@ -53,10 +54,12 @@ def draw_strip(row: Canvas, history: RequestHistory, since: int, until: int, now
     return set(slices)
 
 
-def draw_legend(row: Canvas, left: int, seen: set[Quality]) -> None:
+def draw_legend(
+    row: Canvas, left: int, seen: set[Quality], histories: Iterable[RequestHistory] = (RequestHistory(),)
+) -> None:
     """Draw the meanings of the signs that were `seen`, from the column `left` on if they have room there."""
-    meanings = {quality: meaning for quality, (_, meaning) in SIGNS.items() if quality in seen}
-    x = max(0, min(left, row.width - sum(len(meaning) + 4 for meaning in meanings.values())))
+    meanings = legend_of(seen, histories, row.width)
+    x = max(0, min(left, row.width - legend_width(meanings)))
     for quality, meaning in meanings.items():
         x = row.text(_draw_signs(row, x, quality) + 1, 0, meaning) + 2
 
@@ -75,7 +78,7 @@ def color_of(row: Canvas, quality: Quality) -> str:
         return mix(row.ground, colors.mint, CALM)
     if quality is Quality.NOT_ASKED:
         return colors.faint
-    return colors.vermilion if quality >= Quality.PARTLY_DOWN else colors.gold
+    return colors.vermilion if quality >= Quality.FAILED else colors.gold
 
 
 def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:

@@ -72,7 +72,7 @@ def _draw_strips(canvas: Canvas, answer: Answer) -> int:
         seen |= draw_strip(canvas.part(left, y, width, 1), history, *span)
         canvas.text(left + width + 2, y, amounts[place], color, bold=True)
     _draw_axis(canvas.part(left, 0, width, 1), answer.fault, before, after)
-    draw_legend(canvas.part(0, 5, canvas.width, 1), left, seen)
+    draw_legend(canvas.part(0, 5, canvas.width, 1), left, seen, [effect.history for effect in answer.effects])
     return 6
 
 

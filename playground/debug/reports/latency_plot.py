@@ -105,7 +105,7 @@ class LatencyPlot:
             if fault.starting_until:
                 yield self._band(fault.until, fault.starting_until, top, HEIGHT, "shade", STARTING)
         log = experience.log
-        for label, height, times in (("partly down", 3, log.times), ("outage", 6, log.wholly_down)):
+        for label, height, times in (("partly unavailable", 3, log.times), ("outage", 6, log.wholly_down)):
             for time in times(0, log.until):
                 yield self._band(time.start, time.stop, bottom + 1, height, "outage", label)
         for took in (MS * 10**power for power in range(self._decades + 1)):

@@ -10,8 +10,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from playground.figures.measure.intervals import Interval, extents, joined
-from playground.figures.measure.requests import Kind, Request
+from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.measure.summary import OutageLog
+from playground.status.slow_threshold import SLOW_THRESHOLD
 
 MOST_SPANS = 500
 """Beyond that, the spans that are closest to each other are joined."""
@@ -26,10 +27,11 @@ class Quality(IntEnum):
 
     NOT_ASKED = 0
     SERVED = 1
-    TROUBLED = 2
+    SLOW = 2
     UNREAD = 3
-    PARTLY_DOWN = 4
-    OUTAGE = 5
+    FAILED = 4
+    PARTLY_DOWN = 5
+    OUTAGE = 6
 
 
 class RequestHistory(Struct, frozen=True):
@@ -38,9 +40,13 @@ class RequestHistory(Struct, frozen=True):
     until: int = 0
     served: tuple[Span, ...] = ()
     troubled: tuple[Span, ...] = ()
+    """The times of slow or failed requests."""
     outages: tuple[Span, ...] = ()
     partly_down: tuple[Span, ...] = ()
     unread: tuple[Span, ...] = ()
+    failed: tuple[Span, ...] = ()
+    """The times of the requests among those that ended with an error or a timeout."""
+    slow_threshold: int = SLOW_THRESHOLD
 
     def with_outages(self, intervals: Sequence[Interval], log: OutageLog) -> RequestHistory:
         """Shards, and reads and writes, fail and return a few requests apart. That makes no partial outage.
@@ -69,8 +75,9 @@ class RequestHistory(Struct, frozen=True):
     def _from_best_to_worst(self) -> Iterator[tuple[Quality, int, int]]:
         by_quality = {
             Quality.SERVED: self.served,
-            Quality.TROUBLED: self.troubled,
+            Quality.SLOW: self.troubled,
             Quality.UNREAD: self.unread,
+            Quality.FAILED: self.failed,
             Quality.PARTLY_DOWN: self.partly_down,
             Quality.OUTAGE: self.outages,
         }
@@ -107,14 +114,24 @@ class HistoryRecorder:
         self._slow_threshold = slow_threshold
         self._served = Spans(PAUSE)
         self._troubled = Spans(slow_threshold // 10)
+        self._failed = Spans(slow_threshold // 10)
 
     def add(self, request: Request) -> None:
         """Take a request that has just ended."""
         spans = self._troubled if request.is_troubled(self._slow_threshold) else self._served
-        spans.add(request.began if request.kind is Kind.PLAIN else request.ended, request.ended)
+        began = request.began if request.kind is Kind.PLAIN else request.ended
+        spans.add(began, request.ended)
+        if request.end is End.FAILED or request.end is End.UNKNOWN:
+            self._failed.add(began, request.ended)
 
     def history(self, log: OutageLog, overdue: Sequence[Request]) -> RequestHistory:
         """The history with the service's outages. `overdue` begins with the oldest request."""
         waiting = [(request.began, log.until) for request in overdue[:1]]
-        history = RequestHistory(log.until, tuple(self._served.all), (*self._troubled.all, *waiting))
+        history = RequestHistory(
+            log.until,
+            served=tuple(self._served.all),
+            troubled=(*self._troubled.all, *waiting),
+            failed=tuple(self._failed.all),
+            slow_threshold=self._slow_threshold,
+        )
         return history.with_outages([*log.outages, *log.unasked], log)

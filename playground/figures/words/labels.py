@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from playground.figures.measure.history import Quality
+from playground.figures.measure.history import Quality, RequestHistory
 from playground.figures.record import ServiceFigures
 from playground.session.language.figures import DECLARED, OF_LOAD, Figure, Unit
 from playground.status.phases import SHORTEST
@@ -19,13 +19,15 @@ TIMES = tuple(figure.field for figure in DECLARED if figure.unit.is_time)
 _HIDDEN_AT_ZERO = frozenset(figure.field for figure in DECLARED if figure.hides_zero)
 SIGNS = {
     Quality.SERVED: ("▇", "served"),
-    Quality.TROUBLED: ("▄", "slow or failed"),
+    Quality.SLOW: ("▄", "slow"),
+    Quality.FAILED: ("x", "failed"),
     Quality.UNREAD: ("~", "lag"),
-    Quality.PARTLY_DOWN: ("░", "partly down"),
-    Quality.OUTAGE: ("_", "down"),
+    Quality.PARTLY_DOWN: ("░", "partly unavailable"),
+    Quality.OUTAGE: ("_", "unavailable"),
     Quality.NOT_ASKED: ("·", "no traffic"),
 }
 """The sign of each quality and its meaning, in the order of a legend."""
+_SHORT_MEANINGS = {Quality.PARTLY_DOWN: "partly down", Quality.OUTAGE: "down"}
 
 
 class Measure(NamedTuple):
@@ -34,6 +36,24 @@ class Measure(NamedTuple):
     label: str
     written: Callable[[Any], str]
     is_more_better: bool = False
+
+
+def legend_of(shown: Collection[Quality], histories: Iterable[RequestHistory], width: int) -> dict[Quality, str]:
+    """Return the meanings of the signs `shown` for these histories, shortened to fit in `width` columns."""
+    meanings = {quality: meaning for quality, (_, meaning) in SIGNS.items() if quality in shown}
+    if Quality.SLOW in meanings:
+        slow_threshold = min(history.slow_threshold for history in histories)
+        meanings[Quality.SLOW] += f" ({AT_LEAST}{lasting(slow_threshold)})"
+    if legend_width(meanings) > width:
+        meanings = {quality: _SHORT_MEANINGS.get(quality, meaning) for quality, meaning in meanings.items()}
+    if legend_width(meanings) > width:
+        meanings.pop(Quality.SERVED, None)  # Its sign is the easiest to guess.
+    return meanings
+
+
+def legend_width(meanings: Mapping[Quality, str]) -> int:
+    """Count the columns of a legend, in which a space follows each sign and two spaces separate the entries."""
+    return sum(len(meaning) + 4 for meaning in meanings.values()) - 2
 
 
 def _percent(share: float) -> str:

@@ -11,7 +11,7 @@ from rich.text import Text
 from algorithms.units import MS
 from playground.figures.measure.history import Quality, RequestHistory
 from playground.figures.measure.load import FULL, LoadLog
-from playground.figures.words.labels import SIGNS
+from playground.figures.words.labels import SIGNS, legend_of
 from playground.io.amounts import time_ticks
 from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
@@ -20,7 +20,8 @@ from playground.status.words import fitted
 
 STYLES = {
     Quality.SERVED: "green",
-    Quality.TROUBLED: "yellow",
+    Quality.SLOW: "yellow",
+    Quality.FAILED: "red",
     Quality.UNREAD: "yellow",
     Quality.PARTLY_DOWN: "red",
     Quality.OUTAGE: "bold red",
@@ -60,18 +61,24 @@ class Strips:
 
     def lines(self) -> Iterator[Text]:
         yield from self.fault_lines()
-        strips = list(map(self._strip, histories_of(self._overview)))
+        histories = histories_of(self._overview)
+        strips = list(map(self._strip, histories))
         loads = {name: own.load for name, own in self._overview.experiences.items() if own.load}
         for name, strip in zip(names_of_strips(self._overview), strips, strict=True):
             yield self._line(name, "") + _coloured(strip)
             if name in loads:
                 yield self._line(" load", "") + self._load_strip(loads[name])
-        used = "".join(strips)
-        legend = "  ".join(f"{sign} {meaning}" for sign, meaning in SIGNS.values() if sign in used)
-        yield _coloured(legend.rjust(min(self.margin + len(legend), self.margin + self._cells)))
+        yield self._legend("".join(strips), histories)
         if loads:
             scale = f"highest utilization: {LEVELS[0]} idle to {LEVELS[-1]} nearly 100%  "
             yield self._line("", scale) + Text.assemble((OVERLOADED, "red"), " overloaded")
+
+    def _legend(self, used: str, histories: Sequence[RequestHistory]) -> Text:
+        width = self.margin + self._cells
+        shown = [quality for quality, (sign, _) in SIGNS.items() if sign in used]
+        meanings = legend_of(shown, histories, width)
+        legend = "  ".join(f"{SIGNS[quality][0]} {meaning}" for quality, meaning in meanings.items())
+        return _coloured(legend.rjust(min(self.margin + len(legend), width)))
 
     def _line(self, name: str, text: str, style: str = "") -> Text:
         return Text(fitted(name, LONGEST_NAME).ljust(self.margin) + text, style)
