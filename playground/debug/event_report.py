@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from playground.checks.verdict import CheckResult, Finding
 from playground.runs.conditions.evaluation import calls_in
@@ -79,10 +80,26 @@ class OutageOrWait(NamedTuple):
 
 def story_of(running: Run, result: RunResult) -> list[str]:
     """What explains a failed run. The events before an `expect` do not explain a figure, whose cause lies earlier."""
+    if any(claim.is_invalid for claim in result.failed_steps):
+        result = _without_invalid_steps(result)
+        if not any(check.verdict == "fail" for check in result.checks):
+            return []
     calls = unmet_calls(running, result)
     if calls and all(call.function in (*FIGURES, "latency") for call in calls):
         return [line for call in calls for line in _first_harm(call, running, result)]
     return what_led(running.recording, result.checks, result.given, FEW if result.overview else LAST)
+
+
+def _without_invalid_steps(result: RunResult) -> RunResult:
+    """Remove the findings about invalid steps, which their error messages explain and no events do."""
+    invalid = {which_step(claim.line) for claim in result.failed_steps if claim.is_invalid}
+    checks = []
+    for check in result.checks:
+        if check.name != STEPS:
+            checks.append(check)
+        elif findings := tuple(finding for finding in check.findings if finding.which not in invalid):
+            checks.append(replace(check, findings=findings))
+    return replace(result, checks=tuple(checks))
 
 
 def unmet_calls(running: Run, result: RunResult) -> list[Call]:

@@ -33,6 +33,8 @@ NICKNAMES = {
     "tokens": "num_tokens",
 }
 """What people call some settings, each with its real name in plain form."""
+LOCATIONS = re.compile(r"(num_)?(region|data_?cent(er|re)|dc|site|az|availability_zone)s?")
+"""The plain names that people use for zones."""
 SIMILAR = 0.85
 """How alike two names are if one is a typing mistake. Different real settings share most of their letters."""
 
@@ -171,6 +173,9 @@ def why_no_setting(key: str, spec: Spec) -> str:
             return f'"{brief(key)}" applies to {_product(kind)}, but this cluster has no service "{kind}"'
     if reason := why_unmodelled(key, spec):
         return reason
+    if LOCATIONS.fullmatch(plain(key)):
+        advice = 'use "zones" to place the nodes, and "network.between_zones" for the latency between them'
+        return f'unknown setting "{brief(key)}"; {advice}'
     name = min((split.name for split in _splits(key, spec)), key=len, default=key)
     if (name.isidentifier() and name != key) or _is_for_missing_client(key, spec):
         return ""

@@ -95,6 +95,8 @@ def advise(text: str, mistake: BadInput, spec: Spec, names: Names) -> str:
         name = setting.partition("=")[0]
         header_line = _quoted(f"set {setting}")
         return f'{refusal.place}to configure "{name}", write {header_line} before the first step'
+    if setting := _process_time_meant(line, spec):
+        return f"{problem}; to slow down a consumer, write {_quoted(f'set {setting}')} before the first step"
     usual_load, load = about_load(line, spec)
     if usual_load:
         return f"{refusal.place}{usual_load}" + (f"; did you mean: {load}" if works(load) else "")
@@ -125,6 +127,18 @@ def _without_suggestion(line: str, problem: str, refusal: Problem, names: Names,
         steps = " or ".join(f'"{step}"' for step in list(filter(works, FIRST_LINES))[:2])
         return f"{refusal.place}{refusal.fact.partition('; ')[0]}; expected a step such as {steps}"
     return _with_examples(problem, examples[:MOST_EXAMPLES])
+
+
+def _process_time_meant(line: str, spec: Spec) -> str:
+    """Return the `process_time` setting for a line such as `slow c1 6s`, or an empty string if c1 cannot consume."""
+    found = re.fullmatch(r"slow (?:consumer )?(\S+) ([\d.]+(?:us|ms|s|min))(?: for \S+)?", line)
+    if not found or found[1] not in spec.clients:
+        return ""
+    client, time = found.groups()
+    for service in spec.services:
+        if hasattr(service.client, "process_time"):
+            return f"{service.name}.client.{client}.process_time={time}"
+    return ""
 
 
 def _setting_meant(line: str, spec: Spec) -> str:

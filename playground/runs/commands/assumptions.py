@@ -33,6 +33,16 @@ def _cut_off_from_peers(run: ServiceFacts) -> tuple[str, ...]:
     return next((hit.servers for hit in cuts if hit.kind == "partition" or "isolate" in hit.words), ())
 
 
+def _depends_on_node_count(run: ServiceFacts) -> bool:
+    """Return whether faults hit several of the default servers, and nothing shows that the user expects five."""
+    if run.servers != USUAL_SERVERS or run.names("n5"):
+        return False
+    placements = (run.stated.get(name) for name in ("zones", "racks"))
+    if any(isinstance(zones, list | tuple) and len(zones) == len(run.servers) for zones in placements):
+        return False
+    return len(run.zones) != len(run.servers) and 1 < run.most_hit < len(run.servers)
+
+
 CLIENT_LINKS = Assumption(
     "client-links",
     "Assumes that clients can still reach every server",
@@ -45,7 +55,7 @@ SHARED = (
     Assumption(
         "nodes",
         "Assumes 5 servers because nodes is not set",
-        lambda run: run.servers == USUAL_SERVERS and 1 < run.most_hit < len(run.servers) and not run.names("n5"),
+        _depends_on_node_count,
         unless_stated=("nodes",),
     ),
     CLIENT_LINKS,

@@ -28,7 +28,7 @@ GROWING = (*(name for name, figure in BY_QUESTION.items() if not figure.can_fall
 """The figures that never fall."""
 
 
-def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
+def claim(script: ScriptState, line: Line, held: bool, detail: str, is_invalid: bool = False) -> None:
     """Record the result of a step. A condition whose outcome could never change fails, even if it has held."""
     step = line.step
     calls: tuple[Call, ...] = ()
@@ -40,6 +40,7 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
             script.asked[-1] = replace(script.asked[-1], is_expected=True)
         if mistake := why_impossible(script, step.condition):
             held = False
+            is_invalid = True
             detail = mistake
         elif (
             not held and isinstance(step, Expect) and _has_just_acted(script) and _may_come_true(script, step.condition)
@@ -54,7 +55,16 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str) -> None:
     causes = causes_behind(calls, script.session)
     text = write_step(step)
     script.claims.append(
-        Claim(line=line.number, text=text, at=at, held=held, detail=detail, causes=causes, calls=calls)
+        Claim(
+            line=line.number,
+            text=text,
+            at=at,
+            held=held,
+            detail=detail,
+            causes=causes,
+            calls=calls,
+            is_invalid=is_invalid,
+        )
     )
 
 

@@ -33,3 +33,5 @@ class Claim(Record, frozen=True):
     """If a figure was not as expected: the report's sentences on it, as they were at that time."""
     calls: tuple[Call, ...] = ()
     """The questions of a condition that has not held."""
+    is_invalid: bool = False
+    """Whether the step itself was in error, so that `detail` is the whole explanation."""

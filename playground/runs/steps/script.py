@@ -171,7 +171,7 @@ class Script(ScriptState):
             try:
                 yield from self._run_step(line)
             except BadInput as error:
-                claim(self, line, held=False, detail=str(error))
+                claim(self, line, held=False, detail=str(error), is_invalid=True)
             self._finish_step()
         self.has_ended = True
 

@@ -10,6 +10,7 @@ from algorithms.raft.state import State
 from playground.status.elections import ASKING, ElectionState, Voter
 from playground.status.state import Heading, Member
 from playground.status.words import they
+from playground.systems.raft.wiped import was_removed_since_wipe
 from playground.systems.replicated.lookup import log_state
 from playground.systems.replicated.state import LogSettling
 
@@ -107,6 +108,9 @@ class RaftState(ElectionState):
         wiped = self.wiped
         if len(wiped) in (0, len(self.voters)):
             return ()
+        if all(was_removed_since_wipe(self.world, self.service, name) for name in wiped):
+            subject = they(wiped, "has been re-added but is", "have been re-added but are")
+            return (f'{subject} not running; run "restart {" ".join(wiped)}"',)
         missing = self.servers.missing([name for name in self.voters if name not in wiped])
         steps = [self.servers.recovery_commands(missing)] if missing else []
         steps += [self.removal, f"restart {' '.join(wiped)}", f"{self.service}: members {' '.join(self.voters)}"]

@@ -6,7 +6,7 @@ before (`isMemberBootstrapped`), and starts if none of them answers.
 
 from __future__ import annotations
 
-from functools import partial
+from typing import NamedTuple
 
 from algorithms.raft.state import State
 from nodes.world import World
@@ -23,14 +23,33 @@ def guard_start(world: World, service: str, node: str) -> None:
     logs = [journal for journal in journals if journal is not None]
     if logs:
         wiped_at = max(log.first + len(log.records) - 1 for log in logs)
-        world.start_checks[node, service] = partial(_why_no_start, service=service, node=node, wiped_at=wiped_at)
+        world.start_checks[node, service] = _StartCheck(service, node, wiped_at)
         return
     for name in world.names:
         world.start_checks.pop((name, service), None)
 
 
-def _why_no_start(world: World, service: str, node: str, wiped_at: int) -> str:
-    if is_strict(world, service) and _was_outside(world, service, node, wiped_at):
+class _StartCheck(NamedTuple):
+    """The start check of a member whose disk was wiped when the log ended at the index `wiped_at`."""
+
+    service: str
+    node: str
+    wiped_at: int
+
+    def __call__(self, world: World) -> str:
+        return _why_no_start(world, self.service, self.node)
+
+
+def was_removed_since_wipe(world: World, service: str, node: str) -> bool:
+    """Return whether a wiped member has been removed since the wipe, so that it can start as a new member."""
+    check = world.start_checks.get((node, service))
+    if not isinstance(check, _StartCheck):
+        return False
+    return is_strict(world, service) and _was_outside(world, service, node, check.wiped_at)
+
+
+def _why_no_start(world: World, service: str, node: str) -> str:
+    if was_removed_since_wipe(world, service, node):
         return ""
     carries = world.network.carries
     answers = [

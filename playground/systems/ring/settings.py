@@ -51,15 +51,17 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
         hash_named(settings.hash)
     except ValueError as error:
         raise table.wrong("hash", str(error)) from None
-    check_reach(table, settings.n, settings.r, settings.w, nodes)
+    # Unlike n, replication_factor also adjusts the quorums.
+    remedy = f"set {table.path[-1]}.replication_factor={len(nodes)}"
+    check_reach(table, settings.n, settings.r, settings.w, nodes, remedy)
     _check_zones(table, settings.zones, nodes)
     _check_tokens(table, settings.initial_tokens)
 
 
-def check_reach(table: Table, n: int, r: int, w: int, nodes: tuple[str, ...]) -> None:
-    """Check the quorums. If there are too few nodes, the error is reported for n."""
+def check_reach(table: Table, n: int, r: int, w: int, nodes: tuple[str, ...], remedy: str = "reduce n") -> None:
+    """Check the quorums. If there are too few nodes, the error is reported for n, and ends with `remedy`."""
     if n > len(nodes):
-        sentence = f"the replication factor (n = {n}) exceeds the node count ({len(nodes)}); reduce n"
+        sentence = f"the replication factor (n = {n}) exceeds the node count ({len(nodes)}); {remedy}"
         raise table.wrong("n", sentence) if "n" in table.values else _above(table).wrong("nodes", sentence)
     for name, count, what in (("r", r, "read"), ("w", w, "write")):
         if count > n:

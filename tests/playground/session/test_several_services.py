@@ -87,7 +87,10 @@ def test_a_service_may_have_a_name_of_its_own() -> None:
 @pytest.mark.parametrize(
     ("rest", "sentence"),
     [
-        ("[cluster.ring]\nn = 7", "line 9: the replication factor (n = 7) exceeds the node count (5); reduce n"),
+        (
+            "[cluster.ring]\nn = 7",
+            "line 9: the replication factor (n = 7) exceeds the node count (5); set ring.replication_factor=5",
+        ),
         ("[cluster.ring]\nr = 4", "line 9: the read quorum (r = 4) exceeds the replication factor (n = 3)"),
         ("[cluster.ring]\nw = 4", "line 9: the write quorum (w = 4) exceeds the replication factor (n = 3)"),
         ("[cluster.ring]\nn = 1", "line 9: the read quorum (r = 2) exceeds the replication factor (n = 1)"),
@@ -129,7 +132,7 @@ def test_a_mistake_about_a_ring_is_reported_with_its_place(rest: str, sentence: 
         ('[cluster]\nservices = ["s"]\n[cluster.s]\nkind = "rong"', "line 8: unknown service kind"),
         (
             '[cluster]\nservices = ["ring"]\nnodes = 2',
-            "line 7: the replication factor (n = 3) exceeds the node count (2); reduce n",
+            "line 7: the replication factor (n = 3) exceeds the node count (2); set ring.replication_factor=2",
         ),
         (
             '[cluster]\nservices = ["ring"]\n[cluster.preset.n1]\nterms = [1]',
