@@ -6,7 +6,7 @@ before (`isMemberBootstrapped`), and starts if none of them answers.
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from dataclasses import dataclass
 
 from algorithms.raft.state import State
 from nodes.world import World
@@ -29,7 +29,8 @@ def guard_start(world: World, service: str, node: str) -> None:
         world.start_checks.pop((name, service), None)
 
 
-class _StartCheck(NamedTuple):
+@dataclass(frozen=True)
+class _StartCheck:
     """The start check of a member whose disk was wiped when the log ended at the index `wiped_at`."""
 
     service: str
