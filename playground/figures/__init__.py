@@ -12,8 +12,9 @@ The meter uses three layers. Each imports only the earlier ones, so no cause and
 3. `words` makes sentences and labels of both.
 
 `released_fields` fills the fields that only users' programs read. `experience` keeps the requests and adds what only
-the checkers know, `recovery` counts the servers' work, and `balance` follows who holds what. For the screen, `recent`
-counts slices of time.
+the checkers know, `recovery` counts the servers' work, and `balance` follows who holds what. `end_state` has the
+servers' state at the last step, and `request_stats` summarizes any group of requests. For the screen, `recent` counts
+slices of time.
 
 Start with `record`, then read `meter`.
 """

@@ -24,6 +24,8 @@ MIN_FAILURE_GAP = 0.1
 MIN_LATENCY_RATIO = 1.25
 MIN_LATENCY_GAP = 5 * MS
 """Two median latencies must differ by this much, and by the `MIN_LATENCY_RATIO`, to be worth reporting."""
+MIN_GAP_BETWEEN_GROUPS = 20 * MS
+"""The same for two groups of requests in one phase. Writes are a few milliseconds slower than reads in most systems."""
 
 
 class RequestStats(Record, frozen=True):
@@ -41,6 +43,8 @@ class RequestStats(Record, frozen=True):
     latency_max: int | None = None
     at_least: tuple[str, ...] = ()
     """The latency fields that are lower bounds, because they depend on a request that did not succeed."""
+    slowest_success: int | None = None
+    """The highest latency of a request that succeeded."""
 
     @property
     def unserved(self) -> int:
@@ -73,7 +77,18 @@ def stats_of(requests: Sequence[Request], slow_threshold: int) -> RequestStats:
     p50, p99, longest = percentiles
     by_field = zip(LATENCY_FIELDS, percentiles, strict=True)
     at_least = tuple(field for field, latency in by_field if latency.is_lower_bound)
-    return RequestStats(len(requests), failed, pending, slow, p50.value, p99.value, longest.value, at_least)
+    successes = (request.took for request in requests if request.is_served and request.kind is Kind.PLAIN)
+    return RequestStats(
+        sent=len(requests),
+        failed=failed,
+        pending=pending,
+        slow=slow,
+        latency_p50=p50.value,
+        latency_p99=p99.value,
+        latency_max=longest.value,
+        at_least=at_least,
+        slowest_success=max(successes, default=None),
+    )
 
 
 def _has_latency(request: Request, slow_threshold: int) -> bool:
@@ -85,8 +100,9 @@ def differ(one: Sequence[Request], other: Sequence[Request], slow_threshold: int
     """Return whether two groups of requests clearly differ in their failure rate or their median latency."""
     if not one or not other:
         return False
-    if is_slower(one, other, slow_threshold) or is_slower(other, one, slow_threshold):
-        return True
+    for slower, faster in ((one, other), (other, one)):
+        if is_slower(slower, faster, slow_threshold, MIN_GAP_BETWEEN_GROUPS):
+            return True
 
     failed = sum(not request.is_served for request in one)
     other_failed = sum(not request.is_served for request in other)
@@ -94,7 +110,9 @@ def differ(one: Sequence[Request], other: Sequence[Request], slow_threshold: int
     return gap >= MIN_FAILURE_GAP and _is_significant(failed, len(one), other_failed, len(other))
 
 
-def is_slower(requests: Sequence[Request], reference: Sequence[Request], slow_threshold: int) -> bool:
+def is_slower(
+    requests: Sequence[Request], reference: Sequence[Request], slow_threshold: int, min_gap: int = MIN_LATENCY_GAP
+) -> bool:
     """Return whether the median latency of the `requests` is clearly higher than that of the `reference`."""
     latencies = _sorted_latencies(requests, slow_threshold)
     usual_latencies = _sorted_latencies(reference, slow_threshold)
@@ -103,7 +121,7 @@ def is_slower(requests: Sequence[Request], reference: Sequence[Request], slow_th
 
     median = percentile(latencies, 50)
     usual_median = percentile(usual_latencies, 50)
-    if median < MIN_LATENCY_RATIO * usual_median or median - usual_median < MIN_LATENCY_GAP:
+    if median < MIN_LATENCY_RATIO * usual_median or median - usual_median < min_gap:
         return False
 
     # This is a median test: compare how many requests of each group lie above the midpoint of the two medians.

@@ -20,3 +20,5 @@ class SummaryValue(Record, frozen=True):
     """The main number in the `text`, for programs; None if it has none, or if it was not measured."""
     details: tuple[str, ...] = ()
     """Further short phrases, which follow the `text`."""
+    remarks: tuple[str, ...] = ()
+    """Less important phrases, which a terminal omits if the table has several services."""

@@ -62,6 +62,11 @@ def as_sentence(phrase: str, names: Sequence[str] | None = None) -> str:
     return f"{phrase.removesuffix('.')}."
 
 
+def with_capital_article(sentence: str) -> str:
+    """Capitalize "the" at the start of a sentence. Any other first word may be a name, such as etcd or c1."""
+    return f"T{sentence[1:]}" if sentence.startswith("the ") else sentence
+
+
 def fitted(text: str, room: int) -> str:
     """The text in at most `room` characters. Names can be long, so no wording alone can promise that."""
     return text if len(text) <= room else f"{text[: room - 3].rstrip(' ,;:')}..."

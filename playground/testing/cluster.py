@@ -56,7 +56,7 @@ from playground.session.timings import time_to_settle
 from playground.testing.balance import Holdings, Move, holdings_of, moves_of
 from playground.testing.events import EventKind, EventSource, EventStream
 from playground.testing.on_demand import OnDemandRun
-from playground.testing.reports import HtmlReport, report_page, report_text
+from playground.testing.reports import HtmlReport, report_data, report_markdown, report_page, report_text
 
 T = TypeVar("T")
 Ts = TypeVarTuple("Ts")
@@ -220,6 +220,14 @@ class Cluster(TypedFaults):
     def html_report(self) -> HtmlReport:
         """The same as a web page, with plots."""
         return report_page(self._reported())
+
+    def markdown_report(self) -> str:
+        """Return the `report` as Markdown, to paste into a design review."""
+        return report_markdown(self._reported())
+
+    def report_data(self) -> dict[str, Any]:
+        """Return the headline, phases, summary and client recovery of the `report`, as in `playground run --json`."""
+        return report_data(self._reported())
 
     def _reported(self) -> Run:
         if isinstance(self._checked, OnDemandRun):

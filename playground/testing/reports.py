@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from html import escape
 from io import StringIO
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -47,14 +48,34 @@ def report_text(running: Run, verbose: bool) -> str:
     return text.getvalue().rstrip()
 
 
+def report_markdown(running: Run) -> str:
+    """Return what `playground run --markdown` would write."""
+    from playground.runs.reports.markdown import as_markdown
+    from playground.runs.reports.report import report_of
+
+    return as_markdown([report_of(running.with_overview(_result(running)))], _how_to_repeat(running))
+
+
+def report_data(running: Run) -> dict[str, Any]:
+    """Return what `playground run --json` would write into its field `report`."""
+    from playground.runs.reports.json_report import report_facts
+    from playground.runs.reports.report import report_of
+
+    result = running.with_overview(_result(running))
+    return report_facts(report_of(replace(result, background=())))
+
+
 def report_page(running: Run) -> HtmlReport:
     """What `playground run --html` would write. Raises BadInput if the run cannot be played again."""
     from playground.debug.reports.page import chapter, page
 
     if has_sockets(running):
         raise BadInput("a page is drawn from a replay, which would lack what your sockets have sent; use `report`")
-    repeat = f"To repeat the run, start your code again with the seed {running.seed}."
-    return HtmlReport(page([chapter(running, _result(running), repeat=repeat)]).decode())
+    return HtmlReport(page([chapter(running, _result(running), repeat=_how_to_repeat(running))]).decode())
+
+
+def _how_to_repeat(running: Run) -> str:
+    return f"To repeat the run, start your code again with the seed {running.seed}."
 
 
 def has_sockets(running: Run) -> bool:

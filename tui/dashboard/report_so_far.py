@@ -9,13 +9,13 @@ from rich.text import Text
 
 from playground.debug.travel.keyframes import progress_of
 from playground.figures.measure.history import RequestHistory
-from playground.runs.reports.figure_table import run_rows
-from playground.runs.reports.headline import headline_so_far
+from playground.runs.reports.headline import measured_sentences
 from playground.runs.reports.holdings_table import HoldingHistory, developments
-from playground.runs.reports.layout import headed_table, timeline_lines, wrapped
+from playground.runs.reports.layout import phase_table_lines, summary_lines, timeline_lines, wrapped
+from playground.runs.reports.results import results_of
 from playground.runs.reports.so_far import overview_so_far
 from playground.runs.reports.strips import Strips, histories_of, names_of_strips
-from playground.runs.reports.timeline import timeline_of
+from playground.runs.reports.summary import summary_grid
 from tui.live.live import LiveRun
 
 STAYS = 250_000
@@ -40,7 +40,9 @@ class ReportSoFar(NamedTuple):
     strips: list[tuple[str, RequestHistory]]
     margin: int
     timeline: list[Text]
+    """The phase table, followed by the steps."""
     table: list[Text]
+    """The summary."""
     headline: list[Text]
     holdings: list[HoldingHistory]
 
@@ -63,12 +65,18 @@ def report_so_far(run: LiveRun, services: tuple[str, ...], widths: Widths) -> Re
 def _report(run: LiveRun, services: tuple[str, ...], widths: Widths) -> ReportSoFar:
     overview = overview_so_far(run.session, run.monitor, services)
     strips = Strips(overview, widths.strips, MOST_LANES)
+    results = results_of(overview, verbose=True)
+
+    timeline = list(timeline_lines(results.timeline, widths.timeline))
+    if phases := phase_table_lines(results, widths.timeline):
+        timeline = [*phases, Text(), *timeline]
+    headline = " ".join(measured_sentences(results))
     return ReportSoFar(
         faults=list(strips.fault_lines()),
         strips=list(zip(names_of_strips(overview), histories_of(overview), strict=True)),
         margin=strips.margin,
-        timeline=list(timeline_lines(timeline_of(overview, verbose=True), widths.timeline)),
-        table=headed_table(run_rows(overview), widths.table),
-        headline=[Text(line, "bold") for line in wrapped(headline_so_far(overview), widths.strips)],
+        timeline=timeline,
+        table=summary_lines(summary_grid(results.summary, overview, is_narrow=True), widths.table),
+        headline=[Text(line, "bold") for line in wrapped(headline, widths.strips)],
         holdings=developments(overview.figures, only_changed=False),
     )

@@ -55,6 +55,7 @@ from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.suspects import with_suspects_tested
 from playground.runs.reports.json_report import as_json
+from playground.runs.reports.report import RunReport, report_of
 from playground.runs.reports.terminal import print_report
 from playground.runs.scenarios.built_in import is_built_in, source_of
 from playground.runs.scenarios.compared_designs import (
@@ -85,7 +86,7 @@ EXIT_CODES_BY_SEVERITY = (EXIT_CODES["pass"], EXIT_CODES["undecided"], EXIT_CODE
 
 
 class JointReports:
-    """The reports that cover all runs of one command: CI annotations, a JUnit file and an HTML page.
+    """The reports that cover all runs of one command: CI annotations, and files in JUnit, Markdown and HTML.
 
     `outputs` has the output files by option, and `speak` prints one line of annotation.
     """
@@ -95,6 +96,7 @@ class JointReports:
         self._print_line = speak
         self._suites: list[Suite] = []
         self._chapters: list[Chapter] = []
+        self._reports: list[RunReport] = []
 
     def add(self, running: Run, result: RunResult, wall_seconds: float) -> None:
         """Add a finished run, and rewrite the files so that they exist even if the next run crashes."""
@@ -106,6 +108,13 @@ class JointReports:
         junit_file = self._outputs.get("--junit")
         if junit_file:
             junit_file.write(junit(self._suites))
+
+        markdown_file = self._outputs.get("--markdown")
+        if markdown_file:
+            from playground.runs.reports.markdown import as_markdown
+
+            self._reports.append(report_of(running.with_overview(result)))
+            markdown_file.write(as_markdown(self._reports).encode())
 
         html_file = self._outputs.get("--html")
         if html_file:

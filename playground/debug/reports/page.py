@@ -26,21 +26,13 @@ from playground.io.pages import render
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run, played
-from playground.runs.reports.figure_table import as_texts, run_rows, sweep_rows
-from playground.runs.reports.headline import headline, own_words
+from playground.runs.reports.figure_table import sweep_rows
 from playground.runs.reports.holdings_table import developments, holdings_tables, idle_notes, token_notes
-from playground.runs.reports.sentences import (
-    caveat,
-    check_lines,
-    design_lines,
-    guarantee_words,
-    idle_lines,
-    step_warning_lines,
-    summary_lines,
-    why_lines,
-)
+from playground.runs.reports.phase_table import phase_blocks, phase_grid, phase_legend
+from playground.runs.reports.report import RunReport, report_of
+from playground.runs.reports.sentences import check_lines, guarantee_words, summary_lines
+from playground.runs.reports.setup_lines import zone_line
 from playground.runs.reports.terminal import MARKS, WIDEST
-from playground.runs.reports.timeline import timeline_of_run
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.events.explanation import explanation
 from playground.session.events.sentences import sentence
@@ -72,86 +64,115 @@ def chapter(
     """Describe a run. `repeat` replaces the usual command. A run that `is_replayable` gets a line to share."""
     recording = running.recording
     result = running.with_overview(result)
-    changed = developments(result.figures)
-    moved = [development for development in developments(result.figures, only_changed=False) if development.moves]
     check, finding = first_violation(result.checks) or (None, Finding(""))
     service, focus = _focus(running, result, check, finding)
-    overview = result.overview
     spans = running.fault_spans()[:MOST_COMMANDS]
     notes = Notes(recording.spec, whole=False)
     trace = observed or traced(running, notes, service, _moment(focus, spans, recording), check is not None)
-    graph = trace.graph
-    is_explained = check is not None and graph.since <= _moment(finding, (), recording) <= graph.recording.until
-    answer = of_violation(graph, check) if check and is_explained else None
+
     line = ""
     if is_replayable:
         origin = origin_of(recording, result, whole=False) if observed else notes.origin(running, result)
         line = as_line(recording, origin)
-    active = {flight.sender.node for flight in graph.flights.values() if flight.sender.service == service}
-    idle = [client for client in recording.spec.clients if client not in active]
-    diagram = _diagram(graph, service, focus, idle)
-    rows = as_texts(run_rows(overview)) if overview and overview.has_load else ()
-    latency_plot = LatencyPlot(overview).svg() if overview and overview.has_load else ""
-    moves_plot = holdings_plot(moved, overview.until) if overview and moved else ""
+
+    # A page has room for the services that a brief report omits.
+    report = report_of(replace(result, background=()))
     by_verdict = sorted(result.checks, key=lambda checked: checked.verdict)
-    checks = [(checked, *_worded(checked)) for checked in by_verdict]
-    promise = guarantee_words(check) if check else ""
-    moment = focus.at if focus else None
-    reasons = answer.reasons if answer else ()
-    short_reasons = answer.story if answer else ()
-    explaining = explanation(trace.log.lines, focus or finding, check.service or service) if check else ()
-    events = [(event.at, sentence(event), event.source) for event in explaining]
-    lanes = {node: _from_zero(trace.roles.bands(node, service, recording.until)) for node in diagram.rows}
-    excerpt = (max(0, graph.since), graph.recording.until) if isinstance(trace, Excerpt) else None
     html = _render(
         "run.html",
-        result=result,
-        caveat=caveat(result),
-        headline=" ".join((*own_words(result), headline(result))).strip(),
-        timeline=timeline_of_run(result, verbose=False),
-        rows=rows,
-        remarks=_remarks(result),
-        plot=latency_plot,
-        holdings=list(holdings_tables(changed, WIDEST)),
-        holdings_plot=moves_plot,
-        token_notes=[*idle_notes(changed), *token_notes(changed)],
+        **_report_values(report),
+        **_diagram_values(trace, recording, service, focus),
+        **_violation_values(trace, recording, check, finding, focus or finding, service),
         story=running.scenario.story,
         summary=summary_lines(replace(result, drawn=())),
-        checks=checks,
-        check=check,
-        promise=promise,
-        finding=finding,
-        moment=moment,
-        reasons=reasons,
-        short_reasons=short_reasons,
-        events=events,
-        service=service,
-        lanes=lanes,
+        checks=[(checked, *_worded(checked)) for checked in by_verdict],
         faults=fault_lanes(spans, recording.until),
         served=_served(running.histories[service], recording.until),
-        whole=Diagram(graph, 0, recording.until),
-        diagram=diagram,
-        messages=as_svg(diagram),
         operations=list(_operations(running.histories, focus or finding)),
         commands=recording.interventions,
         most_commands=MOST_COMMANDS,
         settings=tomli_w.dumps(settings_tables(recording.spec)),
         repeat=repeat or result.repeat,
         line=line,
-        excerpt=excerpt,
     )
     return Chapter(result.scenario, result.outcome, html)
 
 
-def _remarks(result: RunResult) -> list[str]:
-    return [
-        *(idle_lines(result.overview) if result.overview else ()),
-        *why_lines(result),
-        *design_lines(result, accepted=False),
-        *design_lines(result, accepted=True),
-        *step_warning_lines(result, verbose=True),
-        *filter(None, [result.cluster_line or result.short_timeouts]),
-    ]
+def _report_values(report: RunReport) -> dict[str, object]:
+    """Return the template's values for the parts that the page shares with the other formats of a report."""
+    result = report.result
+    values: dict[str, object] = {
+        "result": result,
+        "report": report,
+        "facts": list(filter(None, (report.cluster, zone_line(result.setup)))),
+        "summary_table": report.summary_table(),
+        "holdings": list(holdings_tables(report.holdings, WIDEST)),
+        "token_notes": [*idle_notes(report.holdings), *token_notes(report.holdings)],
+        "timeline": None,
+        "phases": (),
+        "plot": "",
+        "holdings_plot": "",
+    }
+    results = report.results
+    if results is None:
+        return values
+
+    overview = results.overview
+    values["timeline"] = results.timeline
+    if moved := [history for history in developments(result.figures, only_changed=False) if history.moves]:
+        values["holdings_plot"] = holdings_plot(moved, overview.until)
+    if overview.has_load:
+        values["plot"] = LatencyPlot(overview).svg()
+    if overview.has_load and results.shown_phases:
+        blocks = phase_blocks(results.shown_phases, overview, verbose=False, is_compact=False)
+        values["phases"] = phase_grid(blocks)
+        values["phase_legend"] = phase_legend(blocks, overview)
+    return values
+
+
+def _diagram_values(
+    trace: RunTrace | Excerpt, recording: Recording, service: str, focus: Finding | None
+) -> dict[str, object]:
+    """Return the template's values for the lanes of the nodes and for the diagram of their messages."""
+    graph = trace.graph
+    active = {flight.sender.node for flight in graph.flights.values() if flight.sender.service == service}
+    idle = [client for client in recording.spec.clients if client not in active]
+    diagram = _diagram(graph, service, focus, idle)
+    return {
+        "service": service,
+        "moment": focus.at if focus else None,
+        "lanes": {node: _from_zero(trace.roles.bands(node, service, recording.until)) for node in diagram.rows},
+        "whole": Diagram(graph, 0, recording.until),
+        "diagram": diagram,
+        "messages": as_svg(diagram),
+        "excerpt": (max(0, graph.since), graph.recording.until) if isinstance(trace, Excerpt) else None,
+    }
+
+
+def _violation_values(
+    trace: RunTrace | Excerpt,
+    recording: Recording,
+    check: CheckResult | None,
+    finding: Finding,
+    focus: Finding,
+    service: str,
+) -> dict[str, object]:
+    """Return the template's values for the first violation, and for the events that led to the `focus`."""
+    if check is None:
+        return {"check": None, "finding": finding, "promise": "", "reasons": (), "short_reasons": (), "events": ()}
+
+    graph = trace.graph
+    is_traced = graph.since <= _moment(finding, (), recording) <= graph.recording.until
+    answer = of_violation(graph, check) if is_traced else None
+    events = explanation(trace.log.lines, focus, check.service or service)
+    return {
+        "check": check,
+        "finding": finding,
+        "promise": guarantee_words(check),
+        "reasons": answer.reasons if answer else (),
+        "short_reasons": answer.story if answer else (),
+        "events": [(event.at, sentence(event), event.source) for event in events],
+    }
 
 
 def _from_zero(bands: Iterable[tuple[int, int, str]]) -> list[tuple[int, int, str]]:

@@ -10,7 +10,7 @@ from algorithms.units import SECOND
 from playground.figures.measure.load import FULL
 from playground.figures.record import LoadWindow, ServiceFigures
 from playground.figures.words.outages import instant
-from playground.status.words import lasting, listed, they
+from playground.status.words import lasting, listed, they, with_capital_article
 
 if TYPE_CHECKING:
     from playground.figures.explain.step_load import OverloadPart, StepLoad
@@ -48,7 +48,7 @@ def overload_sentence(figures: ServiceFigures) -> str:
             text += " or still pending"
     else:
         text += f" at {listed(last.servers)}, but no request was slow or failed"
-    return f"{text[0].upper()}{text[1:]}."
+    return f"{with_capital_article(text)}."
 
 
 def load_headline(services: Sequence[ServiceFigures]) -> str:

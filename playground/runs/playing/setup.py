@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from algorithms.machine import Record
 from nodes.draws import typical
 from playground.runs.scenarios.scenario import Scenario
+from playground.session.language.write import write_step
 from playground.session.zones import nodes_in, zone_names
 
 
@@ -24,22 +25,26 @@ class RunSetup(Record, frozen=True):
     question: str
     """The question in the first line of the script; empty if it has none."""
     script: str
-    """The text of the chaos script; empty for a scenario in TOML."""
-    overrides: tuple[str, ...]
-    """The settings from the command line, which take precedence over those of the script."""
+    """A chaos script with the settings and steps of the run; empty for a scenario in TOML."""
 
 
 def setup_of(scenario: Scenario, nodes: Sequence[str]) -> RunSetup:
     """Describe a scenario whose cluster ends up with these `nodes`."""
     spec = scenario.spec
     network = spec.network
-    source = scenario.source
     return RunSetup(
         servers=spec.nodes,
         zones={zone: nodes_in(spec, zone, tuple(nodes)) for zone in zone_names(spec)},
         latency=typical(network.latency),
         latency_between_zones=typical(network.between_zones) if network.between_zones else None,
         question=scenario.question,
-        script=source.text if source else "",
-        overrides=source.settings if source else (),
+        script=_script(scenario) if scenario.is_script else "",
     )
+
+
+def _script(scenario: Scenario) -> str:
+    """Write the scenario as a script. Unlike the script's file, this includes the settings from the command line."""
+    lines = [f"use {scenario.cluster}"] if scenario.cluster else []
+    lines += [f"set {setting}" for setting in scenario.stated]
+    lines += [write_step(line.step) for line in scenario.lines]
+    return "\n".join(lines)

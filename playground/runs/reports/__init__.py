@@ -1,21 +1,26 @@
 """A run's result in the forms that people and programs read.
 
-    terminal       prints the report of "playground run"
-    layout         the middle of that report
-    headline       its sentence on how the run ended
-    contrasts      the parts of the headline that compare systems or faults
-    incident       divides the run into a step for each fault
-    timeline       those steps in words
-    moves_by_step  the step under which each move stands
-    moments        the lines between them: typed requests, and what the scenario confirmed
-    sentences      its other sentences
-    figure_table   its table, with a column for each service
-    holdings_table its table of who holds what
-    strips         its picture of faults and outages over time
-    json_report    the report for programs
-    so_far         the overview of a run that is on the screen
-    on_screen      the report for the screen, when a scenario ends
+`report` builds one `RunReport`, which decides what is stated. Start there. These modules render it:
 
-Start with `terminal`. Nothing here measures: all figures come from playground/figures. The HTML and JUnit reports are
-in playground/debug/reports.
+    terminal        the text of "playground run", whose body `layout` lays out
+    markdown        a document for a design review
+    json_report     the report for programs
+    on_screen       the report on the dashboard, when a scenario ends
+
+These modules provide its content:
+
+    results         the measured part, which the dashboard also builds for the run `so_far`
+    incident        divides the run into steps, at the `step_times`; `moves_by_step` attributes the moves
+    phases          the requests and outages of each step, which `phase_table` formats
+    timeline        the causes in each step, with `step_labels`, `request_notes`, `leader_notes` and `moments`
+    client_recovery when the clients were back to normal
+    summary         the rows at the end, with a column for each service
+    headline        the opening sentences, with the `impact` on each service and the `outcomes` of changes
+    check_entries   the checks and steps that failed; `shown_blocks` has the output of `show` steps
+    strips          the diagram of faults and outages over time
+    holdings_table  the distribution of data
+    figure_table    the table of all metrics, for -v and for sweeps
+    sentences       the remaining sentences
+
+All measurements come from playground/figures. The HTML and JUnit reports are in playground/debug/reports.
 """

@@ -1,8 +1,15 @@
-"""The sentence that says how a run ended. Checks pass once the faults are healed, so they hide what stayed down."""
+"""The headline of a report: what was lost or stayed down, the impact on each service, what moved, and the verdict.
+
+The checks run after all faults are cleared, so they alone would hide what stayed down. `impact` has the sentences on
+outages, failed requests and latency.
+"""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+
+from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.checks.invariants import INVARIANTS
@@ -10,84 +17,98 @@ from playground.checks.verdict import CheckResult
 from playground.figures.record import ServiceFigures
 from playground.figures.words.load import load_headline
 from playground.figures.words.moves import expired_sentence, moved_sentence
-from playground.figures.words.outages import extent_of
 from playground.figures.words.sentences import what_stopped
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
-from playground.runs.reports.contrasts import client_by_system, failures_by_fault
+from playground.runs.reports.client_recovery import RecoveryState
+from playground.runs.reports.impact import impact_sentences
+from playground.runs.reports.outcomes import outcome_sentences
+from playground.runs.reports.results import Results, results_of
 from playground.runs.reports.sentences import tally, verdict_line
 from playground.status.backlog import LONG_UNREAD
 from playground.status.faults import together
-from playground.status.slow_threshold import SLOW_THRESHOLD
 from playground.status.words import as_sentence, lasting, they
 from playground.status.words import listed as few_listed
 
 
 def headline(result: RunResult) -> str:
-    """How it ended, the worst first, and what the checks make of that if they pass.
-
-    A run with too few requests to sum them up has a headline only if harm was done.
-    """
-    return _with_load(list(result.figures.values()), _ending_and_verdict(result))
-
-
-def _with_load(services: Sequence[ServiceFigures], sentences: str) -> str:
-    """The load comes first, unless data is lost or something stays down."""
-    load = load_headline(services)
-    is_graver = any(_losses(services)) or (_harm(services) and not any(service.overloads for service in services))
-    return f"{sentences} {load}".strip() if is_graver else f"{load} {sentences}".strip()
-
-
-def _ending_and_verdict(result: RunResult) -> str:
-    overview = result.overview
-    lasting_part = _lasting_damage(result)
-    harm = f"{_overload(result)} {lasting_part}".lstrip() if lasting_part else ""
-    moved = _changes_of_hands(list(result.figures.values()))
-    ending = f"{harm} {moved}".strip()
-    if not harm and overview and not overview.is_sparse:
-        ending = _recovery_and_moves(overview, moved)
-    if result.outcome != "pass" or result.interrupted:
-        return ending
-    stale = _stale_reads(result)
-    if broken := broken_checks(result):
-        verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
-        sentences = [harm, stale, moved, f"A guarantee was broken, as the scenario {verb}."]
-    elif result.excused:
-        sentences = [ending, _nothing_lost(result), f"The run passes: {_allowed(result)} expected."]
-    elif ending or stale or load_headline(list(result.figures.values())):
-        sentences = [harm, stale, moved if harm else ending, "No guarantee was broken."]
-    else:
-        sentences = []
-    return " ".join(filter(None, sentences))
+    """Return the `headline_sentences` of a finished run as one paragraph."""
+    results = results_of(result.overview, result) if result.overview else None
+    return " ".join(headline_sentences(result, results))
 
 
 def headline_so_far(overview: Overview) -> str:
-    """The same for a run that goes on, and so has no verdict yet."""
-    services = list(overview.figures.values())
-    moved = _changes_of_hands(services)
-    if harm := _harm(services):
-        return _with_load(services, f"{harm} {moved}".strip())
-    return _with_load(services, _recovery_and_moves(overview, moved))
+    """Return the `measured_sentences` of a run that is in progress as one paragraph."""
+    return " ".join(measured_sentences(results_of(overview)))
 
 
-def _recovery_and_moves(overview: Overview, moved: str) -> str:
-    """If clients have noticed nothing, what has moved is the news of the run, and so it comes first."""
-    sentences = [_recovery(overview), moved]
-    services = [service for service in overview.figures.values() if service.requests]
-    had_outage = any(service.longest_outage or _had_unasked_outage(service) for service in services)
-    if not had_outage and any(service.overloads for service in services):  # "No outage" would sound like good news.
-        others = _further_harm(services, 0)
-        sentences[0] = _sentence(together(others)) if others else ""
-    elif not had_outage and not _further_harm(services, 0):
-        sentences.reverse()
-    return " ".join(filter(None, sentences))
+def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
+    """Describe a finished run, the worst first, and add the verdict if it passes.
+
+    A run with too few requests to summarize has a headline only if it had a lasting impact, or if data moved.
+    """
+    stuck_consumers = list(_stuck_consumers(result))
+    if results is None:
+        sentences = _sentences(list(result.figures.values()), stuck_consumers, impact=())
+    else:
+        sentences = measured_sentences(results, stuck_consumers)
+    if result.outcome != "pass" or result.interrupted:
+        return sentences
+
+    if broken := broken_checks(result):
+        verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
+        verdict = f"A guarantee was broken, as the scenario {verb}."
+    elif result.excused:
+        verdict = f"{_nothing_lost(result)} The run passes: {_allowed(result)} expected.".lstrip()
+    elif sentences:
+        verdict = "No guarantee was broken."
+    else:
+        return []
+    # The verdict is short, and shares a line with the last item.
+    return [*sentences[:-1], " ".join([*sentences[-1:], verdict])]
 
 
-def _changes_of_hands(services: Sequence[ServiceFigures]) -> str:
-    return f"{moved_sentence(services)} {expired_sentence(services)}".strip()
+def measured_sentences(results: Results, found_by_checks: Sequence[str] = ()) -> list[str]:
+    """Describe what a run has measured. `found_by_checks` has further clauses on lasting damage."""
+    overview = results.overview
+    services = [replace(figures, title=overview.title_of(name)) for name, figures in overview.figures.items()]
+    impact = [*impact_sentences(overview, results.phases), *_unrecovered(results)] if results.phases else []
+    return _sentences(services, found_by_checks, impact)
+
+
+def _sentences(services: Sequence[ServiceFigures], found_by_checks: Sequence[str], impact: Sequence[str]) -> list[str]:
+    damage = _harm(services, found_by_checks)
+    load = load_headline(services)
+    # An overload explains what stayed down, so it comes first unless data was lost.
+    is_load_first = any(service.overloads for service in services) and not any(_losses(services))
+    opening = [load, damage] if is_load_first else [damage, load]
+
+    changes = [moved_sentence(services), *outcome_sentences(services), expired_sentence(services)]
+    sentences = [*opening, *impact, _stale_reads(services), _lag(services), " ".join(filter(None, changes))]
+    return list(filter(None, sentences))
+
+
+def _unrecovered(results: Results) -> Iterator[str]:
+    """Yield a sentence on the services whose clients were still affected, although nothing was down at the end."""
+    titles = []
+    for service, recovery in results.recoveries.items():
+        figures = results.overview.figures[service]
+        is_reported = any(period.lasts for period in figures.periods) or figures.is_lower_bound("overloaded_for")
+        if recovery.state is RecoveryState.NOT_RECOVERED and not is_reported:
+            titles.append(results.overview.title_of(service))
+    if titles:
+        yield f"Clients of {join_with_and(titles)} were still affected when the run ended."
+
+
+def _lag(services: Sequence[ServiceFigures]) -> str:
+    """Report the consumer lag, unless an outage of the same length explains it."""
+    lagging = max(services, key=lambda service: service.unread_for or 0, default=None)
+    if lagging is None or (lagging.unread_for or 0) - (lagging.longest_outage or 0) < LONG_UNREAD:
+        return ""
+    return f"Consumer lag reached {lasting(lagging.unread_for or 0)} ({counted(lagging.peak_lag or 0, 'record')})."
 
 
 def own_words(result: RunResult) -> list[str]:
@@ -104,10 +125,12 @@ def closing_words(result: RunResult, verbose: bool) -> str:
         if any(check.name == STEPS and check.verdict != "pass" for check in result.checks):
             names += dict.fromkeys(f"line {step.line}" for step in result.failed_steps) or [STEPS]
         return f"The run {'is undecided' if result.is_undecided else 'failed'}: see {few_listed(names)} above."
+    expected = [check.name for check in result.checks if check.is_expected_failure]
+    which = f" ({few_listed(expected)})" if expected else ""
     if not lasting_harm(result):
-        return verdict_line(result, verbose)
+        return f"{tally(result)}{which}." if expected else verdict_line(result, verbose)
     harm = "data was lost" if any(_losses(list(result.figures.values()))) else "the run ended in a degraded state"
-    return f"{tally(result)}; {harm}."
+    return f"{tally(result)}{which}, but {harm}."
 
 
 def broken_checks(result: RunResult) -> list[CheckResult]:
@@ -116,19 +139,9 @@ def broken_checks(result: RunResult) -> list[CheckResult]:
     return sorted(failed, key=lambda check: (check.is_expected_failure, check.name.endswith(INVARIANTS)))
 
 
-def _stale_reads(result: RunResult) -> str:
-    stale = _total(list(result.figures.values()), lambda service: service.stale_reads, "stale read")
+def _stale_reads(services: Sequence[ServiceFigures]) -> str:
+    stale = _total(services, lambda service: service.stale_reads, "stale read")
     return f"Clients got {stale}." if stale else ""
-
-
-def _overload(result: RunResult) -> str:
-    """A slow processor fails requests everywhere, so the few shards that count as down would understate it."""
-    clauses = [
-        f"{service.title} was overloaded, and {service.failed:,} of its {counted(service.requests, 'request')} failed"
-        for service in result.figures.values()
-        if service.hindrance and service.failed and not service.overloads
-    ]
-    return _sentence("; ".join(clauses)) if clauses else ""
 
 
 def _noticed(result: RunResult) -> list[tuple[str, str, int]]:
@@ -150,7 +163,7 @@ def _nothing_lost(result: RunResult) -> str:
 
 
 def _allowed(result: RunResult) -> str:
-    """`9 stale reads in the ring are`, with the verb."""
+    """Name the expected impact with its verb, as in `9 stale reads are`."""
     harms = _noticed(result)
     if any(noun == HANGING for _, noun, _ in harms):
         return "that harm is"
@@ -158,9 +171,11 @@ def _allowed(result: RunResult) -> str:
         return "that loss is"
     if not harms:
         return "what its checks found is"
-    titles = {name: figures.title for name, figures in result.figures.items()}
-    parts = [f"{counted(count, noun)} in {titles.get(service, service)}" for service, noun, count in harms]
-    return f"{join_with_and(parts)} {'is' if sum(count for *_, count in harms) == 1 else 'are'}"
+    counts: Counter[str] = Counter()
+    for _, noun, count in harms:
+        counts[noun] += count
+    parts = [counted(count, noun) for noun, count in counts.items()]
+    return f"{join_with_and(parts)} {'is' if counts.total() == 1 else 'are'}"
 
 
 def lasting_harm(result: RunResult) -> str:
@@ -189,7 +204,7 @@ def _sentence(clause: str) -> str:
 
 def _losses(services: Sequence[ServiceFigures]) -> Iterator[str]:
     if lost := _total(services, lambda service: service.lost_writes, "acknowledged write"):
-        yield f"data is lost: {lost}"
+        yield f"data was lost: {lost}"
     if missed := _total(services, lambda service: service.never_read, "record"):
         yield f"consumers never get {missed}"
 
@@ -260,80 +275,3 @@ def _behind(services: Sequence[ServiceFigures]) -> Iterator[str]:
     names = [f'"{visible(name)}"' for service in services for name, group in service.groups.items() if group.is_behind]
     if names:
         yield f"the {'group' if len(names) == 1 else 'groups'} {they(names, 'is', 'are')} behind"
-
-
-def _recovery(overview: Overview) -> str:
-    """How a run without lasting harm has gone."""
-    services = [service for service in overview.figures.values() if service.requests]
-    if all(service.longest_outage is None for service in services):
-        return "No outage was measured."
-    outages = [_longest_outage(overview, name) for name, service in overview.figures.items() if service.requests]
-    longest = max(length for length, _ in outages)
-    is_start_left_out = longest < max(service.longest_outage or 0 for service in services)
-    when = " after the start" if is_start_left_out else ""
-    if longest:
-        text = f"The longest outage{when} lasted {_outage_by_system(services, outages)}. Nothing is down at the end"
-    else:
-        text = "No request met an outage" if any(map(_had_unasked_outage, services)) else "No system had an outage"
-        text += when
-
-    of_client = client_by_system(services)
-    of_failures = "" if any(service.overloads for service in services) else failures_by_fault(overview)
-    if others := _further_harm(services, longest, with_clients=not of_client, with_failures=not of_failures):
-        text += f", but {together(others)}"
-    return " ".join(filter(None, (of_client, of_failures, f"{text}.")))
-
-
-def _outage_by_system(services: Sequence[ServiceFigures], outages: Sequence[tuple[int, str]]) -> str:
-    """`231 ms in Raft and 1 s in the broker (4 of 6 partitions); the ring had none`."""
-    parts = []
-    spared = []
-    for figures, (length, extent) in zip(services, outages, strict=True):
-        if length:
-            place = f" in {figures.title}" if len(services) > 1 else ""
-            detail = f" ({extent})" if extent else ""
-            parts.append(f"{lasting(length)}{place}{detail}")
-        elif figures.longest_outage is not None and not figures.cut_off and not _had_unasked_outage(figures):
-            spared.append(figures.title)
-    return f"{join_with_and(parts)}; {join_with_and(spared)} had none" if spared else join_with_and(parts)
-
-
-def _further_harm(
-    services: Sequence[ServiceFigures], longest: int, *, with_clients: bool = True, with_failures: bool = True
-) -> list[str]:
-    """A clause for each harm beside the `longest` outage."""
-    others = []
-    clients = sorted({client for service in services for client in service.cut_off})
-    if clients and with_clients:
-        own = [period for service in services for period in service.periods if period.client]
-        if own and all(period.pauses for period in own):
-            others.append(f"{few_listed(clients)} got late answers")
-        else:
-            others.append(f"{they(clients, 'was', 'were')} not served for a time")
-    failed = sum(service.failed for service in services if not service.overloads)
-    if failed and with_failures:
-        others.append(f"{counted(failed, 'request')} failed")
-    if waiting := sum(service.waiting for service in services if not service.overloads):
-        others.append(f"{counted(waiting, 'request')} had no answer yet")
-    unread = max((service.unread_for or 0 for service in services), default=0)
-    if unread - longest >= LONG_UNREAD:
-        others.append(f"consumer lag reached {lasting(unread)}")
-    if any(under_replication.is_open for service in services for under_replication in service.shortages):
-        others.append("some data is still under-replicated")
-    return others
-
-
-def _longest_outage(overview: Overview, service: str) -> tuple[int, str]:
-    """Its length, and its extent if it was partial. The time in which the cluster starts is no outage of a fault."""
-    figures = overview.figures[service]
-    if figures.outage and not figures.outage.is_open and overview.is_down_at_start(service):
-        started = min([figures.outage.until, *(fault.since for fault in overview.faults)])
-        later = max(outage.overlap(started, overview.until) for outage in overview.experiences[service].outages)
-        return later if later >= SLOW_THRESHOLD else 0, ""
-    peak = figures.peak
-    extent = extent_of(peak, figures.shard_noun) if peak and (peak.shards or peak.only) else ""
-    return figures.longest_outage or 0, extent
-
-
-def _had_unasked_outage(figures: ServiceFigures) -> bool:
-    return bool(figures.further_stoppages) or any(not period.is_asked for period in figures.periods)

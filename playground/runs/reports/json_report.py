@@ -6,12 +6,16 @@ from collections.abc import Mapping
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
 from playground.figures.measure.summary import OutageLog
 from playground.runs.playing.result import RunResult
+from playground.runs.reports.phases import Phase
+from playground.runs.reports.report import RunReport, report_of
+from playground.runs.reports.timeline import Entry
 
 
 def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] | None = None) -> bytes:
@@ -63,6 +67,7 @@ def _further(result: RunResult) -> dict[str, Any]:
     if overview := result.overview:
         found |= {"figures_until": overview.until, "fault_spans": plain(overview.faults), "idle": overview.idle}
         found["intervals"] = {name: _intervals(own.log) for name, own in overview.experiences.items()}
+        found["report"] = report_facts(report_of(replace(result, background=())))
     found |= {
         "services": {section.service: plain(section.facts) for section in result.sections},
         "shown": [plain(block) for block in result.shown],
@@ -78,6 +83,32 @@ def _further(result: RunResult) -> dict[str, Any]:
         "by_design": plain(result.by_design),
     }
     return {key: value for key, value in found.items() if value}
+
+
+def report_facts(report: RunReport) -> dict[str, Any]:
+    """Return the headline, phases, summary and client recovery of a report, as values that JSON can encode."""
+    facts: dict[str, Any] = {"headline": [*report.points, *report.headline], "degraded": report.is_degraded}
+    results = report.results
+    if results is None:
+        return facts
+    return facts | {
+        "phases": [_phase(phase) for phase in results.phases],
+        "summary": {row.label: plain(row.values) for row in results.summary},
+        "client_recovery": plain(dict(results.recoveries)),
+        "timeline": [_entry(entry) for entry in results.timeline.entries],
+        "assumptions": [assumption.text for assumption in report.assumptions],
+        "zones": plain(report.result.setup.zones) if report.result.setup else {},
+    }
+
+
+def _phase(phase: Phase) -> dict[str, Any]:
+    facts = {"since": phase.since, "until": phase.until, "label": phase.label, "is_baseline": phase.is_baseline}
+    return facts | {"rows": plain(phase.rows)}
+
+
+def _entry(entry: Entry) -> dict[str, Any]:
+    effects = [{"service": service, "text": sentence} for service, sentence in entry.lines_with_services()]
+    return {"time": entry.time, "step": entry.heading, "outcome": entry.outcome, "effects": effects}
 
 
 def _intervals(log: OutageLog) -> dict[str, Any]:

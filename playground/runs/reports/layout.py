@@ -1,25 +1,24 @@
-"""Lays out the middle of a report: the strips, the timeline, the table and the remarks."""
+"""Lays out the parts of a `RunReport` as lines of a given width, for the terminal and for the dashboard."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest
 from textwrap import wrap
 
-from msgspec.structs import replace
 from rich.text import Text
 
 from playground.io.escaping import visible
 from playground.runs.commands.step_warnings import StepWarning
-from playground.runs.playing.overview import Overview
-from playground.runs.playing.result import RunResult
-from playground.runs.playing.scoreboard import traffic_rows
-from playground.runs.reports.figure_table import GLUE, Row, run_rows, table_lines
-from playground.runs.reports.holdings_table import developments, holdings_tables, idle_notes, token_notes
-from playground.runs.reports.sentences import design_lines, idle_lines, step_warning_lines, why_lines
+from playground.runs.reports.figure_table import GLUE, Row, table_lines
+from playground.runs.reports.holdings_table import HoldingHistory, holdings_tables, idle_notes, token_notes
+from playground.runs.reports.phase_table import phase_blocks, phase_lines
+from playground.runs.reports.report import RunReport
+from playground.runs.reports.results import Results
+from playground.runs.reports.setup_lines import zone_line
 from playground.runs.reports.strips import LONGEST_NAME, Strips
-from playground.runs.reports.timeline import Timeline, timeline_of_run, unused_nodes
+from playground.runs.reports.timeline import Timeline
 from playground.status.words import fitted
 
 INDENT = "  "
@@ -28,44 +27,66 @@ NARROWEST = 20
 """The columns that a sentence gets, however narrow the terminal is."""
 
 
-def middle_of(result: RunResult, overview: Overview, width: int, verbose: bool) -> Iterator[Text]:
-    """Its lines, `width` columns wide."""
-    yield from (Text(line, "yellow") for line in _in_few_lines(list(idle_lines(overview)), width))
-    yield Text()
-    if overview.has_load:
-        yield from (*Strips(overview, width).lines(), Text())
-    if timeline := list(timeline_lines(timeline_of_run(result, verbose), width)):
-        yield from (*timeline, Text())
-    if holdings := list(holdings_lines(overview, width, verbose, _shown_at_end(result, overview))):
-        yield from (*holdings, Text())
-    if overview.has_load or traffic_rows(result.shown):
-        with_busiest = verbose or any(block.is_of_holdings for block in result.shown)
-        rows = [*run_rows(overview, with_busiest), *traffic_rows(result.shown)]
-        yield from (*_figure_lines(rows, width), Text())
-    yield from remarks_of(result, width, verbose)
+def caveat_lines(report: RunReport, width: int) -> Iterator[Text]:
+    """Yield the warnings and the facts about the cluster that qualify the headline."""
+    yield from (Text(line, "yellow") for line in _in_few_lines(report.caveats, width))
+    if report.results is not None:
+        for fact in (report.cluster, zone_line(report.result.setup)):
+            yield from (Text(line, "dim") for line in wrapped(fact, width))
 
 
-def _shown_at_end(result: RunResult, overview: Overview) -> list[str]:
-    """The services for which `show holdings` has printed a table after their last move."""
-    tables = (block for block in result.shown if block.service and not result.is_summed_up(block))
-    return [table.service for table in tables if table.at >= _last_move_end(overview, table.service)]
+def body_lines(report: RunReport, width: int, *, with_strips: bool = True) -> Iterator[Text]:
+    """Yield the strips, the phase table, the timeline and the tables, each followed by an empty line."""
+    results = report.results
+    if results is None:
+        return
+    has_strips = with_strips and results.overview.has_load
+    sections = [
+        Strips(results.overview, width).lines() if has_strips else (),
+        phase_table_lines(results, width, verbose=report.verbose),
+        timeline_lines(results.timeline, width),
+        distribution_lines(report.holdings, width),
+        _figure_lines(report.metrics_table, width) if report.metrics_table else (),
+        summary_lines(report.summary_table(is_narrow=not report.verbose), width),
+    ]
+    for section in sections:
+        if lines := list(section):
+            yield from (*lines, Text())
 
 
-def _last_move_end(overview: Overview, service: str) -> int:
-    moves = overview.figures[service].moves if service in overview.figures else ()
-    return max((move.until for move in moves), default=0)
+def remark_lines(report: RunReport, width: int) -> Iterator[Text]:
+    """Yield the explanations that belong to no step."""
+    yield from (Text(line) for sentence in report.misread for line in wrapped(sentence, width))
+    yield from (Text(line, "yellow") for line in _in_few_lines(report.accepted_weaknesses, width))
 
 
-def holdings_lines(
-    overview: Overview, width: int, verbose: bool = False, without: Collection[str] = ()
-) -> Iterator[Text]:
-    """The tables of who holds what, `without` some services. Unless `verbose`, they have only what has changed."""
-    services = {name: figures for name, figures in overview.figures.items() if name not in without}
-    found = developments(services, only_changed=not verbose)
-    for rows in holdings_tables(found, width):
+def phase_table_lines(results: Results, width: int, *, verbose: bool = False) -> list[Text]:
+    """Lay out the phase table. A run without load has none."""
+    if not results.shown_phases or not results.overview.has_load:
+        return []
+    blocks = phase_blocks(results.shown_phases, results.overview, verbose=verbose, is_compact=True)
+    heading, *lines = phase_lines(blocks, width)
+    return [Text(heading, "bold"), *map(Text, lines)]
+
+
+def summary_lines(table: Sequence[Sequence[str]], width: int) -> list[Text]:
+    """Lay out the summary. A single service needs no heading, and its values can use the whole width."""
+    if not table:
+        return []
+    if len(table[0]) > 2:
+        return headed_table(table, width)
+
+    _, *rows = table
+    label_width = max(len(label) for label, _ in rows) + GUTTER
+    return [Text(line) for label, value in rows for line in _beside(label.ljust(label_width), value, width)]
+
+
+def distribution_lines(holdings: Sequence[HoldingHistory], width: int) -> Iterator[Text]:
+    """Lay out the tables of how much each node holds, with their notes."""
+    for rows in holdings_tables(holdings, width):
         yield from headed_table(rows, width)
-    yield from (Text(line) for note in idle_notes(found) for line in wrapped(note, width))
-    yield from (Text(line, "dim") for note in token_notes(found) for line in wrapped(note, width))
+    yield from (Text(line) for note in idle_notes(holdings) for line in wrapped(note, width))
+    yield from (Text(line, "dim") for note in token_notes(holdings) for line in wrapped(note, width))
 
 
 def _figure_lines(rows: Sequence[Row], width: int) -> list[Text]:
@@ -89,19 +110,6 @@ def headed_table(rows: Sequence[Row], width: int) -> list[Text]:
     return [Text(heading, "bold"), *map(Text, table)]
 
 
-def remarks_of(result: RunResult, width: int, verbose: bool) -> Iterator[Text]:
-    """What stands below the table."""
-    yield from (Text(line) for sentence in why_lines(result) for line in wrapped(sentence, width))
-    by_design = design_lines(result, accepted=True)
-    untold = replace(
-        result, shortfalls=tuple(warning for warning in result.shortfalls if warning not in unused_nodes(result))
-    )
-    yield from (
-        Text(line, "yellow") for line in _in_few_lines([*by_design, *step_warning_lines(untold, verbose)], width)
-    )
-    yield from (Text(line, "dim") for line in wrapped(result.cluster_line or result.short_timeouts, width))
-
-
 def assumption_lines(assumptions: Iterable[StepWarning], width: int) -> Iterator[str]:
     """The assumptions within this width. What is to be typed is never broken."""
     for assumption in assumptions:
@@ -115,13 +123,15 @@ def assumption_lines(assumptions: Iterable[StepWarning], width: int) -> Iterator
 
 
 def timeline_lines(timeline: Timeline, width: int) -> Iterator[Text]:
-    names = (name for entry in timeline.entries for name, _ in entry.lines)
-    margin = len(INDENT) + min(LONGEST_NAME, max(map(len, names), default=0)) + 2
+    """Lay out the steps. The sentences of a run with a single service do not repeat its name."""
+    names = [] if timeline.has_one_service else [name for entry in timeline.entries for name, _ in entry.lines]
+    name_width = min(LONGEST_NAME, max(map(len, names), default=0))
     for entry in timeline.entries:
         style = "" if entry.is_aside else "magenta"
         yield from (Text(line, style) for line in _beside(f"{entry.time}  ", entry.first_line, width))
         for name, sentence in entry.lines:
-            yield from map(Text, _beside((INDENT + fitted(name, LONGEST_NAME)).ljust(margin), sentence, width))
+            label = fitted(name, LONGEST_NAME).ljust(name_width + 2) if names else ""
+            yield from map(Text, _beside(INDENT + label, sentence, width))
     yield from map(Text, wrapped(timeline.left_out, width))
 
 

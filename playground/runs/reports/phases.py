@@ -26,7 +26,7 @@ from playground.status.slow_threshold import SLOW_THRESHOLD
 
 
 class PhaseOutage(Record, frozen=True):
-    """The longest outage that started in a phase, and what all the outages of that phase affected together."""
+    """The longest outage that started in a phase, with the extent of all that were at least half as long."""
 
     length: int
     is_open: bool
@@ -286,22 +286,22 @@ def _kind_rows(service: str, client: str, part: _Slice, *, differs: bool) -> Ite
 
 def _row(service: str, group: _Group, part: _Slice, *, differs: bool) -> PhaseRow:
     requests = group.select(part.requests)
+    outages = group.met(part.outages)
     earlier_ends = [outage.until for outage in group.met(part.earlier_outages)]
     return PhaseRow(
         service=service,
         client=group.client,
         kind=group.kind,
         requests=stats_of(requests, part.slow_threshold),
-        outage=_phase_outage(group.met(part.outages)),
+        outage=combined_outage(outages) if outages else None,
         earlier_outage_until=max(earlier_ends, default=None),
         is_slower=is_slower(requests, group.select(part.baseline), part.slow_threshold),
         differs=differs,
     )
 
 
-def _phase_outage(outages: Sequence[Period]) -> PhaseOutage | None:
-    if not outages:
-        return None
+def combined_outage(outages: Sequence[Period]) -> PhaseOutage:
+    """Return the length of the longest of these outages, with the extent of all that are about as long."""
     longest = max(outages, key=lambda outage: outage.longest)
     # The length is that of the longest outage, so a much shorter one must not widen what it applies to.
     comparable = [outage for outage in outages if 2 * outage.longest >= longest.longest]

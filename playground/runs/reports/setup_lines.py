@@ -30,8 +30,6 @@ def add_setup(document: Document, setup: RunSetup, cluster_line: str) -> None:
         network += f" within a zone, and {lasting(setup.latency_between_zones)} between zones"
 
     facts = [f"simulation of {counted(len(setup.servers), 'server')}", cluster_line, zone_line(setup), network]
-    if setup.overrides:
-        facts.append(f"settings that override the script: {', '.join(setup.overrides)}")
     document.bullets(fact[0].upper() + fact[1:] for fact in facts if fact)
     if setup.script:
         document.code(setup.script.strip())

@@ -13,12 +13,12 @@ from playground.status.words import lasting
 
 STOPPING_COMMANDS = ("kill ", "power-loss ", "shut down ")
 """Prefixes of the commands that take a node down."""
+CUTTING_COMMANDS = ("isolate ", "partition ", "cut ")
+"""Prefixes of the commands that partition the network."""
 MAX_ACTIONS_IN_HEADING = 8
 MAX_ACTIONS_IN_LABEL = 2
 MOST_NAMED = 3
 """How many faults a heading names, where it has too many to name all."""
-MAX_RECALLED_LENGTH = 16
-"""The length up to which a phase's label repeats a fault that ends, although no other fault is active."""
 
 
 class _Action(NamedTuple):
@@ -54,9 +54,9 @@ def phase_label(steps: Sequence[Step]) -> str:
         return f"{texts[0]} and {counted(len(texts) - 1, 'more step')}"
 
     first = steps[0]
-    ends_only_fault = len(texts) == 1 and not first.faults and not first.repairs and not first.earlier
-    if ends_only_fault and len(first.ended[0].in_words) > MAX_RECALLED_LENGTH and not _restarts(first.ended[0], first):
-        return "end of the fault"
+    ends_only_fault = len(texts) == 1 and not (first.faults or first.repairs or first.earlier) and first.ended
+    if ends_only_fault and not _restarts(first.ended[0], first):
+        return "heal" if first.ended[0].command.startswith(CUTTING_COMMANDS) else "fault ends"
     return "; ".join(texts)
 
 
@@ -82,7 +82,7 @@ def _actions(step: Step, run_end: int) -> list[_Action]:
         actions.append(_Action(repair.since, repair.place, visible(repair.in_words)))
     for fault in step.faults:
         duration = fault.until - fault.since if fault.until < run_end else 0
-        actions.append(_Action(fault.since, fault.place, _as_typed(fault), duration))
+        actions.append(_Action(fault.since, fault.place, _as_typed(fault, step), duration))
     return sorted(actions)
 
 
@@ -102,8 +102,20 @@ def _restarts(fault: FaultSpan, step: Step) -> bool:
     return still_down.isdisjoint(fault.targets)
 
 
-def _as_typed(fault: FaultSpan) -> str:
-    """Return the command. One that went to several services is recorded under the first, which would mislead here."""
-    if len(fault.services) > 1:
-        return visible(fault.in_words.removeprefix(f"{fault.services[0]}: "))
-    return visible(fault.in_words)
+def _as_typed(fault: FaultSpan, step: Step) -> str:
+    """Return the command, with its service only if it went to one of several."""
+    text = fault.in_words
+    if fault.services and (len(fault.services) > 1 or len(step.reactions) == 1):
+        text = text.removeprefix(f"{fault.services[0]}: ")
+    return visible(text)
+
+
+def is_idle(step: Step) -> bool:
+    """Return whether a step only stops, or ceases to stop, nodes that an earlier fault keeps down anyway."""
+    down = {node for fault in step.earlier if fault.command.startswith(STOPPING_COMMANDS) for node in fault.targets}
+    faults = (*step.faults, *step.ended)
+    if step.repairs or not faults:
+        return False
+    return all(
+        fault.command.startswith(STOPPING_COMMANDS) and fault.targets and down >= {*fault.targets} for fault in faults
+    )

@@ -63,7 +63,8 @@ class Strips:
         yield from self.fault_lines()
         histories = histories_of(self._overview)
         strips = list(map(self._strip, histories))
-        loads = {name: own.load for name, own in self._overview.experiences.items() if own.load}
+        experiences = self._overview.experiences
+        loads = {self._overview.label_of(name): own.load for name, own in experiences.items() if own.load}
         for name, strip in zip(names_of_strips(self._overview), strips, strict=True):
             yield self._line(name, "") + _coloured(strip)
             if name in loads:
@@ -166,10 +167,11 @@ def histories_of(overview: Overview) -> list[RequestHistory]:
 
 def names_of_strips(overview: Overview) -> list[str]:
     """Each service, and below it the clients that were cut off from it."""
-    experiences = overview.experiences.items()
-    return [
-        name for service, own in experiences for name in (service, *(f" {client}" for client in own.client_outages))
-    ]
+    names = []
+    for service, experience in overview.experiences.items():
+        names.append(overview.label_of(service))
+        names += [f" {client}" for client in experience.client_outages]
+    return names
 
 
 def _bundled(faults: Sequence[FaultSpan]) -> list[FaultSpan]:

@@ -1,24 +1,20 @@
-"""Prints the report of `playground run`, for a terminal, a file or a pipe.
+"""Renders a `RunReport` as the text of `playground run`, for a terminal, a file or a pipe.
 
 `print_report` prints these parts, from top to bottom:
 
     opening    a mark for the outcome, the scenario's title, and a count of the checks
     checks     each check that failed, and the events that led to the failure
-    headline   one sentence on how the run ended; in a run that passes, it is part of the opening
-    middle     the timeline and the table of figures, and the answers of `show` steps
-    summary    counts of faults and requests
-    closing    what to try next, the digest, and the command that repeats the run
-
-Two parts of a result are optional. Its `overview` has the figures of the services side by side, and its `account` the
-scenario's description and steps. A run of users' programs or of real clients usually has neither, and so no timeline.
+    headline   the impact of the run, and what qualifies it; in a run that passes, it is part of the opening
+    body       the strips, the phase table, the timeline and the summary, and the output of `show` steps
+    statistics counts of faults and requests
+    closing    the verdict, what to try next, the digest, and the command that repeats the run
 
 Scripts rely on the first line, on the digest and on the `repeat:` line. This file decides the order, the colours and
-the line breaks. The wording comes from `sentences`, `headline` and `layout`.
+the line breaks. `report` decides the content, and `layout` lays out the body.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 from textwrap import wrap
 from typing import TYPE_CHECKING
@@ -26,30 +22,13 @@ from typing import TYPE_CHECKING
 from rich.console import Console
 from rich.text import Text
 
-from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
-from playground.io.escaping import visible
-from playground.runs.playing.background import without_background
-from playground.runs.playing.result import STEPS, RunResult
-from playground.runs.playing.scoreboard import COLUMNS
-from playground.runs.reports.headline import closing_words, headline, lasting_harm, own_words
-from playground.runs.reports.layout import assumption_lines, middle_of, wrapped
-from playground.runs.reports.sentences import (
-    blame_command,
-    brief_lines,
-    caveat,
-    check_lines,
-    design_lines,
-    next_command,
-    seconds,
-    size_line,
-    story_in_brief,
-    summary_lines,
-    unserved_line,
-    verdict_line,
-)
-from playground.runs.steps.line import Claim
-from playground.runs.steps.show import ReportBlock, WalkBlock
+from playground.runs.playing.result import RunResult
+from playground.runs.reports.check_entries import EXPECTED, CheckEntry
+from playground.runs.reports.layout import assumption_lines, body_lines, caveat_lines, remark_lines, wrapped
+from playground.runs.reports.report import RunReport, report_of
+from playground.runs.reports.sentences import size_line
+from playground.runs.reports.shown_blocks import ShownBlock
 from playground.session.events.lines import TIME_WIDTH
 from playground.session.events.notation import Notations
 
@@ -69,8 +48,6 @@ _INDENT = 2
 _DETAIL_INDENT = 4
 """The indent of a line that explains the one above it."""
 
-MOST_STEPS = 5
-"""How many failed steps are printed without -v."""
 MARKS = {
     "pass": ("✓", "green"),
     "fail": ("✗", "bold red"),
@@ -79,7 +56,8 @@ MARKS = {
     "nothing": ("-", "dim"),
 }
 """The symbol and the colour for each sign of a check, and for each outcome of a run."""
-_EXPECTED_FAILURE_MARK = ("!", "yellow")
+_WARNING_MARK = ("!", "yellow")
+"""The mark of a check that fails as expected, and of the verdict of a run that passes despite lasting damage."""
 
 
 def print_report(
@@ -94,20 +72,23 @@ def print_report(
 
     `story` is the trace of a failure: a heading, and a line for each event. `advice` replaces the usual next command.
     """
-    if not verbose:
-        result = without_background(result)
-    report = _ReportPrinter(result, console, verbose=verbose)
+    print_run_report(report_of(result, verbose), wall_seconds, console, story, advice)
 
-    report.print_opening()
-    report.print_checks()
-    report.print_failure_trace(story)
-    if result.outcome != "pass":
-        report.print_headline()
-    elif result.account and result.account.story:
-        report.print_description(result.account.story)
-    report.print_middle()
-    report.print_summary(wall_seconds)
-    report.print_closing(advice)
+
+def print_run_report(
+    report: RunReport, wall_seconds: float, console: Console, story: Sequence[str] = (), advice: str = ""
+) -> None:
+    """Print a report that has been built already. The other arguments are those of `print_report`."""
+    printer = _ReportPrinter(report, console)
+    printer.print_opening()
+    printer.print_checks()
+    printer.print_failure_trace(story)
+    if report.result.outcome != "pass":
+        printer.print_headline()
+    printer.print_description()
+    printer.print_body()
+    printer.print_statistics(wall_seconds)
+    printer.print_closing(advice)
 
 
 def width_of_tables(console: Console | None = None) -> int:
@@ -121,10 +102,11 @@ def width_of_tables(console: Console | None = None) -> int:
 class _ReportPrinter:
     """Prints the parts of one run's report."""
 
-    def __init__(self, result: RunResult, console: Console, *, verbose: bool) -> None:
+    def __init__(self, report: RunReport, console: Console) -> None:
+        result = report.result
+        self._report = report
         self._result = result
         self._console = console
-        self._verbose = verbose
         self._width = width_of_tables(console)
         self._wraps_prose = result.overview is not None and not result.overview.is_sparse
         """Whether sentences are wrapped in a file too. Beside the table of figures, a long line would stick out."""
@@ -135,15 +117,15 @@ class _ReportPrinter:
 
     def print_opening(self) -> None:
         """Print the title, and the headline if the run passes. Otherwise the checks come before the headline."""
-        result = self._result
+        report = self._report
         self._print_title()
-        if result.unserved:
-            self._print_line(Text(unserved_line(result), "yellow"))
-        if result.outcome == "pass":
+        if report.unserved:
+            self._print_line(Text(report.unserved, "yellow"))
+        if self._result.outcome == "pass":
             self.print_headline()
-        if result.outcome != "pass" or result.overview is None:
-            self._print_sentence(verdict_line(result, self._verbose))
-        for line in design_lines(result, accepted=False):
+        if self._result.outcome != "pass" or report.results is None:
+            self._print_sentence(report.tally)
+        for line in report.other_weaknesses:
             self._print_line(Text(line, "yellow"))
 
     def _print_title(self) -> None:
@@ -161,25 +143,25 @@ class _ReportPrinter:
 
         if result.interrupted:
             heading.append(" (interrupted; checked up to that point)")
-        heading.append(caveat(result), "yellow")
+        heading.append(self._report.title_note, "yellow")
         self._console.print(heading, soft_wrap=not self._console.is_terminal)
 
     def print_headline(self) -> None:
         """Print how the run ended: in the scenario's own words, in ours, and under which assumptions."""
-        result = self._result
-        for sentence in own_words(result):
+        report = self._report
+        for sentence in report.points:
             self._print_wrapped(sentence, "bold")
+        for sentence in report.headline:
+            self._print_wrapped(sentence, "yellow" if report.is_degraded else "")
 
-        colour = "yellow" if lasting_harm(result) else ""
-        self._print_wrapped(headline(result), colour)
-
-        for line in assumption_lines(result.assumptions, self._width):
+        for line in assumption_lines(report.assumptions, self._width):
             self._print_unbroken(line)
+        for text in caveat_lines(report, self._width):
+            self._print_line(text)
 
-    def print_description(self, description: str) -> None:
-        """Print what the scenario says of itself: in full with -v, and otherwise in brief."""
-        paragraphs = description.split("\n\n") if self._verbose else [story_in_brief(description)]
-        for paragraph in paragraphs:
+    def print_description(self) -> None:
+        """Print the paragraphs in which the scenario describes itself."""
+        for paragraph in self._report.description:
             self._console.print()
             for line in wrap(paragraph, self._width, break_on_hyphens=False):
                 self._print_line(Text(line, "dim"))
@@ -188,17 +170,10 @@ class _ReportPrinter:
 
     def print_checks(self) -> None:
         """Print the checks. Those that pass come first, so that a failure is next to the events that explain it."""
-        result = self._result
-        passing = [check for check in result.checks if check.verdict == "pass"]
-        if self._verbose:
-            self._print_passing_checks([check for check in passing if not check.is_expected_failure])
-        self._print_expected_failures([check for check in passing if check.is_expected_failure])
-
-        for check in result.checks:
-            if check.name == STEPS and check.verdict == "fail" and result.failed_steps:
-                self._print_failed_steps(result.failed_steps)
-            elif check.verdict != "pass":
-                self._print_check(check, with_expectation=True)
+        if self._report.verbose:
+            self._print_passing_checks(self._report.passing_checks)
+        for entry in self._report.checks:
+            self._print_check(entry)
 
     def _print_passing_checks(self, checks: Sequence[CheckResult]) -> None:
         """Print checks in two columns: as a table on a terminal, and elsewhere with one line for each."""
@@ -220,68 +195,32 @@ class _ReportPrinter:
             table.add_row(Text(f"  {mark} {check.name}", colour), Text(check.printable, "dim"))
         self._console.print(table)
 
-    def _print_expected_failures(self, checks: Sequence[CheckResult]) -> None:
-        """Print the checks that fail as the scenario expects, below the scenario's reason."""
-        result = self._result
-        if not self._verbose:
-            checks = [check for check in checks if check.name not in result.excused]
-        if checks and result.because:
-            self._print_sentence(f"Reason: {visible(result.because)}")
-        for check in checks:
-            # The headline of a run that passes has said already that a failure is expected.
-            self._print_check(check, with_expectation=result.outcome != "pass")
+    def _print_check(self, entry: CheckEntry) -> None:
+        """Print one check that did not simply pass, or one failed step: a heading, and its details below."""
+        if not entry.label:
+            self._print_sentence(entry.summary)
+            return
 
-    def _print_check(self, check: CheckResult, *, with_expectation: bool) -> None:
-        """Print one check that did not simply pass: a heading, and its details below."""
-        summary, *details = check_lines(check, self._verbose, with_expectation)
-
-        mark, colour = _EXPECTED_FAILURE_MARK if check.is_expected_failure else MARKS[check.verdict]
-        label = f"{mark} {check.name}"
-        heading = f"{label}{self._service_note(check)}: {summary}"
-        first_line, *other_lines = wrapped(heading, self._width) if self._wraps_prose else [heading]
+        mark, colour = _WARNING_MARK if entry.sign == EXPECTED else MARKS[entry.sign]
+        label = f"{mark} {entry.label}"
+        heading = label + entry.summary
+        wraps_heading = self._wraps_prose and not entry.is_step  # A step stays as it is in the script.
+        first_line, *other_lines = wrapped(heading, self._width) if wraps_heading else [heading]
         coloured_line = Text(first_line)
         coloured_line.stylize(colour, 0, len(label))
         self._print_line(coloured_line)
         for line in other_lines:
             self._print_line(line)
 
-        self._print_check_details(check, details)
-        if check.holds is False:
-            self._explain_notation([summary, *details])
-
-    def _service_note(self, check: CheckResult) -> str:
-        """Name the check's service if the run has several, unless the check's id begins with that name."""
-        if not check.service or check.name.startswith(f"{check.service}:"):
-            return ""
-        services = {other.service for other in self._result.checks if other.service}
-        return f" (in the {check.service} service)" if len(services) > 1 else ""
-
-    def _print_check_details(self, check: CheckResult, details: Sequence[str]) -> None:
-        # A proof is drawn in columns below the first sentence, and wrapping would break those.
-        has_drawing = "\n" in check.own_detail
-        for index, detail in enumerate(details):
-            is_prose = index == 0 or not has_drawing
-            lines = self._wrap_detail(detail) if is_prose and self._wraps_prose else [detail]
-            for line in lines:
+        for index, detail in enumerate(entry.details):
+            # The first detail of a step is its outcome, which scripts search for. Its causes follow.
+            wraps = index > 0 if entry.is_step else self._wraps_prose
+            for line in self._wrap_detail(detail) if wraps else [detail]:
                 self._print_line(line, indent=_DETAIL_INDENT if line else 0)
-
-    def _print_failed_steps(self, steps: Sequence[Claim]) -> None:
-        """Print the steps that failed, each with the causes that no step above it has had."""
-        mark, colour = MARKS["fail"]
-        shown = steps if self._verbose else steps[:MOST_STEPS]
-        printed_causes: set[str] = set()
-        for step in shown:
-            self._print_line(Text(f"{mark} line {step.line}: {visible(step.text)}", colour))
-            self._print_line(f"at {seconds(step.at)}: {visible(step.detail)}", indent=_DETAIL_INDENT)
-
-            new_causes = [cause for cause in step.causes if cause not in printed_causes]
-            for cause in new_causes:
-                for line in self._wrap_detail(cause):
-                    self._print_line(line, indent=_DETAIL_INDENT)
-            printed_causes.update(new_causes)
-
-        if hidden := len(steps) - len(shown):
-            self._print_line(f"-v shows {counted(hidden, 'more failed step')}.")
+        for line in entry.drawing:
+            self._print_line(line, indent=_DETAIL_INDENT if line else 0)
+        if entry.is_violation:
+            self._explain_notation([entry.summary, *entry.details, *entry.drawing])
 
     def print_failure_trace(self, trace: Sequence[str]) -> None:
         """Print the events that led to a failure. A long event continues below its sentence, so the times stand out."""
@@ -294,102 +233,72 @@ class _ReportPrinter:
                 self._print_line(line)
             self._explain_notation([event])
 
-    # ------------------------------------------------------------ the middle
+    # ------------------------------------------------------------ the body
 
-    def print_middle(self) -> None:
-        """Print the timeline and the table of figures if the run has them, and then what its steps have shown."""
-        result = self._result
-        if result.overview is None:
-            lines = [Text(line, "yellow") for line in design_lines(result, accepted=True)]
+    def print_body(self) -> None:
+        """Print the strips, tables and timeline if the run has them, and then the output of its `show` steps."""
+        report = self._report
+        if report.results is None:
+            lines = [Text(line, "yellow") for line in report.accepted_weaknesses]
         else:
-            lines = list(middle_of(result, result.overview, self._width, self._verbose))
+            lines = [Text(), *body_lines(report, self._width), *remark_lines(report, self._width)]
         for text in lines:
             self._print_line(text, indent=_INDENT if text else 0)
 
-        for block in result.shown:
-            if isinstance(block, WalkBlock):
-                self._print_walkthrough(block)
-            elif block.columns == COLUMNS:
-                self._print_scoreboard_notes(block)
-            elif result.is_summed_up(block) and not self._verbose:
-                continue
-            elif block.columns:
-                self._print_table(block)
-            elif result.account is None:  # Otherwise the timeline has the single values.
-                self._print_values(block)
+        for block in report.shown:
+            self._print_block(block)
 
-    def _print_walkthrough(self, block: WalkBlock) -> None:
-        self._print_line(Text(f"{visible(block.label)}, step by step:", "bold"))
+    def _print_block(self, block: ShownBlock) -> None:
+        if block.heading:
+            self._print_line(Text(block.heading, "bold" if block.is_walkthrough else ""))
+        if block.table:
+            self._print_table(block.table)
         for line in block.lines:
-            self._print_line(visible(line), indent=_DETAIL_INDENT)
+            self._print_line(line, indent=_DETAIL_INDENT if block.is_walkthrough else _INDENT)
 
-    def _print_scoreboard_notes(self, block: ReportBlock) -> None:
-        """Print only the lines below the comparison of services, because the table of figures has its numbers."""
-        if self._verbose:
-            for line in block.lines:
-                self._print_line(visible(line))
-
-    def _print_values(self, block: ReportBlock) -> None:
-        for value in block.answers:
-            sentence = _value_sentence(block.label, value, seconds(block.at))
-            self._print_line(visible(sentence))
-
-    def _print_table(self, block: ReportBlock) -> None:
-        """Print the table of a `show` step, below its label and time, and followed by its lines."""
+    def _print_table(self, grid: Sequence[Sequence[str]]) -> None:
         console = self._console
-        self._print_line(f"{visible(block.label)}, as of {seconds(block.at)}:")
-
-        table = _make_table(block.rows, block.columns, gap=2)
+        headings, *rows = grid
+        table = _make_table(rows, headings, gap=2)
         natural_width = console.measure(table, options=console.options.update(max_width=WIDE)).maximum
         if not console.is_terminal:
             table.width = natural_width
         elif natural_width > console.width:
-            table = _make_table(block.rows, block.columns, gap=1)
+            table = _make_table(rows, headings, gap=1)
         console.print(table, crop=console.is_terminal)
 
-        for line in block.lines:
-            self._print_line(visible(line))
+    # ------------------------------------------------------------ the statistics and the closing
 
-    # ------------------------------------------------------------ the summary and the closing
-
-    def print_summary(self, wall_seconds: float) -> None:
+    def print_statistics(self, wall_seconds: float) -> None:
         """Print the run's statistics: all with -v, and otherwise a few, with the checks that the scenario is about."""
-        result = self._result
-        if self._verbose:
-            for line in [*summary_lines(result), size_line(result, wall_seconds)]:
-                self._print_line(visible(line))
+        report = self._report
+        if report.verbose:
+            for line in [*report.statistics, size_line(self._result, wall_seconds)]:
+                self._print_line(line)
                 self._explain_notation([line])
             return
 
-        with_faults = result.overview is None or result.has_random_faults
-        for line in brief_lines(result, with_faults=with_faults):
-            self._print_sentence(visible(line))
+        for line in report.statistics:
+            self._print_sentence(line)
             self._explain_notation([line])
-        self._print_featured_checks()
-
-    def _print_featured_checks(self) -> None:
-        """Print the checks that the scenario is about. Those that do not hold stand at the top already."""
-        result = self._result
-        featured = result.account.shown_checks if result.account else ()
-        for check in result.checks:
-            if check.name in featured and check.holds and check.verdict == "pass":
-                mark, _ = MARKS[check.sign]
-                self._print_wrapped(f"{mark} {check.name}: {check.printable}")
+        for check in report.passing_checks:
+            mark, _ = MARKS[check.sign]
+            self._print_wrapped(f"{mark} {check.name}: {check.printable}")
 
     def print_closing(self, advice: str) -> None:
         """Print the digest, and the commands that explain or repeat the run."""
+        report = self._report
         result = self._result
-        if result.overview is not None:
+        if report.results is not None:
             # Repeat the outcome, because the timeline may have scrolled the first lines away.
-            mark, colour = MARKS[result.outcome]
-            self._print_wrapped(f"{mark} {closing_words(result, self._verbose)}", colour)
+            is_qualified = report.is_degraded and result.outcome == "pass"
+            mark, colour = _WARNING_MARK if is_qualified else MARKS[result.outcome]
+            self._print_wrapped(f"{mark} {report.verdict}", colour)
 
-        if blame := blame_command(result):
-            self._print_unbroken(f"To see the impact of each fault: {blame}")
-        if not advice:
-            advice = next_command(result)
-        if advice:
-            self._print_unbroken(f"next: {advice}", "bold")
+        if report.blame_command:
+            self._print_unbroken(f"To see the impact of each fault: {report.blame_command}")
+        if next_command := advice or report.next_command:
+            self._print_unbroken(f"next: {next_command}", "bold")
 
         self._print_unbroken(f"digest {result.digest}", "dim")
         if result.typed:
@@ -436,33 +345,14 @@ class _ReportPrinter:
             self._print_line(Text(f"notation: {clause}", "dim"), indent=_DETAIL_INDENT)
 
 
-def _value_sentence(label: str, value: str, when: str) -> str:
-    """Word the single value of a `show` step. A count of lost records has a plainer sentence of its own."""
-    lost_records = re.fullmatch(r"number of ((?:acknowledged )?record)s lost(.*)", label)
-    if lost_records and value.isdigit():
-        noun, qualifier = lost_records.groups()
-        return f"in total, {counted(int(value), noun)} had been lost{qualifier} by {when}"
-    return f"at {when}, {_as_subject(label)} is {value}"
-
-
-def _as_subject(label: str) -> str:
-    """Make a label the subject of a sentence. It is the scenario's own text, so it is quoted unless it surely fits."""
-    if label.startswith("number of "):
-        return f"the {label}"
-    is_function_call = re.fullmatch(r"[\w-]+\(.*\)", label)
-    if is_function_call:
-        return f"`{label}`"
-    return f'the value of "{label}"'
-
-
 def _make_table(rows: Iterable[Sequence[str]], headings: Sequence[str], gap: int) -> Table:
     """Make a table with `gap` spaces between columns. On a narrow terminal, its headings are wrapped and not cut."""
     from rich.table import Table
 
     table = Table(box=None, padding=(0, 0, 0, gap), header_style="dim")
     for index, heading in enumerate(headings):
-        table.add_column(Text(visible(heading)), justify="left" if index == 0 else "right", overflow="fold")
+        table.add_column(Text(heading), justify="left" if index == 0 else "right", overflow="fold")
     for row in rows:
-        cells = [Text(visible(cell)) for cell in row]
+        cells = [Text(cell) for cell in row]
         table.add_row(*cells)
     return table

@@ -1,7 +1,7 @@
 """Words a run like the timeline of an incident: each fault in order, and what each service did after it.
 
 `incident` divides the run into *steps*. A step begins with a fault or a repair, and has each service's *reaction*: its
-outages, elections and failed requests. This file turns each step into an `Entry`, and `layout` prints the entries.
+outages, elections and moves. This file turns each step into an `Entry`, and `layout` prints the entries.
 
 A *period* is a group of outages that one sentence describes. A *moment* is a command or an observation of the scenario.
 The moments that belong to no step, such as typed requests, become *asides*: one-line entries between the steps.
@@ -19,19 +19,18 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.figures.measure.service_context import SEVERAL
+from playground.figures.measure.requests import Request
 from playground.figures.record import Period
+from playground.figures.request_stats import is_slower
 from playground.figures.words.load import busiest_sentence, step_sentences
 from playground.figures.words.moves import REASSIGNMENT, has_reassignment, move_sentences
 from playground.figures.words.outages import instant, main_phases, of_period, told_phases
 from playground.figures.words.sentences import (
-    LONGEST_ERROR,
     behind_words,
     format_unavailability,
     held_back_words,
-    request_words,
 )
-from playground.io.escaping import brief, visible
+from playground.io.escaping import visible
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.account import Kind, Moment
@@ -39,22 +38,22 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.weaknesses import HARMS, LOST
 from playground.runs.reports.incident import Reaction, Step, steps_of
+from playground.runs.reports.leader_notes import leader_note
 from playground.runs.reports.member_remarks import MemberRemark, member_remarks, place_of
 from playground.runs.reports.moments import asides, refusal
+from playground.runs.reports.phases import requests_by_step
+from playground.runs.reports.request_notes import cause_sentences, error_sentence
+from playground.runs.reports.step_labels import step_heading, still_active
 from playground.status.causes import Cause, Reason
 from playground.status.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
-from playground.status.words import lasting, listed
+from playground.status.words import lasting, listed, they
 
 MOST_STEPS = 8
-"""The most steps with faults that a brief report of a run under load shows, and the most faults in a heading."""
+"""The most steps with faults that a brief report of a run under load shows."""
 WORST_STEPS = 5
 """How many steps it shows of a run that has more."""
 MOST_PERIODS = 4
 """The most sentences in one step on the outages of a service, or on the cluster's own events. The rest is summed up."""
-MOST_NAMED = 3
-"""How many faults a heading names, where it has too many to name all."""
-STOPPING_COMMANDS = ("kill ", "power-loss ", "shut down ")
-"""Prefixes of the commands that take a node down."""
 MOST_ASIDES = 40
 """The most asides in a brief report. Of more, only the first and the last ones are shown.
 
@@ -78,6 +77,13 @@ class Entry(NamedTuple):
         """The heading, with the outcome if there is one."""
         return f"{self.heading} → {self.outcome}" if self.outcome else self.heading
 
+    def lines_with_services(self) -> Iterator[tuple[str, str]]:
+        """Yield the `lines`, with the service's name before each of its sentences and not only before the first."""
+        service = ""
+        for label, sentence in self.lines:
+            service = label or service
+            yield service, sentence
+
 
 class Timeline(NamedTuple):
     """The entries of a run, in order of time."""
@@ -85,6 +91,9 @@ class Timeline(NamedTuple):
     entries: Sequence[Entry]
     left_out: str = ""
     """A sentence on the steps that have no entry."""
+    omitted_faults: int = 0
+    """The number of faults in those steps."""
+    has_one_service: bool = False
 
 
 class _PlacedEntry(NamedTuple):
@@ -104,10 +113,10 @@ def timeline_of_run(result: RunResult, verbose: bool) -> Timeline:
         return Timeline(())
     moments = result.account.moments if result.account else ()
     assumed = [assumption.topic for assumption in result.assumptions]
-    return timeline_of(result.overview, verbose, moments, _lost_writes(result), unused_nodes(result), assumed)
+    return timeline_of(result.overview, verbose, moments, lost_write_times(result), unused_nodes(result), assumed)
 
 
-def _lost_writes(result: RunResult) -> dict[str, Sequence[int]]:
+def lost_write_times(result: RunResult) -> dict[str, Sequence[int]]:
     """Return, by service, when the writes were acknowledged that the checks have found to be lost."""
     lost_at: dict[str, Sequence[int]] = {}
     for check in result.checks:
@@ -135,13 +144,15 @@ def timeline_of(
     lost_at: Mapping[str, Sequence[int]] | None = None,
     unused: Sequence[StepWarning] = (),
     assumed: Collection[str] = (),
+    steps: Sequence[Step] | None = None,
 ) -> Timeline:
     """Build the timeline from a run's steps, with the other `moments` as asides between them.
 
     `lost_at` says, by service, when lost writes were acknowledged. `unused` are the remarks of `unused_nodes`.
-    `assumed` are the topics of the assumptions that the report states above the timeline.
+    `assumed` are the topics of the assumptions that the report states above the timeline. A caller that has the
+    `report_steps` already can pass them.
     """
-    steps = steps_of(overview, set(_faults_after_asides(moments)), lost_at)
+    steps = list(report_steps(overview, moments, lost_at) if steps is None else steps)
     writer = _StepWriter(overview, steps, assumed, verbose=verbose)
 
     is_quiet_start = steps[0].is_start and not _is_eventful(steps[0])
@@ -149,16 +160,30 @@ def timeline_of(
         del steps[0]
 
     left_out = ""
+    omitted_faults = 0
     limit = MOST_STEPS if overview.has_load else MOST_ASIDES
     steps_with_faults = [step for step in steps if step.faults]
     if len(steps_with_faults) > limit and not verbose:
-        steps, left_out = _keep_worst(steps)
+        steps = worst_steps(steps)
+        omitted_faults = sum(len(step.faults) for step in steps_with_faults) - sum(len(step.faults) for step in steps)
+        left_out = (
+            f"Showing the {len(steps)} worst periods; use -v to see the other {counted(omitted_faults, 'fault')}."
+        )
         moments = [moment for moment in moments if moment.kind is not Kind.REPAIR]
 
     placed, moments_in_steps = _step_entries(steps, writer, moments, unused)
     placed += _aside_entries(moments, moments_in_steps, verbose=verbose)
     placed.sort(key=lambda item: (item.at, item.moment_index))
-    return Timeline([item.entry for item in placed], left_out)
+    return Timeline([item.entry for item in placed], left_out, omitted_faults, len(overview.experiences) == 1)
+
+
+def report_steps(
+    overview: Overview, moments: Sequence[Moment], lost_at: Mapping[str, Sequence[int]] | None
+) -> list[Step]:
+    """Divide a run into the steps that its timeline and its phase table share."""
+    places = {span.place for span in _faults_after_asides(moments)}
+    apart = {fault for fault in overview.faults if fault.is_command and fault.place in places}
+    return steps_of(overview, apart, lost_at)
 
 
 def _faults_after_asides(moments: Sequence[Moment]) -> Iterator[FaultSpan]:
@@ -185,12 +210,10 @@ def _is_eventful(start: Step) -> bool:
     )
 
 
-def _keep_worst(steps: Sequence[Step]) -> tuple[list[Step], str]:
-    """Return the most harmful steps in order of time, and a sentence on the others."""
+def worst_steps(steps: Sequence[Step]) -> list[Step]:
+    """Return the `WORST_STEPS` with the most impact, in order of time."""
     worst_first = sorted(steps, key=lambda step: step.harm, reverse=True)
-    kept = sorted(worst_first[:WORST_STEPS], key=lambda step: step.time.start)
-    other_faults = sum(len(step.faults) for step in worst_first[WORST_STEPS:])
-    return kept, f"Showing the {len(kept)} worst periods; use -v to see the other {counted(other_faults, 'fault')}."
+    return sorted(worst_first[:WORST_STEPS], key=lambda step: step.time.start)
 
 
 def _step_entries(
@@ -201,7 +224,7 @@ def _step_entries(
     placed = []
     covered: set[int] = set()
     for step in steps:
-        indices = list(_moment_indices(step, moments, covered))
+        indices = list(_moment_indices(step, moments))
         own_remarks = [remark for remark in remarks if remark.place in indices]
         entry = writer.entry(step, [moments[index] for index in indices], own_remarks)
         if step.is_repair and not entry.lines and not entry.outcome:
@@ -214,17 +237,12 @@ def _step_entries(
     return placed, covered
 
 
-def _moment_indices(step: Step, moments: Sequence[Moment], covered: Collection[int]) -> Iterator[int]:
-    """Yield the indices of the step's commands among the moments.
-
-    One command can be given twice at one instant, so each fault takes only one moment, and none that is `covered`.
-    """
-    unmatched_faults = list(step.faults)
+def _moment_indices(step: Step, moments: Sequence[Moment]) -> Iterator[int]:
+    """Yield the indices of the step's commands among the moments."""
+    places = {fault.place for fault in step.faults}
     for index, moment in enumerate(moments):
-        if moment.kind is Kind.REPAIR and any(repair.since == moment.at for repair in step.repairs):
-            yield index
-        elif moment.span in unmatched_faults and index not in covered:
-            unmatched_faults.remove(moment.span)
+        is_own_repair = moment.kind is Kind.REPAIR and any(repair.since == moment.at for repair in step.repairs)
+        if is_own_repair or (moment.span and moment.span.place in places):
             yield index
 
 
@@ -256,6 +274,11 @@ class _StepWriter:
         for service in overview.experiences:
             self._dated_losses[service] = sum(len(step.reactions[service].lost) for step in steps)
 
+        self._steps = tuple(steps)
+        self._requests = {name: requests_by_step(name, own, steps) for name, own in overview.experiences.items()}
+        self._compares_modulo = verbose or all(map(_changes_members, overview.faults))
+        """Whether moves are compared with hash mod n. That is a distraction unless the run is about rebalancing."""
+
         # What the entries so far have said.
         self._previous_causes: dict[str, list[Cause]] = {service: [] for service in overview.experiences}
         """By service: the causes of the outages in the previous entry."""
@@ -271,34 +294,61 @@ class _StepWriter:
     def entry(self, step: Step, commands: Sequence[Moment], remarks: Sequence[MemberRemark]) -> Entry:
         """Word the next step. Only the services to which something happens, or that have a remark, get a line."""
         run_end = self._overview.until
-        lines = [("", sentence) for sentence in _event_sentences(step.events, run_end)]
+        lines = [("", sentence) for sentence in (*_event_sentences(step.events, run_end), *_boot_sentences(step))]
         has_harm = bool(lines)
-        # This asks which outages are news, so it must come before the writer remembers their causes.
-        returned = self._return_words(step) if step.is_repair and self._overview.has_load else ""
 
         for service, reaction in step.reactions.items():
             sentences: list[str] = []
             if reaction.is_touched:
                 harm = list(self._harm_sentences(service, reaction, reaction.time))
-                has_harm |= bool(harm)
+                requests = self._requests_during(service, reaction.time)
+                harm += self._request_sentences(service, reaction, requests)
+                is_troubled = bool(harm) or self._is_degraded(service, requests)
+                has_harm |= is_troubled
                 sentences = [*harm, *self._move_sentences(service, reaction)]
                 if reaction.load.calm:
                     sentences.append(busiest_sentence(reaction.load.calm))
-                self._remember(service, reaction, has_harm=bool(harm))
+                self._remember(service, reaction, has_harm=is_troubled)
 
             own_remarks = [remark.sentence for remark in remarks if remark.service == service]
             if own_remarks and not sentences and not self._moves_from(service, step):
                 own_remarks[0] = f"No effect: {own_remarks[0]}"
-            lines += _labelled(service, [*sentences, *own_remarks])
+            lines += _labelled(self._overview.label_of(service), [*sentences, *own_remarks])
 
-        heading = _heading(step, run_end)
-        refusals = [refusal(command) for command in commands]
-        outcome = "; ".join(text for text in (*refusals, returned) if text)
-        if has_harm:
-            heading += _still_in_force(_unrepaired(step))
-        elif self._overview.has_load and not outcome and not step.is_repair:
-            outcome = _harmless_outcome(step, self._troubled)
+        heading = step_heading(step, run_end)
+        notes = [leader_note(step, self._overview), still_active(step) if has_harm else ""]
+        if any(notes):
+            heading += f" ({'; '.join(filter(None, notes))})"
+
+        outcome = "; ".join(filter(None, map(refusal, commands)))
+        if self._overview.has_load and not (has_harm or outcome or step.is_repair):
+            outcome = _harmless_outcome(step, self._troubled, self._overview)
         return Entry(instant(step.time.start), heading, lines, outcome)
+
+    def _requests_during(self, service: str, time: range) -> list[Request]:
+        """Return the requests that count under the steps which start in this time."""
+        by_step = zip(self._steps, self._requests[service], strict=True)
+        return [request for step, requests in by_step if step.time.start in time for request in requests]
+
+    def _is_degraded(self, service: str, requests: Sequence[Request]) -> bool:
+        """Return whether some of the requests were slow or failed, or their median latency exceeds the baseline's."""
+        threshold = self._overview.experiences[service].slow_threshold
+        if any(request.is_troubled(threshold) for request in requests):
+            return True
+        return self._steps[0].is_start and is_slower(requests, self._requests[service][0], threshold)
+
+    def _request_sentences(self, service: str, reaction: Reaction, requests: Sequence[Request]) -> list[str]:
+        """Return the errors of a step's requests, and the causes of those that met no outage."""
+        if self._has_only_typed_requests(service):
+            return []
+        experience = self._overview.experiences[service]
+        outages = [period for step in self._steps for period in step.reactions[service].figures.periods]
+        end_state = self._overview.end_states.get(service)
+        errors = error_sentence(requests, end_state.members if end_state else ())
+        known = {cause.reason for cause in _main_causes(reaction.figures.periods)}
+        # An overload has sentences of its own.
+        causes = [] if reaction.load.overloads else list(cause_sentences(requests, outages, experience, known))
+        return [*causes, errors] if errors else causes
 
     def _remember(self, service: str, reaction: Reaction, *, has_harm: bool) -> None:
         self._previous_causes[service] = _main_causes(reaction.figures.periods)
@@ -316,21 +366,18 @@ class _StepWriter:
 
     def _move_sentences(self, service: str, reaction: Reaction) -> Iterator[str]:
         figures = self._overview.figures[service]
-        return move_sentences(figures, reaction.moves, reaction.time, self._verbose, self._is_reassignment_known)
-
-    def _return_words(self, repair: Step) -> str:
-        """Say how soon after a repair the outages end, apart from those whose own sentence says when."""
-        waits = []
-        for service, reaction in repair.reactions.items():
-            earlier = (period for period in reaction.figures.periods if period.is_earlier)
-            if reaction.back_at is None or any(self._is_news(service, period, reaction.time) for period in earlier):
-                continue
-            wait = lasting(reaction.back_at - reaction.time.start)
-            waits.append(f"{wait} ({service})" if len(repair.reactions) > 1 else wait)
-        return f"service recovers after {listed(waits, len(waits))}" if waits else ""
+        return move_sentences(
+            figures,
+            reaction.moves,
+            reaction.time,
+            self._verbose,
+            self._is_reassignment_known,
+            compares_modulo=self._compares_modulo,
+            names_product=bool(self._overview.products),
+        )
 
     def _harm_sentences(self, service: str, reaction: Reaction, time: range) -> Iterator[str]:
-        """Yield what went wrong in one service during one step: lost writes, outages, backlogs, and then counts."""
+        """Yield what went wrong in one service during one step: lost writes, outages, backlogs and elections."""
         if reaction.lost:
             lost_in_run = self._overview.figures[service].lost_writes
             are_all_dated = lost_in_run is None or self._dated_losses[service] >= lost_in_run
@@ -344,8 +391,6 @@ class _StepWriter:
             yield _capitalised(held_back_words(backlog))
 
         counts = list(_election_sentences(reaction))
-        if not self._has_only_typed_requests(service):
-            counts += _request_sentences(reaction)
         if stale_reads := reaction.figures.stale_reads:
             verb = "is" if stale_reads == 1 else "are"
             counts.append(f"{counted(stale_reads, 'read')} {verb} stale.")
@@ -414,6 +459,11 @@ class _StepWriter:
         return replace(period, phases=tuple(phases))
 
 
+def _changes_members(fault: FaultSpan) -> bool:
+    """Return whether a command adds or removes a node."""
+    return fault.since == fault.until and bool(fault.services) and bool(fault.targets)
+
+
 def _labelled(service: str, sentences: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Turn a service's sentences into lines of an entry. Only the first has the service's name."""
     label = service
@@ -452,61 +502,7 @@ def _minor_periods(periods: Sequence[Period]) -> list[Period]:
 # ---------------------------------------------------------------- an entry's first line
 
 
-def _heading(step: Step, run_end: int) -> str:
-    """Name what is done at the beginning of a step, in order."""
-    if step.is_start:
-        return "start of the run"
-
-    repaired_at = {repair.since for repair in step.repairs}
-    timed_out = [fault for fault in step.ended if fault.until not in repaired_at]
-    actions = [(fault.until, _fault_ending(fault, step)) for fault in timed_out]
-    actions += [(repair.since, visible(repair.command)) for repair in step.repairs]
-    for fault in step.faults:
-        text = _as_typed(fault)
-        if fault.since < fault.until < run_end:
-            text += f" for {lasting(fault.until - fault.since)}"
-        actions.append((fault.since, text))
-    faults = [text for _, text in sorted(actions, key=lambda action: action[0])]
-
-    if len(faults) > MOST_STEPS:
-        unnamed = len(faults) - MOST_NAMED
-        faults = [*faults[:MOST_NAMED], f"{unnamed:,} more faults"]
-    return "; ".join(faults)
-
-
-def _fault_ending(fault: FaultSpan, step: Step) -> str:
-    """Describe the end of a timed fault. Stopped nodes restart then, unless another fault keeps them down."""
-    stops = [other for other in (*step.earlier, *step.faults) if other.command.startswith(STOPPING_COMMANDS)]
-    still_down = {node for other in stops if other.until > fault.until for node in other.targets}
-    restarts = fault.command.startswith(STOPPING_COMMANDS) and still_down.isdisjoint(fault.targets)
-    event = "restart after" if restarts else "end of"
-    return f'{event} "{visible(fault.command)}"'
-
-
-def _as_typed(fault: FaultSpan) -> str:
-    """Return the command. One that went to several services is recorded under the first, which would mislead here."""
-    if len(fault.services) > 1:
-        return visible(fault.command.removeprefix(f"{fault.services[0]}: "))
-    return visible(fault.command)
-
-
-def _unrepaired(step: Step) -> list[FaultSpan]:
-    """Return the earlier faults without those that the step has partly ended, as `restart n1` does `kill n1 n2`."""
-    repaired = {node for repair in step.repairs for node in repair.targets}
-    return [fault for fault in step.earlier if repaired.isdisjoint(fault.targets)]
-
-
-def _still_in_force(earlier_faults: Sequence[FaultSpan]) -> str:
-    """Return the end of a heading that recalls the earlier faults which have not ended."""
-    if not earlier_faults:
-        return ""
-    if len(earlier_faults) > MOST_NAMED:
-        return f" ({len(earlier_faults):,} earlier faults are still active)"
-    commands = "; ".join(visible(fault.command) for fault in earlier_faults)
-    return f" (still active: {commands})"
-
-
-def _harmless_outcome(step: Step, troubled: Collection[str]) -> str:
+def _harmless_outcome(step: Step, troubled: Collection[str], overview: Overview) -> str:
     """Say what can be said of a step without new harm. That is nothing if it is too short to show any."""
     duration = len(step.time)
     if duration < SLOW_THRESHOLD:
@@ -515,7 +511,7 @@ def _harmless_outcome(step: Step, troubled: Collection[str]) -> str:
     touched = {service: reaction for service, reaction in step.reactions.items() if reaction.is_touched}
     outcome = _calm_words(list(touched.values()), duration)
     if outcome and any(service not in touched for service in troubled):  # Those suffer from an earlier step.
-        return f"{listed(list(touched))}: {outcome}" if touched else ""
+        return f"{listed([overview.label_of(service) for service in touched])}: {outcome}" if touched else ""
     return outcome
 
 
@@ -544,6 +540,15 @@ def _event_sentences(events: Sequence[FaultSpan], run_end: int) -> Iterator[str]
 
     if further_events := events[MOST_PERIODS:]:
         yield f"This happens {counted(len(further_events), 'more time')}."
+
+
+def _boot_sentences(step: Step) -> Iterator[str]:
+    """Yield when the nodes of a step's faults are running again, if they need time to start."""
+    for fault in step.faults:
+        if fault.back_at is not None:
+            nodes = they(fault.targets, "is", "are")
+            downtime = lasting(fault.back_at - fault.since)
+            yield f"{nodes} running again at {instant(fault.back_at)}, after {downtime} (including start_time)."
 
 
 def _lost_writes_sentence(acknowledged_at: Sequence[int], *, is_exact: bool) -> str:
@@ -577,30 +582,6 @@ def _election_sentences(reaction: Reaction) -> Iterator[str]:
         yield f"{last.node} is elected at {instant(last.since)}."
     else:
         yield f"{len(reaction.elected):,} leaders are elected, the last at {instant(last.since)}."
-
-
-def _request_sentences(reaction: Reaction) -> Iterator[str]:
-    """Yield how many requests failed in the step's outages, and how those fared that met no outage."""
-    if not reaction.has_requests:
-        yield "Request counts are no longer available for this period."
-        return
-
-    # An outage's sentence says already that requests had to wait. This names their error, since people search for that.
-    figures = reaction.figures
-    if failed := reaction.failed_in_outages:
-        errors = Counter(request.error for request in failed)
-        commonest_error, _ = errors.most_common(1)[0]
-        quotation = f' ("{brief(commonest_error, LONGEST_ERROR)}")' if commonest_error else ""
-        verb = "fails" if len(failed) == 1 else "fail"
-        yield f"{counted(len(failed), 'request')} {verb}{quotation}."
-        if figures.error == commonest_error:
-            figures = replace(figures, error="")  # The next sentence need not quote it again.
-
-    has_outage = bool(figures.periods)
-    if reaction.unexplained and not has_outage:
-        yield _capitalised(request_words(figures))
-    elif figures.failed or reaction.unexplained >= SEVERAL:
-        yield f"Apart from outages, {request_words(figures)}"
 
 
 def _capitalised(sentence: str) -> str:

@@ -1,4 +1,4 @@
-"""What the screen shows of a run's report: the same sentence, table and timeline, with what matters most on top."""
+"""What the screen shows of a run's report: the same headline, tables and timeline, with what matters most on top."""
 
 from __future__ import annotations
 
@@ -17,19 +17,21 @@ from playground.runs.playing.result import LIVENESS, STEPS, RunResult, expected
 from playground.runs.playing.run import Run, allowed_to_fail
 from playground.runs.playing.scoreboard import COLUMNS
 from playground.runs.playing.suspects import with_suspects_tested
-from playground.runs.reports.figure_table import run_rows
-from playground.runs.reports.headline import broken_checks, headline, lasting_harm
+from playground.runs.reports.headline import broken_checks, lasting_harm
 from playground.runs.reports.layout import (
     assumption_lines,
+    caveat_lines,
+    distribution_lines,
     headed_table,
-    holdings_lines,
-    remarks_of,
+    phase_table_lines,
+    remark_lines,
+    summary_lines,
     timeline_lines,
     wrapped,
 )
 from playground.runs.reports.on_screen.ending import Cell, Ending
+from playground.runs.reports.report import RunReport, report_of
 from playground.runs.reports.sentences import brief_lines, check_lines, seconds, unserved_line, verdict_line
-from playground.runs.reports.timeline import timeline_of_run
 from playground.runs.steps.line import Claim
 from playground.runs.steps.show import VALUE_PLACEHOLDER, ReportBlock, WalkBlock
 from playground.session.plugin.followed import Tone
@@ -51,6 +53,8 @@ class Conclusion:
     is_late: bool
     """Whether some harm may have come only with the final checks. A run that goes on need not meet it."""
     _lines: dict[int, list[Text]] = field(default_factory=dict)
+    report: RunReport | None = None
+    """The report of the `result`, if it has been built already."""
 
     @property
     def has_violation(self) -> bool:
@@ -67,14 +71,17 @@ class Conclusion:
         yield from _paragraphs([self.sentence.text], width, f"bold {STYLES[self.sentence.tone]}")
         for note in self.notes:
             yield from _paragraphs([note.text], width, STYLES[note.tone])
-        yield from _paragraphs(list(assumption_lines(result.assumptions, width)), width, "dim")
-        if result.overview is not None:
-            if result.overview.has_load:
-                yield from headed_table(run_rows(result.overview), width)
+        report = self.report or _report(result)
+        yield from _paragraphs(list(assumption_lines(report.assumptions, width)), width, "dim")
+        if report.results is not None:
+            yield from summary_lines(report.summary_table(is_narrow=True), width)
             yield Text()
-            yield from timeline_lines(timeline_of_run(result, verbose=True), width)
-            yield from holdings_lines(result.overview, width)
-            yield from remarks_of(result, width, verbose=True)
+            if phases := phase_table_lines(report.results, width):
+                yield from (*phases, Text())
+            yield from timeline_lines(report.results.timeline, width)
+            yield from distribution_lines(report.holdings, width)
+            yield from remark_lines(report, width)
+            yield from caveat_lines(report, width)
         # The sections describe the servers after the final healing, which the picture does not show.
         yield from _paragraphs(brief_lines(replace(result, sections=()), with_faults=False), width)
         for block in result.shown:
@@ -91,7 +98,16 @@ def conclude(ending: Ending) -> Conclusion:
     notes = [*_own_words(run, result), *_complaints(ending, result)]
     if is_late:
         notes.append(Cell(LATE))
-    return Conclusion(result, Cell(_sentence(result), _tone(result)), tuple(notes), _harm(result), is_late)
+    report = _report(result)
+    sentence = Cell(_sentence(report), _tone(result))
+    return Conclusion(result, sentence, tuple(notes), _harm(result), is_late, report=report)
+
+
+def _report(result: RunResult) -> RunReport:
+    """Build the report with every step. The screen has no -v, but it can scroll."""
+    brief = report_of(result)
+    full = report_of(result, verbose=True)
+    return brief._replace(results=full.results, caveats=full.caveats)
 
 
 # ---------------------------------------------------------------- the run
@@ -143,11 +159,12 @@ def _is_after(check: CheckResult, end: int) -> bool:
 # ---------------------------------------------------------------- the words
 
 
-def _sentence(result: RunResult) -> str:
+def _sentence(report: RunReport) -> str:
     """As in the report, the checks come first unless they pass."""
+    result = report.result
     checks = verdict_line(result, verbose=True)
     if result.outcome == "pass":
-        return headline(result) or checks
+        return " ".join(report.headline) or checks
     return f"{checks} {lasting_harm(result)}".rstrip()
 
 

@@ -1,7 +1,4 @@
-"""Sentences for a headline that set the systems of one run, or its faults, side by side.
-
-A total hides what such a run is made for: which system has coped, or which fault was worse.
-"""
+"""Sentences that the headline of a report had in release 1.2.0. `moved` points here."""
 
 from __future__ import annotations
 

@@ -1,0 +1,56 @@
+"""Tells a report's reader which server led when a fault struck, because that usually decides the fault's impact."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from playground.runs.commands.step_warnings import UNTESTED, StepWarning
+from playground.runs.playing.overview import Overview
+from playground.runs.reports.incident import Step
+from playground.runs.reports.step_labels import STOPPING_COMMANDS
+
+if TYPE_CHECKING:
+    from playground.runs.reports.results import Results  # That module imports the timeline, which imports this one.
+
+DISABLING_COMMANDS = (*STOPPING_COMMANDS, "pause ", "isolate ", "partition ")
+"""Prefixes of the commands that force a failover if they hit the leader."""
+
+
+def leader_note(step: Step, overview: Overview) -> str:
+    """Name the leaders at the start of a step, for its heading. Of several leaders, name only those that it hits."""
+    targets = {node for fault in step.faults if fault.until > fault.since for node in fault.targets}
+    has_one_service = len(overview.experiences) == 1
+
+    notes = []
+    for service, reaction in step.reactions.items():
+        end = overview.end_states.get(service)
+        if end is None or not reaction.is_touched or targets.isdisjoint(end.members):
+            continue
+        leader = end.leader_at(step.time.start)
+        # A controller is not on the path of a request, so it is worth naming only if the step hits it.
+        if leader and has_one_service and (leader in targets or not end.has_shard_leaders):
+            notes.append(f"{end.leader_noun}: {leader}")
+        elif leader in targets:
+            notes.append(f"{overview.label_of(service)} {end.leader_noun}: {leader}")
+    return ", ".join(notes)
+
+
+def untested_failover(results: Results) -> Iterator[StepWarning]:
+    """Yield a caveat if servers were disabled, but a service's leader was not. Another seed may hit it."""
+    overview = results.overview
+    if not overview.has_load:
+        return
+    faults = [fault for fault in overview.faults if fault.is_command and fault.command.startswith(DISABLING_COMMANDS)]
+    # A partition names the nodes of all sides, so it does not single out a leader that it names.
+    singled_out = {node for fault in faults if not fault.command.startswith("partition ") for node in fault.targets}
+    targets = {node for fault in faults for node in fault.targets}
+
+    for service, figures in overview.figures.items():
+        end = overview.end_states.get(service)
+        if end is None or end.has_shard_leaders or len(end.elected) != 1 or not end.leader:
+            continue
+        if targets.isdisjoint(end.members) or end.leader in singled_out or figures.longest_outage != 0:
+            continue
+        text = f"{end.leader} stayed the leader of {overview.title_of(service)}, so this run does not test a failover"
+        yield StepWarning(0, 0, UNTESTED, text, purpose="try other leaders", remedy="--seeds 5", topic="failover")

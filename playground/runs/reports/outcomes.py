@@ -1,0 +1,53 @@
+"""States the outcome of the changes that a run has made, for its headline: joins, replication and lock handovers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from algorithms.machine import counted
+from playground.figures.record import ServiceFigures
+from playground.figures.words.outages import instant
+from playground.io.escaping import visible
+from playground.io.wording import join_with_and
+from playground.status.holdings import Held
+from playground.status.words import they
+
+
+def outcome_sentences(services: Sequence[ServiceFigures]) -> Iterator[str]:
+    """Yield when data had moved and was fully replicated again, and which voters and locks changed."""
+    yield from _data_outcome(services)
+    for figures in services:
+        yield from _voter_outcome(figures)
+        yield from _lock_outcome(figures)
+
+
+def _data_outcome(services: Sequence[ServiceFigures]) -> Iterator[str]:
+    moves = [move for figures in services for move in figures.moves if move.kind.is_data and move.gained]
+    if any(move.is_open for move in moves):
+        yield "Data was still moving when the run ended."
+    elif moves:
+        yield f"The last move ended at {instant(max(move.until for move in moves))}."
+
+    under_replicated = [figures.title for figures in services if any(period.is_open for period in figures.shortages)]
+    if under_replicated:
+        yield f"Some data in {join_with_and(under_replicated)} was still under-replicated at the end."
+
+
+def _voter_outcome(figures: ServiceFigures) -> Iterator[str]:
+    moves = [move for move in figures.moves if move.kind is Held.VOTES and (move.joined or move.left)]
+    if not moves:
+        return
+    last = moves[-1]
+    change = they(last.joined, "joined", "joined") if last.joined else they(last.left, "left", "left")
+    voters = counted(len(last.after.counts), "voter")
+    yield f"{change} {figures.title} at {instant(last.until)} (now {voters})."
+
+
+def _lock_outcome(figures: ServiceFigures) -> Iterator[str]:
+    """Yield the handover of a lock, if there was exactly one. More of them are the routine of a workload."""
+    moves = [move for move in figures.moves if move.kind is Held.LOCKS]
+    handovers = [(move.until, handover) for move in moves for handover in move.hand_overs if handover.new]
+    if len(handovers) == 1:
+        at, handover = handovers[0]
+        if handover.old and handover.new != handover.old:
+            yield visible(f"The lock {handover.item} passed from {handover.old} to {handover.new} at {instant(at)}.")

@@ -1,0 +1,235 @@
+"""Formats the phases of a run as a table, and lays it out for a terminal."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import zip_longest
+from textwrap import wrap
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from playground.figures.request_stats import RequestStats
+from playground.figures.words.labels import AT_LEAST
+from playground.figures.words.outages import instant
+from playground.io.escaping import visible
+from playground.runs.playing.overview import Overview
+from playground.runs.reports.phases import Phase, PhaseRow
+from playground.status.words import at_least, fitted, lasting
+
+MIN_REQUESTS_FOR_P99 = 100
+"""With fewer requests, the 99th percentile is just the maximum."""
+MAX_CLIENT_ROWS = 4
+"""The number of clients that a brief table shows for one service in one phase. It shows those that fared worst."""
+NUMERIC = ("from", "sent", "failed", "pending", "slow", "p50", "p99", "max")
+"""The headings of the columns that are aligned to the right."""
+GAP = "  "
+MIN_LABEL_WIDTH = 12
+"""With less room than this, the label of a phase gets a line of its own."""
+MAX_GROUP_WIDTH = 18
+
+
+class PhaseLine(NamedTuple):
+    """The cells of one line of the table, without those that name the phase."""
+
+    group: str
+    sent: str
+    failed: str
+    pending: str
+    slow: str
+    p50: str
+    p99: str
+    max: str
+    unavailable: str
+
+
+class PhaseBlock(NamedTuple):
+    """The lines of one phase."""
+
+    since: str
+    label: str
+    lines: Sequence[PhaseLine]
+
+
+def latency_text(stats: RequestStats, field: str) -> str:
+    """Format one of the latencies. A lower bound is marked, and rounded down so that it stays true."""
+    latency = getattr(stats, field)
+    if latency is None:
+        return "-"
+    return f"{AT_LEAST}{at_least(latency)}" if field in stats.at_least else lasting(latency)
+
+
+def percent_text(count: int, total: int) -> str:
+    """Format a percentage so that 0% means none and 100% means all."""
+    percent = round(100 * count / total)
+    if count and not percent:
+        return "<1%"
+    return f"{min(percent, 99) if count < total else percent}%"
+
+
+# ---------------------------------------------------------------- cells
+
+
+def phase_blocks(phases: Sequence[Phase], overview: Overview, *, verbose: bool, is_compact: bool) -> list[PhaseBlock]:
+    """Format the phases. With `verbose`, every client and kind of request has a line.
+
+    A table that `is_compact` gives the unaffected services one line together, and does not count unavailable shards.
+    """
+    blocks = []
+    for phase in phases:
+        pooled = phase.unaffected if is_compact and not verbose else ()
+        lines: list[PhaseLine] = []
+        for service in overview.experiences:
+            if service not in pooled:
+                lines += _service_lines(phase, service, overview, verbose=verbose, is_compact=is_compact)
+        if pooled and phase.unaffected_requests:
+            lines.append(_line("others" if lines else "all", phase.unaffected_requests, unavailable=""))
+        blocks.append(PhaseBlock(instant(phase.since), phase.label, lines))
+    return blocks
+
+
+def _service_lines(
+    phase: Phase, service: str, overview: Overview, *, verbose: bool, is_compact: bool
+) -> Iterator[PhaseLine]:
+    total, *parts = (row for row in phase.rows if row.service == service)
+    if not verbose:
+        parts = _worst_clients([row for row in parts if row.differs])
+
+    has_several_services = len(overview.experiences) > 1
+    label = overview.label_of(service)
+    for row in (total, *parts):
+        if row.is_total:
+            group = label if has_several_services else "all" if parts else ""
+        else:
+            group = " ".join(filter(None, (row.client, row.kind)))
+            if has_several_services:
+                group = f" {group}" if is_compact else f"{label}, {group}"
+        unavailable = _unavailable_text(row, phase, overview, is_compact=is_compact)
+        yield _line(visible(group), row.requests, unavailable)
+
+
+def _worst_clients(rows: Sequence[PhaseRow]) -> list[PhaseRow]:
+    """Drop the rows of the clients that fared best, if there are too many."""
+
+    def severity(row: PhaseRow) -> tuple[float, int]:
+        return row.requests.unserved / max(1, row.requests.sent), row.requests.latency_p50 or 0
+
+    clients = sorted((row for row in rows if row.client and not row.kind), key=severity, reverse=True)
+    hidden = {row.client for row in clients[MAX_CLIENT_ROWS:]}
+    return [row for row in rows if row.client not in hidden]
+
+
+def _line(group: str, stats: RequestStats, unavailable: str) -> PhaseLine:
+    failed = f"{stats.failed:,} ({percent_text(stats.failed, stats.sent)})" if stats.failed else "0"
+    return PhaseLine(
+        group=group,
+        sent=f"{stats.sent:,}",
+        failed=failed,
+        pending=f"{stats.pending:,}",
+        slow=f"{stats.slow:,}",
+        p50=latency_text(stats, "latency_p50"),
+        p99=latency_text(stats, "latency_p99") if stats.sent >= MIN_REQUESTS_FOR_P99 else "-",
+        max=latency_text(stats, "latency_max"),
+        unavailable=unavailable,
+    )
+
+
+def _unavailable_text(row: PhaseRow, phase: Phase, overview: Overview, *, is_compact: bool) -> str:
+    outage = row.outage
+    if outage is None:
+        if row.earlier_outage_until is None:
+            return ""
+        return "continues" if row.earlier_outage_until >= phase.until else f"until {instant(row.earlier_outage_until)}"
+
+    length = f"{AT_LEAST}{at_least(outage.length)}" if outage.is_open else lasting(outage.length)
+    extent = [outage.only] if outage.only and not row.kind else []
+    if outage.shards and is_compact:
+        extent = ["partial"]
+    elif outage.shards:
+        extent.append(counted(len(outage.shards), overview.figures[row.service].shard_noun))
+    return f"{length} ({', '.join(extent)})" if extent else length
+
+
+def used_columns(blocks: Sequence[PhaseBlock]) -> list[str]:
+    """Return the fields of `PhaseLine` that a table shows. It omits those that would be empty in every line."""
+    lines = [line for block in blocks for line in block.lines]
+    empty = {"group": "", "pending": "0", "slow": "0", "p99": "-"}
+    return [name for name in PhaseLine._fields if any(getattr(line, name) != empty.get(name) for line in lines)]
+
+
+def phase_grid(blocks: Sequence[PhaseBlock]) -> list[tuple[str, ...]]:
+    """Return the headings and the rows, for a format that lays out its tables by itself."""
+    columns = used_columns(blocks)
+    grid = [("from", "phase", *("requests" if name == "group" else name for name in columns))]
+    for block in blocks:
+        since, label = block.since, block.label
+        for line in block.lines:
+            line = line._replace(group=line.group or "all", unavailable=line.unavailable or "no")
+            grid.append((since, label, *(getattr(line, name) for name in columns)))
+            since = label = ""
+    return grid
+
+
+def phase_legend(blocks: Sequence[PhaseBlock], overview: Overview) -> str:
+    """Explain the table to a reader who does not know the playground."""
+    columns = used_columns(blocks)
+    sentences = ["A request counts in the phase in which it was sent, or under a fault that started just after that."]
+    if "slow" in columns:
+        threshold = max(experience.slow_threshold for experience in overview.experiences.values())
+        sentences.append(f"A slow request succeeded, but took at least {lasting(threshold)}.")
+    if "pending" in columns:
+        sentences.append("A pending request had no response when the run ended.")
+    if any(AT_LEAST in cell for block in blocks for line in block.lines for cell in line):
+        sentences.append(f"Latencies include requests that timed out, and {AT_LEAST.strip()} marks a lower bound.")
+    if any(line.unavailable for block in blocks for line in block.lines):
+        sentences.append("The last column has the longest outage that started in the phase.")
+    return " ".join(sentences)
+
+
+# ---------------------------------------------------------------- layout for a terminal
+
+
+def phase_lines(blocks: Sequence[PhaseBlock], width: int) -> list[str]:
+    """Lay out the table in `width` columns. The first line has the headings."""
+    time_width = max(len("from"), *(len(block.since) for block in blocks))
+    margin = time_width + len(GAP)
+    wanted_label_width = max(len("phase"), *(len(block.label) for block in blocks))
+
+    # Drop the least important columns until the labels fit beside the numbers.
+    columns = used_columns(blocks)
+    if not any(line.unavailable for block in blocks for line in block.lines):
+        columns.remove("unavailable")  # The headline states that there was no outage.
+    for dropped in ((), ("p99",), ("p99", "slow")):
+        heading, cells = _aligned_cells(blocks, [name for name in columns if name not in dropped])
+        label_width = min(wanted_label_width, width - margin - len(GAP) - len(heading))
+        if label_width >= min(wanted_label_width, MIN_LABEL_WIDTH):
+            lines = [f"{'from':>{time_width}}{GAP}{'phase':<{label_width}}{GAP}{heading}"]
+            for block, own_cells in zip(blocks, cells, strict=True):
+                labels = wrap(block.label, label_width, break_on_hyphens=False)
+                for since, label, text in zip_longest([block.since], labels, own_cells, fillvalue=""):
+                    lines.append(f"{since:>{time_width}}{GAP}{label:<{label_width}}{GAP}{text}")
+            return [line.rstrip() for line in lines]
+
+    indent = " " * max(0, min(margin, width - len(heading)))
+    lines = [indent + heading]
+    for block, own_cells in zip(blocks, cells, strict=True):
+        lines += wrap(f"{block.since}{GAP}{block.label}", width, subsequent_indent=" " * margin, break_on_hyphens=False)
+        lines += [indent + text for text in own_cells]
+    return [line.rstrip() for line in lines]
+
+
+def _aligned_cells(blocks: Sequence[PhaseBlock], columns: Sequence[str]) -> tuple[str, list[list[str]]]:
+    """Return the headings of these columns as one text, and the lines of each block. All have the same length."""
+    headings = PhaseLine._make(PhaseLine._fields)._replace(group="")
+    all_lines = [headings, *(line for block in blocks for line in block.lines)]
+    widths = {name: max(len(getattr(line, name)) for line in all_lines) for name in columns}
+    if "group" in widths:
+        widths["group"] = min(widths["group"], MAX_GROUP_WIDTH)
+
+    def aligned(line: PhaseLine) -> str:
+        cells = []
+        for name, width in widths.items():
+            cell = fitted(getattr(line, name), width)
+            cells.append(cell.rjust(width) if name in NUMERIC else cell.ljust(width))
+        return GAP.join(cells)
+
+    return aligned(headings), [[aligned(line) for line in block.lines] for block in blocks]

@@ -1,0 +1,96 @@
+"""Words the errors and causes of the requests that failed in one step. The phase table has their numbers."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+
+from algorithms.machine import counted
+from playground.figures.experience import Experience
+from playground.figures.explain.request_causes import request_cause
+from playground.figures.measure.requests import End, Request
+from playground.figures.measure.service_context import SEVERAL
+from playground.figures.record import Period
+from playground.figures.words.sentences import LONGEST_ERROR
+from playground.io.escaping import brief, visible
+from playground.io.wording import join_with_and
+from playground.status.cause_words import in_words
+from playground.status.causes import Reason
+
+MAX_QUOTED_ERRORS = 2
+ANY_SERVER = "<server>"
+"""Replaces the name of a server in errors that differ only in that name."""
+
+
+def error_sentence(requests: Sequence[Request], servers: Collection[str]) -> str:
+    """Quote the most frequent errors, each with the number of requests that got it; empty if no request failed."""
+    failed = [request for request in requests if not request.is_served and request.end is not End.WAITING]
+    if not failed:
+        return ""
+
+    errors = _grouped_errors(failed, servers)
+    quoted = errors.most_common(MAX_QUOTED_ERRORS)
+    parts: list[str] = []
+    for error, count in quoted:
+        subject = f"{count:,}" if parts else f"{counted(count, 'request')} {'fails' if count == 1 else 'fail'}"
+        parts.append(f'{subject} with "{brief(error, LONGEST_ERROR)}"' if error else f"{subject} without a message")
+    if others := len(failed) - sum(count for _, count in quoted):
+        parts.append(f"{others:,} with {'another error' if others == 1 else 'other errors'}")
+    return f"{join_with_and(parts)}."
+
+
+def _grouped_errors(failed: Sequence[Request], servers: Collection[str]) -> Counter[str]:
+    """Count the errors. Those that differ only in the server that they name count as one."""
+
+    def masked(word: re.Match[str]) -> str:
+        return ANY_SERVER if word[0] in servers else word[0]
+
+    by_pattern: dict[str, Counter[str]] = {}
+    for error, count in Counter(request.error for request in failed).items():
+        pattern = re.sub(r"[\w-]+", masked, error)
+        by_pattern.setdefault(pattern, Counter())[error] = count
+
+    grouped: Counter[str] = Counter()
+    for pattern, variants in by_pattern.items():
+        if len(variants) == 1:
+            grouped += variants
+        else:
+            grouped[pattern] = variants.total()
+    return grouped
+
+
+def cause_sentences(
+    requests: Sequence[Request], outages: Sequence[Period], experience: Experience, known: Collection[Reason]
+) -> Iterator[str]:
+    """Explain the requests that failed or were slow outside all `outages`, unless their cause is `known` already."""
+    by_client: dict[str, list[Request]] = {}
+    for request in requests:
+        if request.is_troubled(experience.slow_threshold) and not any(_meets(request, outage) for outage in outages):
+            by_client.setdefault(request.client, []).append(request)
+
+    clients_by_cause: dict[str, list[str]] = {}
+    for client, own in sorted(by_client.items()):
+        if len(own) < SEVERAL and all(request.is_served for request in own):
+            continue
+        until = max(request.ended for request in own)
+        cause = request_cause(experience.log, client, own[0].began, until)
+        if cause and cause.reason not in known:
+            clients_by_cause.setdefault(in_words(cause), []).append(client)
+
+    for cause_text, clients in clients_by_cause.items():
+        troubled = [request for client in clients for request in by_client[client]]
+        is_everyone = {*clients} >= {request.client for request in requests}
+        subject = "Some requests" if is_everyone else f"Some requests from {join_with_and(clients)}"
+        yield visible(f"{subject} {_predicate(troubled)}: {cause_text}.")
+
+
+def _meets(request: Request, outage: Period) -> bool:
+    return outage.client in ("", request.client) and request.began <= outage.until and outage.since <= request.ended
+
+
+def _predicate(troubled: Sequence[Request]) -> str:
+    failed = sum(not request.is_served and request.end is not End.WAITING for request in troubled)
+    if failed == len(troubled):
+        return "fail"
+    return "fail or are slow" if failed else "are slow"

@@ -1,0 +1,319 @@
+"""Builds the summary at the end of a report, with a column for each service.
+
+A system has the same rows in every run, including those that are zero, so that "it did not happen" cannot be confused
+with "it was not measured". A plug-in adds rows with `Inspection.summary`. Times are microseconds.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from algorithms.machine import Record, counted
+from playground.checks.verdict import CheckResult
+from playground.figures.end_state import UP, EndState
+from playground.figures.experience import Experience
+from playground.figures.measure.moves import expired_sessions
+from playground.figures.record import ServiceFigures
+from playground.figures.words.labels import measure_of, value_of
+from playground.figures.words.outages import instant
+from playground.io.escaping import visible
+from playground.runs.playing.overview import Overview
+from playground.runs.reports.client_recovery import ClientRecovery, RecoveryState
+from playground.session.language.figures import OF_LOAD
+from playground.status.backlog import LONG_UNREAD
+from playground.status.holdings import Held
+from playground.status.servers import CUT_OFF
+from playground.status.slow_threshold import CLIENT_IDLE_TIME
+from playground.status.summary_rows import SummaryValue
+from playground.status.words import lasting, listed
+
+NOT_MEASURED = "not measured"
+ORDER = (
+    "availability",
+    "latency p50/p99",
+    *(measure_of(name).label for name in OF_LOAD),
+    "leadership",
+    "members",
+    "sessions",
+    "consumer group",
+    "lost writes",
+    "stale reads",
+    "duplicates",
+    "skipped records",
+    "replication",
+    "client recovery",
+)
+"""The labels of the standard rows. The rows of plug-ins follow them."""
+DUPLICATE_CHECK = "duplicate"
+"""The check that finds records which were written more than once."""
+MAX_NAMED = 3
+"""The number of leaders, clients or shards that a cell names."""
+UNCOMMITTED_ENTRIES = 2
+"""The log entries that a healthy follower can be missing without any client request, such as a new leader's no-op."""
+
+
+class SummaryRow(Record, frozen=True):
+    """One row of the summary. A service to which the row does not apply has no value."""
+
+    label: str
+    values: dict[str, SummaryValue]
+
+
+class _Service(NamedTuple):
+    """The data from which one service's column is made."""
+
+    figures: ServiceFigures
+    experience: Experience
+    end: EndState
+    checks: Sequence[CheckResult]
+    lost_at: Sequence[int]
+    recovery: ClientRecovery
+
+
+def summary_rows(
+    overview: Overview,
+    recoveries: Mapping[str, ClientRecovery],
+    checks: Sequence[CheckResult],
+    lost_at: Mapping[str, Sequence[int]],
+) -> list[SummaryRow]:
+    """Build the rows of the summary. `lost_at` has the times at which each service acknowledged its lost writes."""
+    by_label: dict[str, dict[str, SummaryValue]] = {label: {} for label in ORDER}
+    for name, figures in overview.figures.items():
+        end = overview.end_states.get(name)
+        if end is None:  # A program has built the overview itself.
+            continue
+        own_checks = [check for check in checks if check.service == name]
+        service = _Service(
+            figures, overview.experiences[name], end, own_checks, lost_at.get(name, ()), recoveries[name]
+        )
+        for value in (*_standard_values(service), *end.own_rows):
+            by_label.setdefault(value.label, {})[name] = value
+    return [SummaryRow(label, values) for label, values in by_label.items() if values]
+
+
+def summary_grid(rows: Sequence[SummaryRow], overview: Overview, *, is_narrow: bool = False) -> list[tuple[str, ...]]:
+    """Return the summary as the rows of a table, starting with the names of the services.
+
+    A table that `is_narrow` omits the remarks if it has several services.
+    """
+    with_remarks = not is_narrow or len(overview.figures) == 1
+    grid = [("", *map(overview.label_of, overview.figures))]
+    for row in rows:
+        cells = [_cell(row.values.get(service), with_remarks=with_remarks) for service in overview.figures]
+        grid.append((visible(row.label), *cells))
+    return grid
+
+
+def _cell(value: SummaryValue | None, *, with_remarks: bool) -> str:
+    if value is None:
+        return "-"
+    phrases = (*value.details, *value.remarks) if with_remarks else value.details
+    return visible(f"{value.text} ({', '.join(phrases)})" if phrases else value.text)
+
+
+def _standard_values(service: _Service) -> Iterator[SummaryValue]:
+    figures = service.figures
+    end = service.end
+    kinds = {shares.kind for shares in figures.holdings}
+
+    yield _availability(figures)
+    yield _latency(figures)
+    if figures.shows_load:
+        yield from (SummaryValue(measure_of(name).label, value_of(figures, name)) for name in OF_LOAD)
+    if end.leader_noun:
+        yield _leadership(end)
+    yield _members(service)
+    if Held.SESSIONS in kinds:
+        expired = len(expired_sessions(figures.moves))
+        yield SummaryValue("sessions", f"{expired:,} expired", expired)
+
+    yield _lost_writes(service)
+    if end.has_consumers:
+        yield _consumer_group(figures, end)
+        yield _duplicates(service)
+        yield _count("skipped records", figures.never_read)
+    else:
+        yield _stale_reads(service)
+
+    if any(kind.is_data for kind in kinds):
+        yield _data_replication(figures)
+    elif end.leader_noun:
+        yield _log_replication(service)
+    yield _client_recovery(service.recovery)
+
+
+def _count(label: str, count: int | None, details: Sequence[str] = ()) -> SummaryValue:
+    if count is None:
+        return SummaryValue(label, NOT_MEASURED)
+    return SummaryValue(label, f"{count:,}", count, tuple(details))
+
+
+def _shares(counts: Counter[str]) -> list[str]:
+    """Describe how a count is divided among clients or shards, unless they are too many to name."""
+    if len(counts) > 2 * MAX_NAMED:
+        return []
+    return [visible(f"{name}: {count:,}") for name, count in sorted(counts.items())]
+
+
+# ---------------------------------------------------------------- requests
+
+
+def _availability(figures: ServiceFigures) -> SummaryValue:
+    if not figures.requests:
+        return SummaryValue("availability", "no requests")
+    details = []
+    if figures.failed:
+        details.append(f"{figures.failed:,} failed")
+    if figures.waiting:
+        details.append(f"{figures.waiting:,} pending")
+    text = f"{value_of(figures, 'availability')} of {figures.requests:,}"
+    return SummaryValue("availability", text, figures.served, tuple(details))
+
+
+def _latency(figures: ServiceFigures) -> SummaryValue:
+    if figures.latency_p50 is None:
+        return SummaryValue("latency p50/p99", NOT_MEASURED)
+    text = f"{value_of(figures, 'latency_p50')}/{value_of(figures, 'latency_p99')}"
+    return SummaryValue("latency p50/p99", text, figures.latency_p50)
+
+
+def _client_recovery(recovery: ClientRecovery) -> SummaryValue:
+    label = "client recovery"
+    if recovery.at is None:
+        return SummaryValue(label, recovery.state.value)
+    if recovery.state is RecoveryState.UNCONFIRMED:
+        return SummaryValue(label, "unconfirmed", details=(f"last impact at {instant(recovery.at)}",))
+    remarks = []
+    if recovery.step_at is not None:
+        step = "repair" if recovery.follows_repair else "step"
+        remarks.append(f"{lasting(recovery.at - recovery.step_at)} after the {step} at {instant(recovery.step_at)}")
+    return SummaryValue(label, f"at {instant(recovery.at)}", recovery.at, remarks=tuple(remarks))
+
+
+# ---------------------------------------------------------------- servers
+
+
+def _leadership(end: EndState) -> SummaryValue:
+    """Describe the service's leaders. If each shard has its own, their changes matter more to clients."""
+    leaders = [leadership.node for leadership in end.elected]
+    elections = max(0, len(leaders) - 1)
+    if not leaders:
+        history = "never elected"
+    elif not elections:
+        history = f"{leaders[0]} throughout" if end.leader else leaders[0]
+    elif len(leaders) <= MAX_NAMED:
+        history = " → ".join(leaders)
+    else:
+        history = f"{counted(elections, 'election')}, last won by {leaders[-1]}"
+    vacancy = (f"no {end.leader_noun} at the end",) if leaders and not end.leader else ()
+
+    if not end.has_shard_leaders:
+        latest = (
+            (f"{'last ' if elections > 1 else ''}elected at {instant(end.elected[-1].since)}",) if elections else ()
+        )
+        return SummaryValue("leadership", history, elections, vacancy, latest)
+    changes = end.recovery.get("leader-changes", 0)
+    remarks = (f"{end.leader_noun}: {history}",)
+    return SummaryValue("leadership", counted(changes, "leader change"), changes, vacancy, remarks)
+
+
+def _member_states(service: _Service) -> dict[str, str]:
+    """Return the state of each member. A server that has been removed, or has not joined, is not a member."""
+    end = service.end
+    spread = service.figures.spread
+    names: Sequence[str] = end.voters
+    if spread is not None and spread.kind.is_data:
+        names = list(spread.counts)
+    return {name: end.members.get(name, "down") for name in names or end.members}
+
+
+def _members(service: _Service) -> SummaryValue:
+    states = _member_states(service)
+    by_state: dict[str, list[str]] = {}
+    for name, state in states.items():
+        by_state.setdefault("partitioned" if state == CUT_OFF else state, []).append(name)
+
+    up = len(by_state.pop(UP, ()))
+    details = tuple(f"{listed(names, MAX_NAMED)} {state}" for state, names in by_state.items())
+    # A partitioned server is up, so "up" would be wrong for the count that excludes it.
+    word = "connected" if "partitioned" in by_state else UP
+    return SummaryValue("members", f"{up:,} of {len(states):,} {word}", up, details)
+
+
+def _data_replication(figures: ServiceFigures) -> SummaryValue:
+    """Describe the replicas of a system that divides its data among the servers."""
+    periods = figures.shortages
+    if ongoing := [period for period in periods if period.is_open]:
+        period = ongoing[-1]
+        items = counted(period.count, "key" if period.kind is Held.COPIES else "partition")
+        return SummaryValue("replication", f"{items} under-replicated", period.count)
+    if periods:
+        return SummaryValue("replication", f"restored at {instant(max(period.until for period in periods))}", 0)
+    return SummaryValue("replication", "complete", 0)
+
+
+def _log_replication(service: _Service) -> SummaryValue:
+    """Count the members that have the leader's log, except for the entries of the last second."""
+    end = service.end
+    states = _member_states(service)
+    if not end.leader:
+        return SummaryValue("replication", "stalled (no leader)")
+
+    last_second = service.experience.log.until - CLIENT_IDLE_TIME
+    recent_requests = sum(request.ended >= last_second for request in service.experience.requests)
+    required = end.progress[end.leader] - recent_requests - UNCOMMITTED_ENTRIES
+    in_sync = sum(state == UP and end.progress.get(name, -1) >= max(0, required) for name, state in states.items())
+    return SummaryValue("replication", f"{in_sync:,} of {len(states):,} in sync", len(states) - in_sync)
+
+
+# ---------------------------------------------------------------- data
+
+
+def _lost_writes(service: _Service) -> SummaryValue:
+    """Count the lost writes, by partition if the checks have dated all of them."""
+    lost = service.figures.lost_writes
+    by_partition: Counter[str] = Counter()
+    if lost and service.end.has_shard_leaders:
+        lost_at = set(service.lost_at)
+        for request in service.experience.requests:
+            if request.ended in lost_at and request.is_served and not request.is_read:
+                by_partition.update(request.shards)
+    return _count("lost writes", lost, _shares(by_partition) if by_partition.total() == lost else ())
+
+
+def _stale_reads(service: _Service) -> SummaryValue:
+    stale = service.figures.stale_reads
+    by_client = Counter(service.experience.stale_clients)
+    if not stale or by_client.total() != stale:
+        return _count("stale reads", stale)
+    remarks = (*_shares(by_client), f"the last at {instant(service.experience.stale_at[-1])}")
+    return SummaryValue("stale reads", f"{stale:,}", stale, remarks=remarks)
+
+
+def _consumer_group(figures: ServiceFigures, end: EndState) -> SummaryValue:
+    if not figures.groups:
+        return SummaryValue("consumer group", "none")
+    rebalances = end.recovery.get("rebalances", 0)
+    text = counted(rebalances, "rebalance")
+    lag = value_of(figures, "unread_for") if figures.unread_for else "0 ms"
+    lag_phrase = f"max lag {lag} and {counted(figures.peak_lag or 0, 'record')}"
+    if (figures.unread_for or 0) >= LONG_UNREAD:
+        return SummaryValue("consumer group", text, rebalances, details=(lag_phrase,))
+    return SummaryValue("consumer group", text, rebalances, remarks=(lag_phrase,))
+
+
+def _duplicates(service: _Service) -> SummaryValue:
+    checks = [check for check in service.checks if check.name.rpartition(":")[2] == DUPLICATE_CHECK]
+    consumed_twice = service.figures.read_twice
+    if not checks and consumed_twice is None:
+        return _count("duplicates", None)
+
+    written_twice = sum(check.total for check in checks if check.holds is False)
+    details = []
+    if written_twice:
+        details.append(f"{written_twice:,} written twice")
+    if consumed_twice:
+        details.append(f"{consumed_twice:,} consumed twice")
+    return _count("duplicates", written_twice + (consumed_twice or 0), details)
