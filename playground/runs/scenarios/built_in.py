@@ -26,7 +26,14 @@ RULES = "rules.py"
 TOPICS = {
     "Ring, Raft and Kafka": ("one-crash", "network-partition", "add-node", "random-faults"),
     "The hash ring": ("hash-mod-n", "virtual-nodes", "allocated-tokens", "stale-reads", "store-a-file"),
-    "Raft and Paxos": ("three-or-five", "election-timeout", "paused-leader", "replace-member", "raft-or-paxos"),
+    "Raft and Paxos": (
+        "three-or-five",
+        "election-timeout",
+        "paused-leader",
+        "region-outage",
+        "replace-member",
+        "raft-or-paxos",
+    ),
     "Kafka": ("acks", "add-consumer", "rolling-restart", "zone-outage"),
     "Load and overload": ("scale-out", "lose-a-node", "cure-overload", "hot-spot", "stop-retry-storm"),
     "Locks and load balancing": ("paused-lock-holder", "slow-worker"),

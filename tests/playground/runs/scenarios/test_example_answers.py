@@ -110,6 +110,13 @@ def test_a_paused_leader_harms_more_requests_than_a_dead_one(seed):
     assert f" {both.failed - dead.failed} request" in after_pause
 
 
+def test_etcd_survives_the_loss_of_the_leaders_region_after_one_outage(seed):
+    example = load("region-outage")
+    assert len(set(example.spec.zones)) == len(example.spec.nodes)  # So a member is all that its region has.
+    figures = passing(example, seed).figures["raft"]
+    assert (figures.outage_count, stays_down(figures), figures.lost_writes) == (1, False, 0)
+
+
 def test_raft_and_paxos_each_stop_for_one_election(seed):
     for figures in result_of("raft-or-paxos", seed).figures.values():
         assert figures.outage_count == 1
