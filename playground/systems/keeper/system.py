@@ -60,6 +60,7 @@ from playground.session.plugin.system import (
     Showing,
     System,
 )
+from playground.status.summary_rows import SummaryValue
 from playground.systems.keeper import checks, lookup
 from playground.systems.keeper.checks.translator import KeeperTranslator
 from playground.systems.keeper.checks.watcher import KeeperWatcher
@@ -68,6 +69,7 @@ from playground.systems.keeper.holders import KeeperHolders
 from playground.systems.keeper.language.forms import FORMS
 from playground.systems.keeper.lookup import carried
 from playground.systems.keeper.narration.event_log import KeeperLog
+from playground.systems.keeper.narration.locks import locks_row
 from playground.systems.keeper.narration.report import KeeperLedger, section_of
 from playground.systems.keeper.narration.what_happened import KeeperNarrator
 from playground.systems.keeper.production import PRODUCTION
@@ -234,6 +236,10 @@ class KeeperInspection(Inspection):
     def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> KeeperLedger:
         """Create the object that records the service's history for reports."""
         return KeeperLedger(world, service)
+
+    def summary(self, world: World, service: str, ledger: KeeperLedger) -> Iterable[SummaryValue]:
+        """Return the row "locks", which describes who held locks and whether two clients held one concurrently."""
+        return (locks_row(ledger.locks, world.now),)
 
 
 class KeeperChecking(Checking):

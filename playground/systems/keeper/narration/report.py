@@ -20,14 +20,13 @@ from playground.io.amounts import write_duration
 from playground.session.plugin.system import Section
 from playground.status.timeline import Timeline
 from playground.systems.keeper import lookup
+from playground.systems.keeper.narration.locks import LockHistory
 
 MOST_EXPIRED = 100
 
 
 class KeeperLedger:
     """The ledger of one service. Its `observe` must be an observer of the world."""
-
-    sees_only_servers = True
 
     def __init__(self, world: World, service: str) -> None:
         self._world = world
@@ -39,6 +38,7 @@ class KeeperLedger:
         self.transactions = 0
         self.accepted = self.rejected = self.overwritten = 0
         """Counts of guarded writes, by the resource's decision."""
+        self.locks = LockHistory(world, service)
         self._frontier = ZERO
         self._newest: dict[str, int] = {}
         """By resource: the newest token of an accepted write."""
@@ -54,21 +54,26 @@ class KeeperLedger:
         return Timeline.of(self._world, self._service).seat.time_vacant(self._world.now)
 
     def observe(self, observation: Observation) -> None:
-        if type(observation) is Turn and observation.service == self._service:
+        self.locks.end_stopped_clients()
+        if type(observation) is not Turn:
+            self.locks.note_fault(observation.at)
+        elif observation.service == self._service:
             machine = self._world.nodes[observation.node].machines.get(self._service)
             if isinstance(machine, KeeperMachine):
                 self._turn(observation, machine.state)
+            elif machine is not None:
+                self.locks.read_client(observation.node, observation.at)
 
     def _turn(self, turn: Turn, state: State) -> None:
         committed = state.zab.state.last_committed
         if committed > self._frontier:
             for transaction in state.zab.state.log.between(self._frontier, committed):
-                self._delivered(transaction.txn)  # type: ignore[arg-type]
+                self._delivered(transaction.txn, turn.at)  # type: ignore[arg-type]
             self._frontier = committed
         if type(turn.event) is Received and type(turn.event.message) is WriteResource:
             self._written(turn, turn.event.message)
 
-    def _delivered(self, txn: Txn) -> None:
+    def _delivered(self, txn: Txn, at: int) -> None:
         self.transactions += 1
         match txn.body:
             case CreateSessionTxn():
@@ -76,6 +81,7 @@ class KeeperLedger:
             case CloseSessionTxn(_, True):
                 self.expired += 1
                 self.last_expired.append(txn.session_id)
+                self.locks.note_expiry(txn.session_id, at)
 
     def _written(self, turn: Turn, request: WriteResource) -> None:
         answers = (effect.message for effect in turn.effects if isinstance(effect, Send))
