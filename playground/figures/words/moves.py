@@ -13,7 +13,7 @@ from playground.figures.words.labels import value_of
 from playground.figures.words.outages import instant
 from playground.io import wording
 from playground.io.escaping import visible
-from playground.status.holdings import Belongings, Held, Move, Shares, UnderReplication
+from playground.status.holdings import Belongings, HandOver, Held, Move, Shares, UnderReplication
 from playground.status.words import lasting, listed, they
 
 FEW = 3
@@ -229,24 +229,32 @@ def _members(move: Move, place: str = "") -> Iterator[str]:
 
 
 def _leaders(moves: Sequence[Move], time: range) -> Iterator[str]:
-    """That a partition has no leader is told as an outage."""
-    move = added_up(moves)
-    changed = [handover for handover in net_hand_overs(move) if handover.new not in ("", handover.old)]
-    if len(changed) > FEW:
-        takers = [name for name in move.after.counts if any(handover.new == name for handover in changed)]
-        who = they(takers, "takes", "take")
-        yield f"{who} over leadership of {len(changed):,} partitions by {instant(move.until)}."
-    elif changed:
-        items = {taker.new: [handover.item for handover in changed if handover.new == taker.new] for taker in changed}
-        clauses = [f"{node} leads {listed(own)}" for node, own in items.items()]
-        text = ", and ".join(clauses) if len(clauses) < FEW else wording.join_with_and(clauses)
-        yield f"By {instant(move.until)}, {text}."
-    elif move.gained:
-        first_leaders = {handover.item: handover.old for handover in net_hand_overs(move)}
-        away = [handover for handover in move.hand_overs if handover.new not in ("", first_leaders[handover.item])]
-        who = they(list(dict.fromkeys(handover.new for handover in away)), "takes", "take")
-        former = they(list(dict.fromkeys(first_leaders[handover.item] for handover in away)), "leads", "lead")
-        yield f"{who} over as leader; {former} again from {instant(move.until)}."
+    """Describe the leader changes, each with its time. A partition without a leader is reported as an outage."""
+    by_time: dict[str, list[HandOver]] = {}
+    for move in moves:
+        for handover in move.hand_overs:
+            if handover.new not in ("", handover.old):
+                by_time.setdefault(instant(move.until), []).append(handover)
+    if len(by_time) <= FEW:
+        yield from (_new_leaders(changes, at) for at, changes in by_time.items())
+        return
+    first, *_, last = by_time
+    count = sum(map(len, by_time.values()))
+    yield f"Partition leaders change {count:,} times, first at {first} and last at {last}."
+
+
+def _new_leaders(changes: Sequence[HandOver], at: str) -> str:
+    """Describe the leader changes of one instant."""
+    partitions: dict[str, list[str]] = {}
+    for change in sorted(changes, key=lambda change: (len(change.item), change.item)):
+        partitions.setdefault(change.new, []).append(change.item)
+    count = len({change.item for change in changes})
+    if count > FEW:
+        leaders = sorted(partitions, key=lambda node: (len(node), node))
+        return f"{they(leaders, 'takes', 'take')} over leadership of {count:,} partitions at {at}."
+    clauses = [f"{node} leads {listed(own)}" for node, own in partitions.items()]
+    text = ", and ".join(clauses) if len(clauses) < FEW else wording.join_with_and(clauses)
+    return f"From {at}, {text}."
 
 
 def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:

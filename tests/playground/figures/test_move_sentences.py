@@ -1,9 +1,12 @@
 """The sentences on moves state each fact with its own time, and only the comparisons and names that are wanted."""
 
+import re
+
 import pytest
 from helpers.measured import script
 
 from playground.figures.words.moves import move_sentences
+from playground.figures.words.outages import instant
 
 
 def text_of(figures, **keywords):
@@ -23,3 +26,23 @@ def test_the_broker_is_called_kafka_only_on_request(steps):
     named = text_of(figures)
     assert "Kafka" in named
     assert text_of(figures, names_product=False).lower() == named.lower().replace("kafka", "the broker")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("later", ["add node", "kill n3", "restart n2\nwait 5s"])
+def test_each_leader_change_has_its_own_time(later):
+    figures = script(f"kill n2\nwait 2s\n{later}\nwait 3s", 'services=["broker"]', "nodes=5")[1].figures["broker"]
+    moves = [move for move in figures.moves if move.kind == "leaders"]
+    changes = [
+        (instant(move.until), handover.new, handover.item)
+        for move in moves
+        for handover in move.hand_overs
+        if handover.new not in ("", handover.old)
+    ]
+    stated = []
+    for sentence in move_sentences(figures, moves, range(0)):
+        for node, partitions in re.findall(r"(n\d) leads ((?:orders/\d(?:, | and )?)+)", sentence):
+            at = re.search(r"[\d.]+ s", sentence)[0]
+            stated += [(at, node, partition) for partition in re.findall(r"orders/\d", partitions)]
+    assert changes
+    assert sorted(stated) == sorted(changes)
