@@ -166,6 +166,19 @@ class HandOver(Record, frozen=True):
     """What a session that has expired took with it."""
 
 
+class MemberChange(Record, frozen=True):
+    """One node's join, departure or change of weight, with the part of a ring's move that it has caused."""
+
+    node: str
+    since: int
+    is_automatic: bool
+    """Whether the ring has removed an unreachable node by itself, or has taken such a node back."""
+    gained: dict[str, int]
+    """Its part of `Move.gained`."""
+    pending: int
+    """Its part of `Move.pending`."""
+
+
 class Move(Record, frozen=True):
     """The difference between two holdings of one kind."""
 
@@ -186,6 +199,8 @@ class Move(Record, frozen=True):
     is_open: bool = False
     leaving: tuple[str, ...] = ()
     """The members that will be gone when this open move ends."""
+    changes: tuple[MemberChange, ...] = ()
+    """The changes that have caused a ring's move, oldest first. A later change can redirect a move in progress."""
 
     @property
     def kind(self) -> Held:
@@ -260,6 +275,10 @@ class Holders:
     def by_modulo(self, before: Holding, after: Holding) -> int | None:
         """How many copies hash mod n would move for the same change of members."""
         return None
+
+    def changes(self, before: Holding, after: Holding, gained: Sequence[tuple[str, str]]) -> tuple[MemberChange, ...]:
+        """Divide the `gained` pairs of item and node among the membership changes that have caused them, if known."""
+        return ()
 
     def lacking(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
         """Each item, of these or of all, with each holder whose copy is out of reach or has not caught up.

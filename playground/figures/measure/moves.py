@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from playground.status.holdings import HandOver, Held, Holders, Holding, Move, Placed, Shares, gains
+from playground.status.holdings import HandOver, Held, Holders, Holding, MemberChange, Move, Placed, Shares, gains
 
 
 class MoveFinder:
@@ -77,6 +77,7 @@ class MoveFinder:
             pending=pending,
             hand_overs=hand_overs,
             by_modulo=by_modulo,
+            changes=source.changes(self.holding, now, gained),
         )
 
     def _hand_overs(self, holders: Placed) -> Iterator[HandOver]:
@@ -126,6 +127,33 @@ def added_up(moves: Sequence[Move]) -> Move:
         by_modulo=by_modulo,
         is_open=moves[-1].is_open,
         leaving=moves[-1].leaving,
+    )
+
+
+def part_of(move: Move, changes: Sequence[MemberChange]) -> Move:
+    """Return the part of a ring's move that some of its `changes` have caused, as a move of its own."""
+    others = {*move.joined, *move.left} - {change.node for change in changes}
+    if not others and len(changes) == len(move.changes):
+        return move
+    gained: Counter[str] = Counter()
+    for change in changes:
+        gained.update(change.gained)
+
+    # Other nodes must neither join nor leave in this part.
+    gone = others.intersection(move.left)
+    before = {node: count for node, count in move.before.counts.items() if node not in gone}
+    before |= {node: 0 for node in move.joined if node in others}
+    after = {node: count for node, count in move.after.counts.items() if node not in gone}
+    return replace(
+        move,
+        since=changes[0].since,
+        before=replace(move.before, counts=before),
+        after=replace(move.after, counts=after),
+        gained=dict(gained),
+        pending=sum(change.pending for change in changes),
+        by_modulo=None,  # It is known only for the whole move.
+        leaving=tuple(node for node in move.leaving if node not in gone),
+        changes=tuple(changes),
     )
 
 

@@ -5,10 +5,20 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Collection, Sequence
 
+from playground.figures.measure.moves import part_of
 from playground.figures.words.moves import AT_ONCE
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.reports.step_times import Boundary
-from playground.status.holdings import Held, Move, Shares
+from playground.session.language import parse
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask, OnLinks, OnNodes, Partition, names_in
+from playground.status.holdings import Held, MemberChange, Move, Shares
+
+_SILENCING = ("kill", "power-loss", "pause", "stop", "isolate", "mute", "deafen")
+"""The faults on a node after which it responds to no other server."""
+_CUTTING = ("cut", "hold")
+"""The faults on links after which these deliver nothing."""
+_OF_CLOCKS = ("skew", "drift")
 
 
 def moves_by_boundary(moves: Sequence[Move], boundaries: Sequence[Boundary]) -> list[list[Move]]:
@@ -19,18 +29,25 @@ def moves_by_boundary(moves: Sequence[Move], boundaries: Sequence[Boundary]) -> 
     deposed_in: dict[tuple[str, str], int] = {}
     first_holdings: dict[tuple[Held, str], Shares] = {}
     for move in moves:
+        if move.changes:
+            for place, changes in _changes_by_step(move, boundaries).items():
+                found[place].append(part_of(move, changes))
+            continue
         latest = max(0, bisect_right(starts, move.since) - 1)
         so_far = boundaries[: latest + 1]
         before_its_end = boundaries[: bisect_right(starts, move.until)]
         items = {(*move.after.name, transfer.item): transfer.new for transfer in move.hand_overs}
         begun = [vacated_in.pop(item) for item in items if item in vacated_in]
         undone = [deposed_in[it.item, it.new] for it in move.hand_overs if (it.item, it.new) in deposed_in]
+        members = {*move.before.counts, *move.after.counts}
         if begun and move.kind is not Held.LOCKS:
             place = max(begun)
         elif move.kind is Held.LEADERS and _is_answer_to(boundaries[latest], move):
             place = latest
         elif move.kind is Held.REPLICAS and (asked := _requests_naming(_nodes_in(move), before_its_end)):
             place = asked[-1]
+        elif move.kind is Held.LEADERS and not move.hand_overs and (asked := _requests_naming(members, so_far)):
+            place = asked[-1]  # Only a reassignment changes the brokers that can lead without changing a leader.
         elif undone and move.after.unpreferred + len(undone) == move.before.unpreferred:  # Leaders return.
             place = _end_of(max(undone), so_far)
         else:
@@ -42,6 +59,101 @@ def moves_by_boundary(moves: Sequence[Move], boundaries: Sequence[Boundary]) -> 
             deposed_in |= {(transfer.item, transfer.old): place for transfer in move.hand_overs}
         found[place].append(move)
     return found
+
+
+def step_behind(event: FaultSpan, boundaries: Sequence[Boundary]) -> int | None:
+    """Return the index of the step that made a node unreachable, if `event` is a service's removal of that node.
+
+    Return None for other events, and if the faults do not show which step it was.
+    """
+    if event.is_command or not event.setting:
+        return None
+    service = event.setting.partition(".")[0]
+    of_service = [
+        boundary._replace(faults=[fault for fault in boundary.faults if fault.touches(service)])
+        for boundary in boundaries
+    ]
+    return _step_that_silenced(event.node, event.since, of_service)
+
+
+def _step_that_silenced(node: str, at: int, boundaries: Sequence[Boundary]) -> int | None:
+    """Return the step because of which the node is unreachable at the instant `at`; None if unknown."""
+    active: list[tuple[int, FaultSpan]] = []
+    for place, boundary in enumerate(boundaries):
+        is_repaired = node in _targets_of([repair for repair in boundary.repairs if repair.since <= at])
+        if is_repaired:
+            active = [(step, fault) for step, fault in active if _outlasts_repairs_of(node, fault)]
+        for fault in boundary.faults:
+            # A fault without duration, such as `disk n3 fail`, can crash the node later.
+            is_armed = fault.since == fault.until and not fault.services
+            if node in fault.targets and fault.since <= at and (at < fault.until or is_armed):
+                active.append((place, fault))
+
+    if silencing := [place for place, fault in active if _silences(fault, node)]:
+        return silencing[0]
+    if cutting := [place for place, fault in active if _cuts_links(fault)]:
+        return cutting[-1]  # The node was reachable until its last link was cut.
+    suspects = {place for place, fault in active if not _is_on_clocks(fault)}
+    return suspects.pop() if len(suspects) == 1 else None
+
+
+def _outlasts_repairs_of(node: str, fault: FaultSpan) -> bool:
+    """Return whether a fault whose span continues after a repair of the node still affects that node.
+
+    The span of `kill n3 n4` continues after `restart n3`, but only because of n4.
+    """
+    return fault.since < fault.until and (fault.targets == (node,) or _cuts_links(fault))
+
+
+def _silences(fault: FaultSpan, node: str) -> bool:
+    """Return whether a fault that names the node is enough to make it unreachable."""
+    match parse(fault.command):
+        case OnNodes(name):
+            return name in _SILENCING
+        case Ask(request):
+            return verb_of(request) == "shut down"
+        case Partition(sides):
+            return any(names_in(side) == (node,) for side in sides)
+        case OnLinks(name, message=""):
+            return name in _CUTTING and fault.targets == (node,)  # The other end is `*`.
+    return False
+
+
+def _cuts_links(fault: FaultSpan) -> bool:
+    command = parse(fault.command)
+    return isinstance(command, Partition) or (isinstance(command, OnLinks) and command.fault in _CUTTING)
+
+
+def _is_on_clocks(fault: FaultSpan) -> bool:
+    command = parse(fault.command)
+    return isinstance(command, OnNodes) and command.fault in _OF_CLOCKS
+
+
+def _changes_by_step(move: Move, boundaries: Sequence[Boundary]) -> dict[int, list[MemberChange]]:
+    """Group the changes of a ring's move by the step that caused each, or else by the step in which it began."""
+    found: dict[int, list[MemberChange]] = {}
+    for change in move.changes:
+        so_far = [boundary for boundary in boundaries if boundary.at <= change.since]
+        if not change.is_automatic:
+            place = max(_requests_naming({change.node}, so_far), default=None)
+        elif change.node in move.left:
+            place = _step_that_silenced(change.node, change.since, so_far)
+        else:
+            place = _step_that_restored(change.node, so_far)
+        found.setdefault(len(so_far) - 1 if place is None else place, []).append(change)
+    return found
+
+
+def _step_that_restored(node: str, boundaries: Sequence[Boundary]) -> int | None:
+    """Return the last step that has ended a fault which made the node unreachable; None if there is none."""
+    for place in range(len(boundaries) - 1, -1, -1):
+        boundary = boundaries[place]
+        ended = [fault for fault in boundary.ended if node in fault.targets]
+        if any(_silences(fault, node) or _cuts_links(fault) for fault in ended):
+            return place
+        if not ended and node in _targets_of(boundary.repairs):  # It repairs a crash, or a part of a fault.
+            return place
+    return None
 
 
 def _end_of(place: int, boundaries: Sequence[Boundary]) -> int:

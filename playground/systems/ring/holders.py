@@ -7,16 +7,18 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import partial, reduce
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from algorithms.machine import Received, Send
-from algorithms.placement.ring import HashRing
+from algorithms.placement.ring import HashRing, Member
 from algorithms.ring import messages
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
-from algorithms.ring.table import Ring, first_ring, initial_tokens, placement
+from algorithms.ring.table import Ring, first_ring, initial_tokens, names_of, placement
 from algorithms.ring.versions import NOTHING, Versions, is_deleted, join
 from nodes.observation import Turn
 from playground.session.production import server_settings
-from playground.status.holdings import Held, Holders, Holding, Shares, counts_of, gains, imbalance
+from playground.status.holdings import Held, Holders, Holding, MemberChange, Shares, counts_of, gains, imbalance
 from playground.systems.ring.checks.replicas import is_same
 from playground.systems.ring.lookup import Store, live_keys, servers, store_of, table
 from playground.systems.ring.movement import gains_by_modulo, homes_of, shares_of
@@ -27,6 +29,17 @@ if TYPE_CHECKING:
 REQUESTS = (messages.ReadRequest, messages.WriteRequest)
 TO_REPLICAS = (messages.Store, messages.Fetch)
 RECENT_WRITES = 32
+
+
+def _members_around(before: Ring, after: Ring) -> tuple[tuple[Member, ...], tuple[Member, ...]]:
+    """Return the members before and after the move that has ended between two tables, or that is still in progress."""
+    has_ended = after.members != before.members
+    return before.members, after.members if has_ended else after.goal
+
+
+def _changed_nodes(old: Sequence[Member], new: Sequence[Member]) -> list[str]:
+    """Return the nodes that join, leave or change their weight."""
+    return sorted({member.name for member in set(old).symmetric_difference(new)})
 
 
 class RingHolders(Holders):
@@ -47,6 +60,8 @@ class RingHolders(Holders):
         first_settings = server_settings(session.spec, timeline.spec)
         self._ring = table(self._world, service) or first_ring(first_members, first_settings)
         """The newest table, which stays in force while the servers that know it are down."""
+        self._changes: dict[str, MemberChange] = {}
+        """The latest change of each node, without the replicas that it moves."""
 
     def notices(self, turn: Turn) -> bool:
         machine = self._world.nodes[turn.node].machines.get(self._service)
@@ -54,6 +69,9 @@ class RingHolders(Holders):
             return False
         is_newer = (ring.epoch, ring.proposer) > (self._ring.epoch, self._ring.proposer)
         if is_newer:
+            evicted = names_of(self._ring.evicted + ring.evicted)
+            for node in _changed_nodes(self._ring.goal, ring.goal):
+                self._changes[node] = MemberChange(node, turn.at, is_automatic=node in evicted, gained={}, pending=0)
             self._ring = ring
         return is_newer
 
@@ -65,11 +83,36 @@ class RingHolders(Holders):
         return now if earlier.layout is now.layout else self._holding(earlier.layout, now.holders, self._stores())
 
     def by_modulo(self, before: Holding, after: Holding) -> int | None:
-        old = before.layout.members
-        new = after.layout.goal if after.layout.members == old else after.layout.members
+        old, new = _members_around(before.layout, after.layout)
         if self._settings.placement != "ring" or {member.name for member in old} == {member.name for member in new}:
             return None
         return len(gains_by_modulo(before.holders, old, new, self._settings))
+
+    def changes(self, before: Holding, after: Holding, gained: Sequence[tuple[str, str]]) -> tuple[MemberChange, ...]:
+        """Divide the new replicas among the changes of one move.
+
+        A replica of a departing node must be replaced whatever else changes, so its replacement counts for the
+        departure, even if a new node receives it. The other replicas of a new node count for its join.
+        """
+        old, new = _members_around(before.layout, after.layout)
+        known = [self._changes[node] for node in _changed_nodes(old, new) if node in self._changes]
+        if not known:
+            return ()
+        known.sort(key=lambda change: change.since)
+        departing = names_of(old).keys() - names_of(new).keys()
+
+        receivers: dict[str, Counter[str]] = {change.node: Counter() for change in known}
+        pending: Counter[str] = Counter()
+        replaced: set[tuple[str, str]] = set()
+        for key, receiver in gained:
+            vacated = [node for node in before.holders[key] if node in departing and (key, node) not in replaced]
+            cause = next(node for node in (*vacated, receiver, known[-1].node) if node in receivers)
+            replaced.add((key, cause))
+            receivers[cause][receiver] += 1
+            pending[cause] += (key, receiver) in after.absent
+        return tuple(
+            replace(change, gained=dict(receivers[change.node]), pending=pending[change.node]) for change in known
+        )
 
     def _stores(self) -> dict[str, Store]:
         return {name: store_of(self._world, self._service, name) for name in self._servers}

@@ -94,10 +94,18 @@ def test_there_is_one_advice_for_the_end_state_under_the_last_change(steps):
     assert [remark.remedy for remark in result.shortfalls if remark.remedy] == ["raft: members n1 n3 n4 n5 n6"]
 
 
-def test_a_move_that_a_join_redirects_stands_under_the_join_and_names_both():
-    leave, join = entries(script(LEAVE_THEN_JOIN, RING)[1])
-    assert leave.lines == []
-    assert sentences(join, "ring").startswith("n1 leaves and n6 joins in one move: ")
+def test_a_move_that_a_join_redirects_is_divided_between_the_removal_and_the_join():
+    _, result = script(LEAVE_THEN_JOIN, RING)
+    leave, join = entries(result)
+    (move,) = result.figures["ring"].moves
+    held = move.before.counts["n1"]
+    assert sentences(leave, "ring").startswith(f"{held} of {move.total} replicas move from n1 to ")
+    assert sentences(join, "ring").startswith(f"{move.moved - held} of {move.total} replicas move to n6 ")
+
+
+def test_a_move_names_both_changes_of_one_step():
+    (entry,) = entries(script("remove node n1\nadd node\nwait 3s", RING)[1])
+    assert sentences(entry, "ring").startswith("n1 leaves and n6 joins in one move: ")
 
 
 def test_new_partitions_lie_unread_until_the_metadata_are_refreshed():
@@ -187,11 +195,16 @@ def test_the_consumers_that_the_range_assignor_leaves_idle_are_named():
 
 
 def named_too_early(result):
-    """The new nodes that a sentence on a move names under a step before the one that adds them."""
+    """The new nodes that a sentence on a move names under a step before the one that adds them.
+
+    The replicas of a departing node stand under its departure, and may go to a node that has joined in the meantime.
+    """
     steps = entries(result)
     for place, entry in enumerate(steps):
         later = {node for other in steps[place + 1 :] for node in re.findall(r"add node (n\d+)", other.heading)}
         for _, sentence in entry.lines:
+            if re.search(r"replicas (moves?|are reassigned) from n\d+", sentence):
+                continue
             if re.search("move|lead|join|members", sentence) and "down" not in sentence:
                 yield from later & set(re.findall(r"n\d+", sentence))
 
@@ -228,5 +241,5 @@ def test_the_sentences_on_changes_of_members_agree_with_the_tables(seed):
 
 
 def test_a_node_that_is_named_before_it_exists_is_caught(monkeypatch):
-    monkeypatch.setattr(moves_by_step, "_after_its_changes", lambda move, place, *_: place)
+    monkeypatch.setattr(moves_by_step, "_changes_by_step", lambda move, _: {1: move.changes})
     assert set(named_too_early(script(LEAVE_THEN_JOIN, RING)[1])) == {"n6"}
