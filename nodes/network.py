@@ -403,6 +403,10 @@ class Link:
         """Return whether the service has ever sent a packet on this link."""
         return service in self._lanes
 
+    def last_arrival(self, service: str) -> int:
+        """Return the arrival time of the service's last packet, which its next packet cannot overtake."""
+        return self._lanes[service].last_due if self.has_carried(service) else LONG_AGO
+
     @property
     def one_way(self) -> int:
         """The mean one-way delay of a packet, excluding the time spent in a queue."""

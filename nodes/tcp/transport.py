@@ -93,6 +93,13 @@ class Transport:
             if has_working_links and service in self._world.nodes[socket.link.target].machines:
                 yield socket.link
 
+    def awaits_late_packet(self, link: Link, service: str) -> bool:
+        """Return whether messages have arrived over this link ahead of an earlier one that is late, but not lost."""
+        return any(
+            socket.early and socket.other.link is link and socket.service == service and not socket.other.missing
+            for socket in self._in_use.values()
+        )
+
     def waiting(self) -> list[Arrival]:
         """The messages in the sockets: yet to be sent, to be sent again, or to be read."""
         return [

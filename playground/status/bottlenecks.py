@@ -6,12 +6,14 @@ A *bottleneck* is read from the simulated disks, CPUs, links and sockets. It doe
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import lru_cache
 from typing import NamedTuple
 
 from algorithms.units import SECOND
 from nodes.network import Link
 from nodes.node import Node
+from nodes.world import World
 from playground.io.amounts import write_share, write_size
 from playground.status.causes import Reason
 from playground.status.words import lasting
@@ -31,7 +33,7 @@ class Bottleneck(NamedTuple):
     delay: int
     """Roughly the time that it adds to a message (us). It is used for ranking, and is never displayed."""
     detail: str = ""
-    """The amount or the message type, as text."""
+    """The `Cause.subject`, such as an amount or a message type."""
 
 
 def queue_time(node: Node) -> int:
@@ -63,27 +65,39 @@ def node_bottlenecks(nodes: Iterable[Node], service: str, slow_threshold: int) -
             yield Bottleneck(Reason.OVERLOAD, name, QUEUED)
 
 
+def is_draining(link: Link, world: World, service: str, slow_threshold: int) -> bool:
+    """Return whether new packets on a link without faults must wait for packets that an earlier fault delayed."""
+    if link.last_arrival(service) - world.now >= slow_threshold + link.longest_delay:
+        return True
+    return world.transport is not None and world.transport.awaits_late_packet(link, service)
+
+
 def link_bottlenecks(link: Link, service: str, now: int, slow_threshold: int) -> Iterator[Bottleneck]:
     """Yield what delays the service's messages on a link, other than a cut of the whole link."""
     ends = (link.source, link.target)
     for kind, part in (("", link), *link.kinds.items()):
         if not part.has_carried(service):
             continue
-        scope = f" for {kind} messages" if kind else ""
-        if part.undelivered_probability >= 1:
-            if kind:
-                yield Bottleneck(Reason.BLOCKED_MESSAGES, ends, BLOCKED, kind)
+        if kind and part.undelivered_probability >= 1:
+            yield Bottleneck(Reason.BLOCKED_MESSAGES, ends, BLOCKED, kind)
             continue
 
-        if part.loses_packets:
-            detail = f"{write_share(part.loss_share)} packet loss{scope}"
+        if part.has_lost and part.loss_share:
+            detail = _detail("{} packet loss", write_share, part.loss_share, kind)
             yield Bottleneck(Reason.DEGRADED_LINK, ends, round(part.loss_share * SECOND), detail)
         if part.extra or part.latency != part.usual:
-            detail = f"a latency of {lasting(part.one_way)}{scope}"
-            yield Bottleneck(Reason.DEGRADED_LINK, ends, part.one_way, detail)
+            latency = part.one_way
+            yield Bottleneck(Reason.DEGRADED_LINK, ends, latency, _detail("a latency of {}", lasting, latency, kind))
         if part.reorder:
-            detail = f"packet reordering of up to {lasting(part.window)}{scope}"
+            detail = _detail("packet reordering of up to {}", lasting, part.window, kind)
             yield Bottleneck(Reason.DEGRADED_LINK, ends, part.window, detail)
         if part.limit and part.sent_until > now:
             delay = QUEUED if part.sent_until - now >= slow_threshold else slow_threshold // 2
-            yield Bottleneck(Reason.BANDWIDTH, ends, delay, f"{write_size(part.limit)}/s{scope}")
+            yield Bottleneck(Reason.BANDWIDTH, ends, delay, _detail("{}/s", write_size, part.limit, kind))
+
+
+@lru_cache(maxsize=64)
+def _detail(template: str, write: Callable[..., str], amount: float, kind: str) -> str:
+    """Format the amount of a link's fault. It is cached, because each sample repeats it for every link."""
+    detail = template.format(write(amount))
+    return f"{detail} for {kind} messages" if kind else detail

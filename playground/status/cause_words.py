@@ -56,7 +56,10 @@ CLAUSES = {
     Reason.FULL_DISK: "{names_are} out of disk space and cannot persist writes",
     Reason.SLOW_NODE: "{names_are} slow to process messages ({subject} each)",
     Reason.DEGRADED_LINK: "requests are delayed by {subject}{on_links}",
+    Reason.STILL_IN_TRANSIT: "the network has recovered, but delayed packets are still in transit{on_links}",
     Reason.BANDWIDTH: "messages are queued behind a bandwidth limit of {subject}{on_links}",
+    Reason.FIRST_FETCH: "replication has not yet resumed{on_links} after a leader change",
+    Reason.NOT_FETCHING: "{subject} has stopped fetching from the leader, and the ISR has not shrunk yet",
     Reason.BLOCKED_MESSAGES: "{subject} messages are blocked{on_links}",
 }
 

@@ -69,7 +69,12 @@ class Reason(StrEnum):
     SLOW_NODE = "slow-node"
     DEGRADED_LINK = "degraded-link"
     """A link delays, loses or reorders packets."""
+    STILL_IN_TRANSIT = "still-in-transit"
+    """A link has recovered, but new packets cannot overtake those that it delayed."""
     BANDWIDTH = "bandwidth"
+    FIRST_FETCH = "first-fetch"
+    """A new leader cannot acknowledge writes until its in-sync followers have fetched from it."""
+    NOT_FETCHING = "not-fetching"
     BLOCKED_MESSAGES = "blocked-messages"
     """A link drops or holds all messages of one type."""
 

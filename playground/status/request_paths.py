@@ -7,7 +7,7 @@ many replicas as must acknowledge it. A slow follower is therefore an obstacle o
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from playground.status.bottlenecks import BLOCKED, Bottleneck
@@ -22,10 +22,18 @@ class Obstacle(NamedTuple):
     delay: int
 
 
-class RequestPaths:
-    """The paths that requests take through a service. An instance is valid as long as the diagnosis of the servers."""
+Obstacles = Mapping[str, Mapping[str, Obstacle]]
+"""The worst obstacle by client and shard. `WHOLE` stands for all shards."""
 
-    def __init__(self, state: ServiceState) -> None:
+
+class RequestPaths:
+    """The paths that requests take through a service, past the given `bottlenecks`.
+
+    An instance caches its results, and is valid only until the bottlenecks or the diagnosis of the servers change.
+    """
+
+    def __init__(self, state: ServiceState, bottlenecks: Sequence[Bottleneck]) -> None:
+        self.bottlenecks = bottlenecks
         self._servers = state.servers
         self._has_shards = state.has_shards
         self._leaders = dict(state.contacts) if state.has_shards else {WHOLE: state.leader}
@@ -33,30 +41,46 @@ class RequestPaths:
         self._spare_replicas = state.spare_replicas
         self._disk_blocks_heartbeats = state.disk_blocks_heartbeats
 
-    def obstacles(self, client: str, hops: Sequence[Hop], bottlenecks: Sequence[Bottleneck]) -> dict[str, Obstacle]:
-        """Return the worst obstacle for each shard that has one. `hops` is the client's `ServiceState.pending_hops`."""
-        by_place: dict[frozenset[str], list[Bottleneck]] = {}
+        self._by_nodes: dict[tuple[str, ...], list[Bottleneck]] = {}
         for bottleneck in bottlenecks:
-            by_place.setdefault(frozenset(bottleneck.nodes), []).append(bottleneck)
+            self._by_nodes.setdefault(bottleneck.nodes, []).append(bottleneck)
+        self._link_counts = Counter((name, item.reason, item.detail) for item in bottlenecks for name in item.nodes)
+        """By node, reason and detail: the number of such bottlenecks that involve the node."""
+        self._known: dict[tuple[str, tuple[Hop, ...]], dict[str, Obstacle]] = {}
 
-        obstacles = {}
-        for shard, leader in self._leaders.items():
-            first_hops = [(client, leader)] if self._has_shards else hops
-            forwarded = [(target, leader) for _, target in first_hops if leader not in ("", target)]
-            path = [*first_hops, *forwarded]
-            if unreachable := self._unreachable(first_hops, forwarded):
-                obstacles[shard] = Obstacle(Cause(Reason.OWN_SERVER_LOST, unreachable), BLOCKED)
-                continue
+    def obstacles(self, client: str, hops: Sequence[Hop]) -> dict[str, Obstacle]:
+        """Return the worst obstacle for each shard that has one. `hops` is the client's `ServiceState.pending_hops`."""
+        key = client, tuple(hops)
+        if key not in self._known:
+            found = {shard: self._obstacle(client, hops, shard) for shard in self._leaders}
+            own = {shard: obstacle for shard, obstacle in found.items() if obstacle}
+            self._known[key] = self._with_head_of_line_blocking(own)
+        return self._known[key]
 
-            on_path = list(by_place.get(frozenset((client,)), ()))
-            for hop in path:
-                on_path += _on_hop(hop, by_place)
-            coordinators = [leader] if leader else [target for _, target in first_hops]
-            for coordinator in coordinators:
-                on_path += self._on_replicas(shard, coordinator, by_place)
-            if on_path:
-                obstacles[shard] = self._worst(on_path, bottlenecks, leader)
-        return obstacles
+    def _with_head_of_line_blocking(self, obstacles: dict[str, Obstacle]) -> dict[str, Obstacle]:
+        """Extend each obstacle to the other shards of its leader, whose requests share one TCP connection with it."""
+        if self._servers.world.transport is None:
+            return obstacles
+        by_leader = {self._leaders[shard]: obstacle for shard, obstacle in obstacles.items()}
+        shared = {shard: by_leader[leader] for shard, leader in self._leaders.items() if leader in by_leader}
+        return shared | obstacles
+
+    def _obstacle(self, client: str, hops: Sequence[Hop], shard: str) -> Obstacle | None:
+        """Return the worst obstacle of a client's requests to one shard; None if there is none."""
+        leader = self._leaders[shard]
+        if self._has_shards:
+            hops = [(client, leader)]
+        forwarded = [(target, leader) for _, target in hops if leader not in ("", target)]
+        if unreachable := self._unreachable(hops, forwarded):
+            return Obstacle(Cause(Reason.OWN_SERVER_LOST, unreachable), BLOCKED)
+
+        on_path = list(self._by_nodes.get((client,), ()))
+        for source, target in (*hops, *forwarded):
+            on_path += self._on_hop(source, target)
+        coordinators = [leader] if leader else [target for _, target in hops]
+        for coordinator in coordinators:
+            on_path += self._on_replicas(shard, coordinator)
+        return self._worst(on_path, leader) if on_path else None
 
     def _unreachable(self, hops: Sequence[Hop], forwarded: Sequence[Hop]) -> tuple[Missing, ...]:
         """Return the servers that have pending requests, and cannot receive them or cannot reach the leader."""
@@ -70,25 +94,32 @@ class RequestPaths:
                 (missing[server],) = missing_among(servers, [server], [leader])
         return tuple(sorted(missing.values()))
 
-    def _on_replicas(
-        self, shard: str, coordinator: str, by_place: Mapping[frozenset[str], list[Bottleneck]]
-    ) -> Iterator[Bottleneck]:
-        """Yield the bottlenecks between a coordinator and its replicas, unless enough replicas have none."""
-        replicas = [name for name in self._replicas[shard] if name != coordinator]
-        reached = self._servers.reached(coordinator, replicas)
-        delayed = [found for name in reached if (found := _on_hop((coordinator, name), by_place))]
-        if len(replicas) - len(reached) + len(delayed) > self._spare_replicas:
-            for bottlenecks in delayed:
-                yield from bottlenecks
+    def _on_hop(self, source: str, target: str) -> list[Bottleneck]:
+        """Return the bottlenecks of a hop's link, in either direction, and of its target."""
+        found = self._by_nodes.get
+        return [*found((source, target), ()), *found((target, source), ()), *found((target,), ())]
 
-    def _worst(self, on_path: Sequence[Bottleneck], bottlenecks: Sequence[Bottleneck], leader: str) -> Obstacle:
+    def _on_replicas(self, shard: str, coordinator: str) -> list[Bottleneck]:
+        """Return the bottlenecks between a coordinator and its replicas, unless enough replicas have none."""
+        bottlenecks = []
+        unusable = 0
+        for name in self._replicas[shard]:
+            if name == coordinator:
+                continue
+            if not self._servers.talk(coordinator, name):
+                unusable += 1
+            elif found := self._on_hop(coordinator, name):
+                unusable += 1
+                bottlenecks += found
+        return bottlenecks if unusable > self._spare_replicas else []
+
+    def _worst(self, on_path: Sequence[Bottleneck], leader: str) -> Obstacle:
         """Describe the bottleneck with the longest delay, together with the others of its kind on the path."""
         worst = max(on_path, key=lambda bottleneck: bottleneck.delay)
         reason = worst.reason
-        places = sorted({bottleneck.nodes for bottleneck in on_path if _is_like(bottleneck, worst)})
+        places = sorted({other.nodes for other in on_path if other.reason is reason and other.detail == worst.detail})
         if len(worst.nodes) > 1:
-            all_links = [bottleneck.nodes for bottleneck in bottlenecks if _is_like(bottleneck, worst)]
-            missing = _by_common_end(places, all_links)
+            missing = self._by_common_end(places, worst)
         else:
             state = OVERLOADED if reason is Reason.OVERLOAD else DEGRADED
             missing = tuple(Missing(name, state) for (name,) in places)
@@ -97,22 +128,12 @@ class RequestPaths:
             reason = Reason.SLOW_LEADER_DISK
         return Obstacle(Cause(reason, missing, subject=worst.detail), worst.delay)
 
-
-def _on_hop(hop: Hop, by_place: Mapping[frozenset[str], list[Bottleneck]]) -> list[Bottleneck]:
-    """Return the bottlenecks of a hop's link, in either direction, and of its target."""
-    _, target = hop
-    return [*by_place.get(frozenset(hop), ()), *by_place.get(frozenset((target,)), ())]
-
-
-def _is_like(one: Bottleneck, other: Bottleneck) -> bool:
-    return one.reason is other.reason and one.detail == other.detail
-
-
-def _by_common_end(links: Sequence[tuple[str, ...]], all_links: Sequence[tuple[str, ...]]) -> tuple[Missing, ...]:
-    """Group links under the end that has more of `all_links`, so that a fault of one node's links names that node."""
-    link_counts = Counter(name for link in all_links for name in link)
-    peers: dict[str, set[str]] = {}
-    for link in links:
-        common_end, peer = sorted(link, key=lambda name: (-link_counts[name], name))
-        peers.setdefault(common_end, set()).add(peer)
-    return tuple(Missing(name, DEGRADED, tuple(sorted(peers[name]))) for name in sorted(peers))
+    def _by_common_end(self, links: Sequence[tuple[str, ...]], like: Bottleneck) -> tuple[Missing, ...]:
+        """Group links under the end that has more such bottlenecks, so that a fault of a node's links names it."""
+        peers: dict[str, set[str]] = {}
+        for link in links:
+            end, peer = sorted(link)
+            if self._link_counts[peer, like.reason, like.detail] > self._link_counts[end, like.reason, like.detail]:
+                end, peer = peer, end
+            peers.setdefault(end, set()).add(peer)
+        return tuple(Missing(name, DEGRADED, tuple(sorted(peers[name]))) for name in sorted(peers))

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.world import World
+from playground.status.bottlenecks import Bottleneck
 from playground.status.cause_words import in_words
 from playground.status.causes import Cause, Reason, common_cause, missing_among
 from playground.status.seats import Seat
@@ -389,6 +390,11 @@ class ServiceState:
             return 0
         quorum = len(self.voters) // 2 + 1
         return len(self.servers) - quorum
+
+    @classmethod
+    def protocol_bottlenecks(cls, timeline: Past) -> Iterable[Bottleneck]:
+        """Return the delays that the protocol itself causes. This is called at every sample, so it must be cheap."""
+        return ()
 
     @property
     def disk_blocks_heartbeats(self) -> bool:

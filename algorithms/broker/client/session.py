@@ -249,10 +249,14 @@ class Session(Explaining):
     def coordinator(self, key_type: str, key: str) -> str:
         """The coordinator of a group (`GROUP`) or transactional id (`TRANSACTION`); empty while it is being looked
         up."""
-        found = self._coordinators.get((key_type, key), "")
+        found = self.known_coordinator(key_type, key)
         if not found:
             self._seek(key_type, key)
         return found
+
+    def known_coordinator(self, key_type: str, key: str) -> str:
+        """Return the `coordinator` without starting a lookup, for observers; empty if none is known."""
+        return self._coordinators.get((key_type, key), "")
 
     def lose_coordinator(self, key_type: str, key: str) -> None:
         """Forget a coordinator that did not answer, or is no longer one."""

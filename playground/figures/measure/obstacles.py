@@ -7,17 +7,17 @@ outage starts and ends, so that recording one cannot change a metric.
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 from nodes.network import Link
 from playground.figures.measure.diagnosis import MOST_DIAGNOSES, Diagnosis
-from playground.status.bottlenecks import QUEUED, Bottleneck, link_bottlenecks, node_bottlenecks
+from playground.status.bottlenecks import QUEUED, Bottleneck, is_draining, link_bottlenecks, node_bottlenecks
 from playground.status.causes import Reason
-from playground.status.request_paths import Obstacle, RequestPaths
+from playground.status.request_paths import Obstacles, RequestPaths
 from playground.status.timeline import Timeline
 
-Obstacles = Mapping[str, Mapping[str, Obstacle]]
-"""The worst obstacle by client and shard. `WHOLE` stands for all shards."""
+SAMPLE_INTERVAL = 200_000
+"""Less than the shortest outage that only requests show. Sampling at every diagnosis would slow a run noticeably."""
 
 
 class ObstacleLog:
@@ -53,48 +53,70 @@ class ObstacleSampler:
 
     def __init__(self, timeline: Timeline) -> None:
         self._timeline = timeline
-        self._faulty_links: list[Link] | None = None
+        self.next_sample = 0
+        """When the next sample is due."""
+        self._are_links_known = False
+        self._has_cut_links = False
+        self._degraded_links: list[Link] = []
+        self._draining_links: list[Link] = []
+        """The links that have recovered, but still carry packets that they delayed."""
+
+        self._paths: RequestPaths | None = None
         self._diagnosis: Diagnosis | None = None
         """The diagnosis for which `_paths` is valid."""
-        self._paths: RequestPaths | None = None
-        self._inputs: object = None
-        """The bottlenecks and hops from which `_obstacles` was computed."""
-        self._obstacles: Obstacles = {}
 
     def forget(self) -> None:
-        """Discard what is cached about the links and the paths."""
-        self._faulty_links = None
+        """Discard what is cached about the links and the paths, and make the next sample due."""
+        self.next_sample = 0
+        self._are_links_known = False
         self._paths = None
 
     def sample(self, diagnosis: Diagnosis) -> Obstacles:
         """Return the present obstacles, given the present diagnosis."""
         timeline = self._timeline
+        now = timeline.servers.world.now
+        self.next_sample = now - now % SAMPLE_INTERVAL + SAMPLE_INTERVAL
+        if not self._are_links_known:
+            self._find_faulty_links()
         bottlenecks = list(self._bottlenecks(diagnosis))
-        if not (bottlenecks or diagnosis.missing or self._faulty_links):
+        if not (bottlenecks or diagnosis.missing or self._has_cut_links):
             return {}
 
-        if self._paths is None or diagnosis is not self._diagnosis:
-            self._paths = RequestPaths(timeline.state())
+        if self._paths is None or diagnosis is not self._diagnosis or bottlenecks != self._paths.bottlenecks:
+            self._paths = RequestPaths(timeline.state(), bottlenecks)
             self._diagnosis = diagnosis
-            self._inputs = None
-        clients = filter(timeline.servers.runs, timeline.servers.clients)
-        hops = {client: timeline.kind.pending_hops(timeline, client) for client in clients}
-        if (bottlenecks, hops) != self._inputs:
-            self._inputs = bottlenecks, hops
-            self._obstacles = {client: self._paths.obstacles(client, hops[client], bottlenecks) for client in hops}
-        return self._obstacles
+        obstacles = {}
+        for client in filter(timeline.servers.runs, timeline.servers.clients):
+            hops = timeline.kind.pending_hops(timeline, client)
+            obstacles[client] = self._paths.obstacles(client, hops)
+        return obstacles
+
+    def _find_faulty_links(self) -> None:
+        """List the links that have faults, so that a sample need not visit the others."""
+        links = self._timeline.servers.world.network.links()
+        earlier = [*self._degraded_links, *self._draining_links]
+        self._draining_links = [link for link in earlier if not link.is_disturbed]
+        self._degraded_links = [link for link in links if link.is_disturbed]
+        self._has_cut_links = any(link.undelivered_probability >= 1 for link in links)
+        self._are_links_known = True
 
     def _bottlenecks(self, diagnosis: Diagnosis) -> Iterator[Bottleneck]:
-        world = self._timeline.servers.world
-        service = self._timeline.servers.service
-        slow_threshold = self._timeline.slow_threshold
-        if self._faulty_links is None:
-            self._faulty_links = [link for link in world.network.links() if link.is_disturbed or link.blocked]
+        """Yield all present bottlenecks, whether or not a request must pass them."""
+        timeline = self._timeline
+        world = timeline.servers.world
+        service = timeline.servers.service
+        slow_threshold = timeline.slow_threshold
 
         yield from node_bottlenecks(world.nodes.values(), service, slow_threshold)
-        for link in self._faulty_links:
-            if link.is_disturbed:
-                yield from link_bottlenecks(link, service, world.now, slow_threshold)
+        for link in self._degraded_links:
+            yield from link_bottlenecks(link, service, world.now, slow_threshold)
         if diagnosis.is_backing_off and world.transport is not None:
             for link in world.transport.links_in_backoff(service):
                 yield Bottleneck(Reason.TCP_BACKOFF, (link.source, link.target), QUEUED)
+
+        self._draining_links = [
+            link for link in self._draining_links if is_draining(link, world, service, slow_threshold)
+        ]
+        for link in self._draining_links:
+            yield Bottleneck(Reason.STILL_IN_TRANSIT, (link.source, link.target), QUEUED)
+        yield from timeline.kind.protocol_bottlenecks(timeline)

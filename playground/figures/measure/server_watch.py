@@ -61,7 +61,8 @@ class ServerWatch:
         self.next_look = now - now % LOOK + LOOK
         diagnosis = self._cache.diagnosis()
         self._take(diagnosis, now)
-        self.context.obstacles.add(self._sampler.sample(diagnosis), now)
+        if now >= self._sampler.next_sample:
+            self.context.obstacles.add(self._sampler.sample(diagnosis), now)
 
     def disturb(self, now: int, is_fault: bool) -> None:
         """A fault is about to strike, or a node has crashed or booted."""
@@ -79,7 +80,6 @@ class ServerWatch:
         self._cache.forget()
         if (after := self._cache.diagnosis()) != before:
             self._take(after, now)
-        self._sampler.forget()
 
     def _take(self, diagnosis: Diagnosis, now: int) -> None:
         before = self.context.diagnoses.latest

@@ -13,7 +13,7 @@ from playground.io.escaping import visible
 from playground.status.cause_words import in_words
 from playground.status.causes import Cause
 from playground.status.slow_threshold import SLOW_THRESHOLD
-from playground.status.words import at_least, in_tenths, lasting, listed
+from playground.status.words import MOST_NAMES, at_least, in_tenths, lasting, listed
 
 NO_CAUSE = "no server-side cause was found"
 SAME_CAUSE = ", for the same reason"
@@ -76,7 +76,7 @@ def of_period(
 def _of_series(period: Period, noun: str) -> str:
     answers = f"{period.client}'s responses" if period.client else "responses"
     if period.shards:
-        answers += f" from {len(period.shards):,} of {counted(period.shard_count, noun)}"
+        answers += f" from {_shards_of(period, noun)}"
     end = "the end of the run" if period.is_open else instant(period.until)
     if period.is_earlier:
         return f"{answers} remain delayed until {end}."
@@ -86,19 +86,31 @@ def _of_series(period: Period, noun: str) -> str:
     return f"{answers} are delayed from {instant(period.since)} to {end}, with {pauses}{ending}."
 
 
+def _shards_of(period: Period, noun: str) -> str:
+    """Format the period's shards, as in `2 of 6 partitions (orders/1 and orders/4)`; empty if it has all of them."""
+    if not period.shards:
+        return ""
+    shards = f"{len(period.shards):,} of {counted(period.shard_count, noun)}"
+    # Without traffic, only the names show which topic is affected.
+    needs_names = len(period.shards) <= MOST_NAMES or not period.is_asked
+    if needs_names and noun == "partition":  # The name of a ring's range tells a reader nothing.
+        shards += f" ({visible(listed(period.shards))})"
+    return shards
+
+
 def _subject(period: Period, noun: str) -> str:
     still = "still " if period.is_earlier else ""
-    shards = f"{len(period.shards):,} of {counted(period.shard_count, noun)}" if period.shards else ""
-    if shards and not period.is_asked and noun == "partition":  # The name of a ring's range tells a reader nothing.
-        shards += f" ({visible(listed(period.shards))})"
+    shards = _shards_of(period, noun)
     requests = _requests_to(period.only or "requests", shards) if shards else period.only or "requests"
     if period.client:
         return f"{period.client}'s {requests} are {still}not served"
     if period.only:
         return f"{requests} are {still}unavailable"
     if shards:
-        return f"{shards} {'is' if len(period.shards) == 1 else 'are'} {still}down"
-    return f"all {counted(period.shard_count, noun)} are {still}down" if period.shard_count > 1 else f"{still}down"
+        return f"{shards} {'is' if len(period.shards) == 1 else 'are'} {still}unavailable"
+    if period.shard_count > 1:
+        return f"all {counted(period.shard_count, noun)} are {still}unavailable"
+    return f"{still}down"
 
 
 def _time(period: Period, with_start: bool) -> str:

@@ -70,7 +70,7 @@ def of_requests(service: str, figures: ServiceFigures) -> Iterator[str]:
 
 
 def request_words(figures: ServiceFigures) -> str:
-    """How many requests were slow or not served. They get no cause, since the servers cannot show one."""
+    """How many requests were slow or not served. `request_cause` can tell why."""
     if not figures.requests:
         return "there is no traffic."
     error = f' ("{visible(brief(figures.error, LONGEST_ERROR))}")' if figures.error else ""

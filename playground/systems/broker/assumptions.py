@@ -50,6 +50,13 @@ def _falls_below_minimum(run: ServiceFacts) -> bool:
     )
 
 
+def _ignores_slow_disk(run: ServiceFacts) -> bool:
+    """Return whether a broker had a slow disk, and neither the brokers nor the topic are set to sync their logs."""
+    has_slow_disk = not run.hit_by("disk slow").isdisjoint(run.settings.brokers(run.servers))
+    topic_flushes = any(command.config.flush_messages for command in _topic_commands(run))
+    return has_slow_disk and not run.settings.flush_messages and not topic_flushes
+
+
 def _with_separate_controllers(run: ServiceFacts) -> dict[str, str]:
     """The brokers keep their names, so that the script's faults still hit brokers."""
     voters = run.settings.voters(run.servers)
@@ -63,6 +70,15 @@ def _loses_controllers(run: ServiceFacts) -> bool:
 SHARED_CONTROLLERS = "Assumes that brokers ({voters}) also act as KRaft controllers"
 
 ASSUMPTIONS = (
+    Assumption(
+        "page-cache",
+        "Brokers do not wait for the disk: by default, Kafka acknowledges writes from the page cache without fsync. "
+        "Assumes that the page cache never fills up",
+        _ignores_slow_disk,
+        unless_stated=("flush_messages",),
+        purpose="sync every write",
+        settings=("log.flush.interval.messages=1",),
+    ),
     Assumption(
         "topic-defaults",
         "Assumes {replicas} replicas and min.insync.replicas=2 (Kafka defaults to 1 for both)",

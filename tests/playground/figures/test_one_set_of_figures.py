@@ -73,7 +73,9 @@ def test_an_outage_that_spreads_is_told_with_both_extents():
     text = "wait 1s\nkill n1 n2\nwait 4s\nkill n3\nwait 2s"
     _, steps, monitor = on_the_screen(text, BROKER)
     told = " ".join(sentences_of("broker", monitor.services["broker"].meter.figures(steps.now)))
-    assert re.search(r"2 of 6 partitions are down from 1\.\d s to the end.*partitions (is|are) down from 5", told)
+    assert re.search(
+        r"2 of 6 partitions \(.*?\) are unavailable from 1\.\d s to the end.*\) (is|are) unavailable from 5", told
+    )
     tile = monitor.services["broker"].told()
     assert (tile.extent[0], tile.stalled) == ("5 of 6 partitions down", pytest.approx(2 * SECOND, abs=SECOND / 5))
 

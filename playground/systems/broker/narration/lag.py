@@ -14,6 +14,7 @@ CLAUSES = {
     LagReason.NO_MEMBER: "the group has no members",
     LagReason.MEMBERS_STOPPED: "{faults}",
     LagReason.NO_COORDINATOR: "{so}the group has no coordinator",
+    LagReason.OLD_COORDINATOR: "{faults_and}{client} is still waiting for its old coordinator {awaited}",
     LagReason.MEMBER_ABSENT: "{so}the group is waiting for {awaited}",
     LagReason.MEMBER_RESTARTED: "{awaited_have} restarted, and the group is waiting for {former}",
     LagReason.CANNOT_REBALANCE: "{so}the group's offsets partition has too few in-sync replicas for a rebalance",

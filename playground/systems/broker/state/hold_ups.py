@@ -1,11 +1,16 @@
-"""Why a producer's writes wait although their partitions work. Only the producer's own state shows that."""
+"""Why a producer's writes wait although their partitions work."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
 from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.replica import NEVER, LeaderState
+from algorithms.broker.state import State
+from playground.status.bottlenecks import Bottleneck
 from playground.status.causes import Cause, Reason
+from playground.status.slow_threshold import HOPS, VERY_LONG
 from playground.status.state import WHOLE, Past
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
@@ -33,6 +38,34 @@ def held_up_partitions(timeline: Past, leaders: Mapping[str, str], down: Collect
             elif target in blocked:
                 found[shard] = Cause(Reason.BEHIND_STUCK_WRITE)
     return found
+
+
+def awaited_fetches(timeline: Past) -> Iterator[Bottleneck]:
+    """Yield the links on which a leader has unacknowledged writes, and an in-sync follower is not fetching them."""
+    servers = timeline.servers
+    for node in servers.world.nodes.values():
+        machine = node.machines.get(servers.service)
+        if not isinstance(machine, BrokerMachine):
+            continue
+        for replica in machine.state.replicas.values():
+            if replica.leading is not None and replica.leading.delayed:
+                yield from _overdue_fetches(machine.state, replica.leading, timeline.slow_threshold)
+
+
+def _overdue_fetches(broker: State, leading: LeaderState, slow_threshold: int) -> Iterator[Bottleneck]:
+    """Yield a bottleneck for each in-sync follower of one partition whose fetch is overdue.
+
+    Its delay is the least that explains an outage, so that a slow disk or link behind it takes precedence.
+    """
+    delay = VERY_LONG * slow_threshold // HOPS + 1
+    longest_pause = broker.settings.replica_fetch_wait_max + slow_threshold
+    for follower, progress in leading.followers.items():
+        if follower not in leading.in_sync_replicas:
+            continue
+        if progress.last_fetch == NEVER:  # It adds the partition only to its next fetch.
+            yield Bottleneck(Reason.FIRST_FETCH, (broker.name, follower), delay)
+        elif broker.now - progress.last_fetch > longest_pause:
+            yield Bottleneck(Reason.NOT_FETCHING, (broker.name, follower), delay, follower)
 
 
 def _lacks_topic(timeline: Past, client: BrokerClient) -> bool:

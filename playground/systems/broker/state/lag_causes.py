@@ -29,6 +29,7 @@ class LagReason(Enum):
     NO_MEMBER = auto()
     MEMBERS_STOPPED = auto()
     NO_COORDINATOR = auto()
+    OLD_COORDINATOR = auto()
     MEMBER_ABSENT = auto()
     MEMBER_RESTARTED = auto()
     CANNOT_REBALANCE = auto()
@@ -61,7 +62,7 @@ class LagCause(NamedTuple):
     client: str = ""
     """The consumer that owns the partition, or the producer whose transaction is open."""
     awaited: tuple[str, ...] = ()
-    """The members that the group waits for, or the broker that the consumer takes for the leader."""
+    """The members that the group waits for, or the broker that the consumer takes for the leader or coordinator."""
     timeout: str = ""
     """The setting that decides how long it lasts, by its real name and with its value."""
     request_timeout: str = ""
@@ -109,12 +110,29 @@ def _why_unowned(state: BrokerState, members: Members, running: Sequence[str], p
         return LagCause(LagReason.ASSIGNMENT_UNREPLICATED, faults, timeout=timeout("broker_session_timeout"))
     if known.group.join_opens > state.states[known.coordinator].now:
         return LagCause(LagReason.INITIAL_DELAY, timeout=timeout("group_initial_rebalance_delay"))
+    if cause := _awaited_old_coordinator(state, members, running, known.coordinator):
+        return cause
     clients = [members.present[name] for name in running]
     if _is_rebalancing(known, clients):
         return LagCause(LagReason.REBALANCE, timeout=timeout(_pace_of_rebalance(clients[0]), running[0]))
     if _awaits_metadata(clients, partition):
         return LagCause(LagReason.UNKNOWN_PARTITION, timeout=timeout("client.metadata_max_age", running[0]))
     return LagCause(LagReason.UNOWNED)
+
+
+def _awaited_old_coordinator(
+    state: BrokerState, members: Members, running: Sequence[str], coordinator: str
+) -> LagCause | None:
+    """Return the cause if a consumer still sends its group requests to a former coordinator that cannot respond."""
+    servers = state.servers
+    for name in running:
+        assumed = members.present[name].session.known_coordinator("GROUP", members.group)
+        if assumed in ("", coordinator) or servers.talk(name, assumed) or servers.refuses(assumed):
+            continue
+        fault = servers.gap_of(name, assumed) if servers.runs(assumed) else servers.absence_of([assumed])
+        timeout = state.timeline.timeout("client.request_timeout", name)
+        return LagCause(LagReason.OLD_COORDINATOR, (fault,), client=name, awaited=(assumed,), timeout=timeout)
+    return None
 
 
 def _is_rebalancing(known: GroupState, clients: Sequence[BrokerClient]) -> bool:

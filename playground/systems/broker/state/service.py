@@ -33,6 +33,7 @@ from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.machine import Record, counted
+from playground.status.bottlenecks import Bottleneck
 from playground.status.causes import Cause
 from playground.status.state import WHOLE, Past
 from playground.status.unavailability import Unavailability
@@ -41,7 +42,7 @@ from playground.status.words import listed, they
 from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import down_partitions
-from playground.systems.broker.state.hold_ups import held_up_partitions
+from playground.systems.broker.state.hold_ups import awaited_fetches, held_up_partitions
 from playground.systems.broker.state.partitions import PartitionState
 from playground.systems.broker.state.shards import partitions_of
 from playground.systems.broker.state.unavailability import AllPartitions
@@ -110,6 +111,11 @@ class BrokerState(PartitionState):
             if shard in (WHOLE, write_partition(record.partition)):
                 needed.update(record.in_sync_replicas if waits_for_all else (record.leader,))
         return [name for name in self.servers.names if name in needed] or self.servers.names
+
+    @classmethod
+    def protocol_bottlenecks(cls, timeline: Past) -> Iterable[Bottleneck]:
+        """Return the in-sync followers whose fetches a leader is waiting for."""
+        return awaited_fetches(timeline)
 
     @property
     def spare_replicas(self) -> int:

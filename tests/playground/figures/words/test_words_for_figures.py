@@ -159,7 +159,10 @@ def test_each_cause_is_told_for_its_own_time(phases, why):
         ({}, "down for 2 s"),
         ({"is_open": True, "lasts": True}, "down from 1.0 s to the end of the run"),
         ({"is_open": True, "shortest": 1_975 * MS}, "down for at least 1.9 s"),
-        ({"shards": ("a", "b"), "shard_count": 6, "shortest": SECOND}, "2 of 6 ranges are down for 1.0 to 2.0 s"),
+        (
+            {"shards": ("a", "b"), "shard_count": 6, "shortest": SECOND},
+            "2 of 6 ranges are unavailable for 1.0 to 2.0 s",
+        ),
         ({"shards": ("a",), "shard_count": 6, "only": "writes"}, "writes to 1 of 6 ranges are unavailable for 2 s"),
         ({"client": "c1"}, "c1's requests are not served for 2 s"),
         ({"is_earlier": True}, "still down until 3.0 s"),
