@@ -60,7 +60,7 @@ def short_timeouts(spec: Spec) -> str:
     return ""
 
 
-def cluster_line(spec: Spec, name: str, with_design: bool = True) -> str:
+def cluster_line(spec: Spec, name: str, with_design: bool = True, with_advice: bool = True) -> str:
     """The line of a report that says what the run assumed; empty if it did not start from a named cluster."""
     if spec.production:
         products = [
@@ -76,7 +76,7 @@ def cluster_line(spec: Spec, name: str, with_design: bool = True) -> str:
     if not name:
         return ""
     what = "short timeouts" if short_timeouts(spec) else "a demo"
-    advice = '; add "use production" for real defaults' if any(parts_of(spec)) else ""
+    advice = '; add "use production" for real defaults' if with_advice and any(parts_of(spec)) else ""
     return f"cluster: {name} ({what}){advice}"
 
 

@@ -20,9 +20,11 @@ from playground.cli.handlers.sweep import INTERRUPTED, follow, hired, read_seeds
 from playground.cli.handlers.sweep_files import as_case
 from playground.debug.reports.cases import Suite, annotate, junit
 from playground.debug.reports.comparison_files import as_json, as_page
+from playground.debug.reports.comparison_markdown import Findings, Subject, as_markdown, findings_of
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.debug.travel.differences import Column
 from playground.io.errors import BUG, BadInput
+from playground.io.escaping import as_argument
 from playground.io.output_file import Output
 from playground.io.ranges import COMPARED_SEEDS
 from playground.io.terminal import say, say_json, tell
@@ -31,15 +33,16 @@ from playground.runs.playing.run import refuse_unknown_checks
 from playground.runs.playing.shortcuts import needs_invariants
 from playground.runs.reports.terminal import MARKS, width_of_tables
 from playground.runs.scenarios.compared_designs import Design, heading_of
-from playground.runs.scenarios.scenario import Scenario, name_for_ci
+from playground.runs.scenarios.scenario import Scenario, name_for_ci, typed_with
 from playground.runs.scenarios.what_if import edited, refuse_too_few_nodes
-from playground.search.sweeps.batch import SeedResult
+from playground.search.sweeps.batch import SeedResult, run_seed
 from playground.search.sweeps.progress import SweepProgress, can_preview
 from playground.search.sweeps.sweep import Sweep
 from playground.search.sweeps.untouched import untouched_services, without_services
+from playground.session.editions import PRODUCTION_EDITION
 from playground.session.language.steps import Expect, ExpectFor, WaitUntil
 from playground.session.timings import cluster_line, short_timeouts
-from playground.session.variation import format_for_title
+from playground.session.variation import as_options, format_for_title, key_of
 
 USUAL_SEEDS = 5
 PREVIEW_GROWTH = 1.1
@@ -64,6 +67,8 @@ class Presentation(NamedTuple):
     """For the terminal, beginning with the headline."""
     page: Callable[[str, str], bytes]
     """Makes the page for a headline and a verdict."""
+    findings: Callable[[], Findings]
+    """Collects the contents of the Markdown report."""
     facts: Mapping[str, Any] = {}
     """Further fields for JSON."""
 
@@ -72,10 +77,14 @@ class Comparison:
     """The runs of one scenario under each design. Raises BadInput before anything runs if a design is impossible."""
 
     usual_seeds = USUAL_SEEDS
+    with_impact = True
+    """Whether the table always reports availability and latency, which it measures during the faults."""
 
     def __init__(
         self, scenario: Scenario, settings: Sequence[str], designs: Sequence[Design], request: Request, seed: int | None
     ) -> None:
+        self._scenario = scenario
+        self._settings = settings
         self._name = scenario.name
         self._designs = designs
         self._request = request
@@ -83,8 +92,9 @@ class Comparison:
         self.scenarios = [_under(scenario, settings, design) for design in designs]
         self._results: dict[str, dict[int, SeedResult]] = {variant.typed: {} for variant in self.scenarios}
         is_as_written = not (settings or request.texts or scenario.chaos)
-        self._question = f"{scenario.question} {scenario.story if is_as_written else ''}" if scenario.question else ""
-        """What a script asks, with its comment unless other settings may have made that false."""
+        self._comment = scenario.story if is_as_written else ""
+        """The script's comment, unless other settings may have made it false."""
+        self._question = f"{scenario.question} {self._comment}" if scenario.question else ""
         self._said = 0
         """How many lines of the report were printed ahead of it."""
         self._left_out: list[str] = []
@@ -139,8 +149,9 @@ class Comparison:
                 previewed = finished
             return ""
 
+        runner = partial(run_seed, with_fault_phase=self.with_impact)
         with without_secret(), hired(self._request.jobs, self._request.dask, progress.total) as workers:
-            return follow(Sweep(scenarios, self._seeds, workers), workers, progress, take) != INTERRUPTED
+            return follow(Sweep(scenarios, self._seeds, workers, runner=runner), workers, progress, take) != INTERRUPTED
 
     def _keep(self, result: SeedResult) -> SeedResult:
         """Returns the result as it counts here."""
@@ -165,7 +176,7 @@ class Comparison:
             runs = [result.details.run._replace(repeat=result.repeat) for result in results]
             columns.append(Column(heading_of(design), runs))
         shows_verdicts = self._has_goal and len(columns) > 1
-        return ComparisonTable(columns, verbose, shows_verdicts, designs=self._designs)
+        return ComparisonTable(columns, verbose, shows_verdicts, designs=self._designs, with_impact=self.with_impact)
 
     def _preview(self, verbose: bool) -> list[str]:
         """The report so far. Its headline has no verdict, since any later seed may fail."""
@@ -201,7 +212,28 @@ class Comparison:
             output.write(junit(list(map(_suite, self.scenarios, results))))
         if output := outputs.get("--html"):
             output.write(shown.page(shown.headline, decision.outcome))
+        if output := outputs.get("--markdown"):
+            subject = Subject(self._setups(), self._comment, self._command(table.seeds))
+            output.write(as_markdown(subject, shown.findings()).encode())
         return decision.exit_code
+
+    def _setups(self) -> dict[Design, Scenario]:
+        """Return the scenarios that a Markdown report describes, by their settings."""
+        return dict(zip(self._designs, self.scenarios, strict=True))
+
+    def _command(self, seeds: Sequence[int | str]) -> str:
+        """Return the shell command that repeats the comparison with the seeds that have finished."""
+        spec = self.scenarios[0].spec
+        # `typed_with` appends the edition, so it must not also be among the settings.
+        settings = [setting for setting in self._settings if key_of(setting) != PRODUCTION_EDITION]
+        options = as_options(settings)
+        options += "".join(f" --compare {as_argument(text)}" for text in self._request.texts)
+        if self._request.each_fault:
+            options += " --each-fault"
+        options += f" --seeds {seeds[0]}..{seeds[-1]}"
+        if any(key_of(setting) == PRODUCTION_EDITION for setting in self._designs[0]):
+            return f"playground run {name_for_ci(self._scenario)}{options}"
+        return f"playground run {typed_with(self._scenario, options, spec)}"
 
     def _opening(self, outcome: Outcome) -> str:
         return f"{MARKS[outcome][0]} {self._name}:"
@@ -234,7 +266,8 @@ class Comparison:
         question = wrap(self._question, width_of_tables(), break_on_hyphens=False)
         gap = [""] if question else []
         lines = [headline, *question, *gap, *table.lines(width_of_tables()), *notes]
-        return Presentation(headline, lines, partial(as_page, table, notes=[*filter(None, [self._question]), *notes]))
+        page = partial(as_page, table, notes=[*filter(None, [self._question]), *notes])
+        return Presentation(headline, lines, page, partial(findings_of, table, self._name, self._left_out))
 
     def _assumed(self) -> list[str]:
         """The cluster that all designs have, if they do. Otherwise the table's headings say how they differ."""

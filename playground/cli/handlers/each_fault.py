@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from playground.cli.handlers.compare import Comparison, Presentation, Request
 from playground.debug.reports.comparison_files import grid_as_page
+from playground.debug.reports.comparison_markdown import Findings
 from playground.debug.reports.comparison_table import ComparisonTable
 from playground.io.errors import BadInput
 from playground.io.terminal import tell
@@ -16,8 +17,9 @@ from playground.runs.playing.run import is_simulated
 from playground.runs.playing.shortcuts import may_end_early
 from playground.runs.reports.layout import wrapped
 from playground.runs.reports.terminal import width_of_tables
+from playground.runs.scenarios.compared_designs import Design
 from playground.runs.scenarios.scenario import Scenario
-from playground.runs.scenarios.single_fault import NO_FAULT, single_faults
+from playground.runs.scenarios.single_fault import NO_FAULT, fault_duration, single_faults
 from playground.runs.scenarios.what_if import edited
 from playground.search.each_fault.answer import Survey
 from playground.search.each_fault.cures import CureSearch, cured_lines
@@ -27,6 +29,7 @@ from playground.search.each_fault.table import Detail
 from playground.search.sweeps.batch import SeedResult
 from playground.session.plugin.cures import Cure
 from playground.session.production import parts_of
+from playground.status.words import lasting
 
 SCREEN = 22
 """The lines that a terminal of 24 has between the command and the next prompt."""
@@ -39,10 +42,10 @@ class EachFault(Comparison):
 
     usual_seeds = 1
     """Every server is hit in turn, so no role depends on luck, and what stays down hardly depends on the seed."""
+    with_impact = False
+    """Its table is different, and its faults can end early, which would distort the percentages."""
 
     def __init__(self, scenario: Scenario, settings: Sequence[str], request: Request, seed: int | None) -> None:
-        self._scenario = scenario
-        self._settings = settings
         self._seed = seed
         self._spec = edited(scenario, (*settings, NO_FAULT.setting)).spec
         if not any(parts_of(self._spec)):
@@ -141,7 +144,34 @@ class EachFault(Comparison):
         lines = [*findings, *self._advice(report, table.verbose)]
         if not _fits(len(lines), survey, table.verbose):
             lines = [*findings, *self._advice(FaultReport(survey, self._cure, Detail.BRIEF), verbose=False)]
-        return Presentation(headline, lines, partial(grid_as_page, report.grid(), notes=notes), facts)
+        page = partial(grid_as_page, report.grid(), notes=notes)
+        return Presentation(headline, lines, page, partial(self._review, survey, report), facts)
+
+    def _review(self, survey: Survey, report: FaultReport) -> Findings:
+        """Collect the contents of the Markdown report."""
+        answer = survey.answer()
+        subject = "The cluster " if survey.survives and not survey.failed else "In this cluster, "
+        legend = [
+            f"Each fault was injected in a separate run, for {lasting(fault_duration(self._spec))}.",
+            "Faults with similar effects share a row. A range covers all faults in its row.",
+            '"Stay down" means unavailable for as long as the fault lasts.',
+            '"Lost writes" counts acknowledged writes that were lost; "-" means not measured.',
+        ]
+        assumptions = [f"{warning.text}." for warning in report.assumptions()]
+        return Findings(
+            title=f"Which single failure takes down {self._name}?",
+            answer=f"{subject}{answer}.",
+            grid=report.grid(),
+            legend=legend,
+            remarks=list(report.mitigation()),
+            causes=list(report.explanations()),
+            assumptions=[*assumptions, *report.limits(with_advice=False), *self._early_ends()],
+            repeats={"The worst run": report.worst_run.repeat},
+        )
+
+    def _setups(self) -> dict[Design, Scenario]:
+        """Return only the scenario without a fault, since all runs have the same cluster."""
+        return {(): self.scenarios[0]}
 
     def _findings(self, headline: str, survey: Survey, verbose: bool) -> list[str]:
         """The answer, its table and the causes. They do not depend on the cure."""
@@ -159,8 +189,10 @@ class EachFault(Comparison):
         return [*report.advice(width), *(line for sentence in sentences for line in wrapped(sentence, width))]
 
     def _shortcuts(self) -> list[str]:
-        early = ["Faults were ended early once their effect had stabilized."] if self.scenarios[0].brief_fault else []
-        return [*early, *super()._shortcuts()]
+        return [*self._early_ends(), *super()._shortcuts()]
+
+    def _early_ends(self) -> list[str]:
+        return ["Faults were ended early once their effect had stabilized."] if self.scenarios[0].brief_fault else []
 
     def _say_unfinished(self, verbose: bool) -> None:
         """Print the rows that are known after Ctrl-C. They get no answer, since any other fault may be worse."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import permutations
 
 from playground.debug.travel.balance_readings import BUSIEST, EXPIRED, OF_A_MOVE, RANGES
@@ -19,10 +19,14 @@ from playground.debug.travel.differences import (
     SHARDS_DOWN,
     SHOWN,
     STILL_DOWN,
+    WHOLE_RUN,
     Column,
     Row,
+    RunFigures,
 )
+from playground.debug.travel.fault_readings import AVAILABILITY, CLIENT_IMPACT, MEDIAN_LATENCY
 from playground.figures.record import ServiceFigures
+from playground.figures.request_stats import MIN_LATENCY_GAP
 from playground.figures.words.labels import MEASURES
 from playground.runs.reports.figure_table import COPIED_KEYS
 from playground.session.language.figures import OF_LOAD
@@ -44,6 +48,10 @@ FEW_POINTS = 5
 """By so many points the busiest server's share must differ for a row, if the difference is clear."""
 MANY_POINTS = 20
 """The same if the difference may be chance."""
+MANY_FAILURES = 0.05
+"""If this fraction of a run's requests fails outside the faults, the availability of the whole run keeps its row."""
+MOST_CLIENTS = 3
+"""Of more clients than this, only the best and the worst get a row."""
 DESCRIBES = {SHARDS_DOWN: OUTAGE, RANGES: "imbalance", "even_share": "moved_share"}
 """The rows that stand right below another, which they describe."""
 DAMAGE = ("lost_writes", NEVER_READ, STILL_DOWN, "stale_reads")
@@ -53,36 +61,56 @@ LEADING = (*DAMAGE, CEILING, OVERLOAD, "throughput", "availability", OUTAGE, "mo
 
 
 class RowChoice:
-    """Decides which of `all_rows` a table shows. `ComparisonTable` explains `verbose` and `always`."""
+    """Decides which of `all_rows` a table shows. `ComparisonTable` explains the options."""
 
     def __init__(
-        self, columns: Sequence[Column], all_rows: Sequence[Row], verbose: bool, always: Sequence[str]
+        self,
+        columns: Sequence[Column],
+        all_rows: Sequence[Row],
+        verbose: bool,
+        always: Sequence[str],
+        with_impact: bool,
     ) -> None:
         self._columns = columns
         self._rows = {(row.service, row.figure): row for row in all_rows}
         self._has_any_capacity = any(row.figure == OVERLOAD for row in all_rows)
         self._verbose = verbose
         self._always = always
+        self._with_impact = with_impact
+        self._fault_totals = {(row.service, row.fault_metric): row for row in all_rows if row.is_fault_total}
         self._has_one_design = len(columns) == 1
         self._seed_count = len(columns[0].runs)
 
     # ------------------------------------------------------------ the order
 
     def rows(self) -> list[Row]:
-        """One block for each service. The row that tells most begins its block, and decides the block's place."""
+        """One block for each service. The row that tells most begins its block, and decides the block's place.
+
+        Latencies that are only shown for completeness follow all blocks, so that they do not bury the answer.
+        """
         ranks = {key: self._rank(row) for key, row in self._rows.items() if self._has_room(row)}
         for (service, figure), rank in list(ranks.items()):
             if above := DESCRIBES.get(figure):
                 ranks[service, figure] = ranks[service, above] = min(rank, ranks.get((service, above), rank))
 
+        asides: set[tuple[str, str]] = set()
+        for group in self._impact_groups(ranks):
+            ranks |= dict.fromkeys(group, min(ranks[key] for key in group))
+            if all(self._is_aside(self._rows[key]) for key in group):
+                asides.update(group)
+
         shown = [row for key, row in self._rows.items() if key in ranks]
         shown.sort(key=lambda row: ranks[row.service, row.figure])
         blocks = list(dict.fromkeys(row.service for row in shown))
-        return sorted(shown, key=lambda row: (row.service == NETWORK, blocks.index(row.service)))
+        return sorted(
+            shown,
+            key=lambda row: (row.service == NETWORK, (row.service, row.figure) in asides, blocks.index(row.service)),
+        )
 
     def _rank(self, row: Row) -> tuple[bool, bool, int]:
         """First the clear differences, then those that may be chance, then what is equal."""
-        place = LEADING.index(row.figure) if row.figure in LEADING else len(LEADING)
+        figure = row.fault_metric or row.figure
+        place = LEADING.index(figure) if figure in LEADING else len(LEADING)
         if row.figure == BUSIEST and self.tells_of_scale(row):
             return False, False, place
         if row.figure == CEILING:  # Designs that can take the same load differ in what an overload does to them.
@@ -94,9 +122,94 @@ class RowChoice:
         may_be_chance = not row.is_clear and self._seed_count > 1
         return is_equal, may_be_chance, place
 
+    def _impact_groups(self, keys: Iterable[tuple[str, str]]) -> list[list[tuple[str, str]]]:
+        """Group the keys of the rows that stay together: each service's availabilities, and its latencies."""
+        groups: dict[tuple[str, bool], list[tuple[str, str]]] = {}
+        for key in keys:
+            row = self._rows[key]
+            if self.is_impact(row):
+                is_availability = AVAILABILITY in (row.figure, row.fault_metric)
+                groups.setdefault((row.service, is_availability), []).append(key)
+        return list(groups.values())
+
+    def _is_aside(self, row: Row) -> bool:
+        """Return whether this is a latency that differs too little to be part of the answer."""
+        if not self.is_impact(row) or self._has_one_design or self._verbose:
+            return False
+        if AVAILABILITY in (row.figure, row.fault_metric):
+            return False
+        if not row.fault_metric:
+            return not self._is_notable(row)
+        return not self._client_rows(row) and not self._differs_much(row)
+
+    # ------------------------------------------------------------ availability and latency
+
+    def is_impact(self, row: Row) -> bool:
+        """Return whether this is an availability or a latency that must be reported, even if it is the same in all."""
+        if row.client:
+            return self._verbose or row in self._telling_client_rows(row)
+        if row.fault_metric:
+            return True
+        return self._with_impact and row.figure in CLIENT_IMPACT and not self.is_replaced(row)
+
+    def is_similar(self, row: Row) -> bool:
+        """Return whether this is a latency that is so alike in all configurations that one range describes it."""
+        if not self._is_aside(row):
+            return False
+        if not all(reading and not reading.is_lower_bound for cell in row.cells for reading in cell.readings):
+            return False
+        medians = [cell.median_value for cell in row.cells]
+        if max(medians) - min(medians) >= MIN_LATENCY_GAP and self._is_credible(row):
+            return False
+        worst = max(reading.value for cell in row.cells for reading in cell.readings if reading)
+        return max(medians) <= LARGE * min(medians) and worst <= VERY_LARGE * max(medians)
+
+    def is_replaced(self, row: Row) -> bool:
+        """Return whether this is a metric of the whole run that adds nothing to the rows on the faults."""
+        if row.figure not in WHOLE_RUN or row.service == SHOWN:
+            return False
+        metric = row.figure if row.figure in CLIENT_IMPACT else AVAILABILITY
+        during_faults = self._fault_totals.get((row.service, metric))
+        if during_faults is None or any(cell.median is None for cell in during_faults.cells):
+            return False
+        if metric == AVAILABILITY:
+            runs = (run for column in self._columns for run in column.runs)
+            return not any(_fails_outside_faults(run, row.service) for run in runs)
+        if row.figure == MEDIAN_LATENCY:
+            return self._differs_much(during_faults) or not (row.is_clear and self._differs_much(row))
+        return True
+
+    def _with_clients(self, row: Row) -> list[Row]:
+        """Return the row of all clients for this row's metric, followed by those of single clients."""
+        if not row.fault_metric:
+            return [row]
+        return [self._fault_totals[row.service, row.fault_metric], *self._client_rows(row)]
+
+    def _client_rows(self, row: Row) -> list[Row]:
+        """Return the rows that split this row's metric by client."""
+        of_clients = (own for own in self._rows.values() if own.client)
+        return [own for own in of_clients if (own.service, own.fault_metric) == (row.service, row.fault_metric)]
+
+    def _telling_client_rows(self, row: Row) -> list[Row]:
+        """Return the rows of all clients if they are few, and otherwise those of the two extremes."""
+        rows = self._client_rows(row)
+        if len(rows) <= MOST_CLIENTS:
+            return rows
+        rows.sort(key=lambda own: sum(cell.median_value for cell in own.cells))
+        return [rows[0], rows[-1]]
+
     # ------------------------------------------------------------ the choice
 
     def _has_room(self, row: Row) -> bool:
+        if self.is_impact(row):
+            is_uniform = not any(own.differs for own in self._with_clients(row)) or self.is_similar(row)
+            return self._has_one_design or not is_uniform or (not row.fault_metric and self._is_notable(row))
+        if row.client or (self.is_replaced(row) and not self._verbose):
+            return False
+        return self._is_notable(row)
+
+    def _is_notable(self, row: Row) -> bool:
+        """Return whether a metric of the whole run deserves a row because of its values."""
         if row.shows_harm or row.figure in self._always or row.service == SHOWN:
             return True
         if row.figure in OF_LOAD:
@@ -236,7 +349,8 @@ class RowChoice:
         for column, cell in zip(self._columns, row.cells, strict=True):
             if cell.median is not None:
                 figures = column.runs[cell.median].services[row.service]
-                if row.figure in figures.at_least and OUTAGE in figures.at_least:
+                reading = cell.readings[cell.median]
+                if reading and reading.is_lower_bound and OUTAGE in figures.at_least:
                     continue
             medians.append(cell.median_value)
         return medians
@@ -245,6 +359,16 @@ class RowChoice:
 def has_full_copies(figures: ServiceFigures) -> bool:
     """Whether each member holds all the data."""
     return figures.spread is not None and figures.spread.is_fully_replicated and figures.imbalance == 100
+
+
+def _fails_outside_faults(run: RunFigures, service: str) -> bool:
+    """Return whether many requests failed before or after the faults, as in an overload that outlasts its trigger."""
+    during_faults = run.fault_phase.row(service) if run.fault_phase else None
+    if during_faults is None:
+        return False
+    figures = run.services[service]
+    failed_outside = figures.requests - figures.served - during_faults.requests.unserved
+    return failed_outside > MANY_FAILURES * figures.requests
 
 
 def _is_zero_only_in_some(row: Row) -> bool:

@@ -14,7 +14,7 @@ from playground.debug.reports.comparison_rows import CEILING, OVERLOAD, SHARED, 
 from playground.debug.travel.balance_readings import BUSIEST, OF_THE_SPREAD
 from playground.debug.travel.differences import OUTAGE, Column, Row, differences
 from playground.figures.record import ServiceFigures
-from playground.figures.words.labels import MEASURES, measure_of
+from playground.figures.words.labels import MEASURES, measure_of, time_range
 from playground.figures.words.load import lasting_overload
 from playground.figures.words.sentences import of_held_back, of_misread, of_stayed_down, sentences_of
 from playground.io.escaping import visible
@@ -27,6 +27,7 @@ from playground.runs.scenarios.compared_designs import Design
 from playground.status.backlog import NEVER_READ, READ_TWICE
 
 CHANCE = "~"
+DURING_FAULTS = "Availability and latency cover the requests sent during the faults."
 NONE = {OVERLOAD: "no overload", OUTAGE: "no outage", "lost_writes": "no lost writes", "stale_reads": "no stale reads"}
 
 
@@ -35,6 +36,9 @@ class ComparisonTable:
 
     Lost data, failed checks and the metrics in `always` always have a row. With `verbose`, so has every metric that
     differs, and one sentence lists the others. A single configuration has a row for each metric that is not 0.
+
+    With `with_impact`, availability and latency are always reported: in a row, or in the sentence on equal metrics.
+    They cover the faults if the runs have a `fault_phase`, and otherwise the whole run.
 
     `designs` has the settings of each column, if its heading consists of them. A narrow table then stacks them.
     """
@@ -46,17 +50,20 @@ class ComparisonTable:
         shows_verdicts: bool = False,
         always: Sequence[str] = (),
         designs: Sequence[Design] = (),
+        with_impact: bool = False,
     ) -> None:
         self.columns = columns
         self.verbose = verbose
         self._designs = designs
         self.has_one_design = len(columns) == 1
         self.all_rows = differences(columns)
-        self._choice = RowChoice(columns, self.all_rows, verbose, always)
+        self._choice = RowChoice(columns, self.all_rows, verbose, always, with_impact)
         self.rows = self._choice.rows()
+        self.covers_faults = any(row.fault_metric for row in self.all_rows)
+        """Whether availability and latency are those during the faults."""
         self.seeds = [run.seed for run in columns[0].runs]
         self.outcomes = [_outcome(column) for column in columns]
-        self._shows_verdicts = shows_verdicts or set(self.outcomes) != {"pass"}
+        self.shows_verdicts = shows_verdicts or set(self.outcomes) != {"pass"}
 
     def cells(self, row: Row) -> list[str]:
         """With one seed any difference may be chance, which a sentence says once."""
@@ -64,12 +71,16 @@ class ComparisonTable:
             return [cell.text for cell in row.cells]
         return [f"{cell.text} {CHANCE}" if cell.may_be_chance else cell.text for cell in row.cells]
 
+    def verdicts(self) -> list[str]:
+        """Return each configuration's verdict as the text of a cell."""
+        return list(map(_verdict, self.columns))
+
     def grid(self) -> list[tuple[str, ...]]:
         """The headings and the rows as text."""
         corner = f"median (worst) of {len(self.seeds):,}" if len(self.seeds) > 1 else ""
         grid = [(corner, *(visible(column.heading) for column in self.columns))]
-        if self._shows_verdicts:
-            grid.append(("verdict", *map(_verdict, self.columns)))
+        if self.shows_verdicts:
+            grid.append(("verdict", *self.verdicts()))
         width = max((len(row.service) for row in self.rows), default=0)
         last = ""
         for row in self.rows:
@@ -79,7 +90,7 @@ class ComparisonTable:
 
     def lines(self, width: int) -> Iterator[str]:
         """The table and its notes within this width, and then the commands, which are never broken."""
-        if self.rows or self._shows_verdicts:
+        if self.rows or self.shows_verdicts:
             yield from grid_lines(self.grid(), width, self._designs)
         yield from assumption_lines(self.assumptions(), width)
         for sentence in self.notes():
@@ -95,46 +106,74 @@ class ComparisonTable:
 
     def notes(self) -> Iterator[str]:
         """How to read the table, what it leaves out, and why the designs have fared as they did."""
+        if self.covers_faults:
+            yield DURING_FAULTS
         if len(self.seeds) > 1 and any(cell.may_be_chance for row in self.rows for cell in row.cells):
             yield f"{CHANCE} means the difference from an earlier column may be noise; try more --seeds."
-        yield from map(visible, self._full_copies())
+        yield from map(visible, self.full_copies())
         yield from self.same_in_all()
         services = (own for column in self.columns for run in column.runs for own in run.services.values())
         if not self.rows and not self.has_one_design and not any(own.requests for own in services):
             yield "There was no traffic, so there is nothing to compare. Run one configuration to see how to add load."
-        hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in self.rows)
-        if labels := list(dict.fromkeys(row.label for row in hidden)):
+        reported = [*self.rows, *self.equal_rows()]
+        hidden = (row for row in self.all_rows if row.differs and row.figure in MEASURES and row not in reported)
+        if labels := list(dict.fromkeys(row.label for row in hidden if not self._choice.is_replaced(row))):
             yield f"Not shown: {', '.join(labels)}. Use -v to see all rows."
         reasons = (
             *self._capacity(),
             *self._past_the_ceiling(),
-            *self._overloads(),
-            *self._tokens(),
-            *self._causes(),
-            *self._causes_of_lag(),
-            *self._unasked(),
-            *self._misread(),
-            *self._weaknesses(),
+            *self._tokens(with_advice=True),
+            *self.causes(of_all=self.verbose),
             *(str(warning) for warning in self._step_warnings() if not warning.is_assumption),
         )
         yield from map(visible, dict.fromkeys(reasons))
 
+    def causes(self, of_all: bool) -> list[str]:
+        """Explain the results. Outages are explained for the worst configuration only, unless `of_all` is set."""
+        causes = (
+            *self._overloads(),
+            *self._causes_of_outages(of_all),
+            *self._causes_of_lag(),
+            *self._unasked(),
+            *self._misread(),
+            *self._weaknesses(),
+        )
+        return list(dict.fromkeys(causes))
+
+    def caveats(self) -> list[str]:
+        """List the assumptions and warnings that qualify the results, without advice on what to run next."""
+        warnings = (f"{warning.place}{warning.text}." for warning in self._step_warnings())
+        return list(dict.fromkeys((*warnings, *self._past_the_ceiling(), *self._tokens(with_advice=False))))
+
+    def equal_rows(self) -> list[Row]:
+        """Return the rows that are worth reporting, but are not in the table because their cells are alike."""
+        choice = self._choice
+        omitted = (row for row in self.all_rows if row not in self.rows)
+        equal = [row for row in omitted if not row.differs or choice.is_similar(row)]
+        if self.verbose:
+            return equal
+        own = (row for row in equal if not choice.is_replaced(row))
+        return [row for row in own if row.figure in SHARED or choice.is_impact(row) or choice.tells_of_scale(row)]
+
     def same_in_all(self) -> list[str]:
         """The sentence on equal figures, if there are any. It names their services unless all agree."""
-        services: dict[tuple[str, str], list[str]] = {}
-        for row in self.all_rows:
-            is_news = self.verbose or row.figure in SHARED or self._choice.tells_of_scale(row)
-            if is_news and not row.differs and row not in self.rows:
-                usual = f"{row.label} {row.cells[0].text}"
-                words = NONE.get(row.figure, usual) if row.is_zero else usual
-                services.setdefault((row.figure, words), []).append(row.service)
+        services: dict[tuple[str, str, str], list[str]] = {}
+        for row in self.equal_rows():
+            value = _range_of_medians(row) if row.differs else row.cells[0].text
+            label = row.label
+            if row.is_zero and row.figure in NONE:
+                label, value = "", NONE[row.figure]
+            services.setdefault((row.figure, label, value), []).append(row.service)
         having = Counter(row.figure for row in self.all_rows)
-        parts = [
-            words if len(own) == having[figure] else f"{words} in {join_with_and(own)}"
-            for (figure, words), own in services.items()
-        ]
+        parts: dict[tuple[str, str], str] = {}
+        for (figure, label, value), own in services.items():
+            where = "" if len(own) == having[figure] else f" in {join_with_and(own)}"
+            if (figure, label) in parts:
+                parts[figure, label] += f", {value}{where}"
+            else:
+                parts[figure, label] = f"{label} {value}{where}".lstrip()
         opening = "In every run" if self.has_one_design else "In all configurations"
-        return [f"{opening}: {'; '.join(parts)}."] if parts else []
+        return [f"{opening}: {'; '.join(parts.values())}."] if parts else []
 
     def _median_runs(self, row: Row) -> list[tuple[str, ServiceFigures]]:
         """Each design's heading, and the service's figures in the run that is the median of this row."""
@@ -165,7 +204,7 @@ class ComparisonTable:
                 heading, figures = min(lasting, key=lambda run: run[1].availability or 0)
                 yield _under(heading, f"{row.service}: {lasting_overload(figures)}")
 
-    def _full_copies(self) -> Iterator[str]:
+    def full_copies(self) -> Iterator[str]:
         """Why a small ring is even whatever its tokens are: under all designs, or beside a row on its balance."""
         with_balance = {row.service for row in self.rows if row.figure in (BUSIEST, *OF_THE_SPREAD)}
         for row in (row for row in self.all_rows if row.figure == "imbalance"):
@@ -176,24 +215,24 @@ class ComparisonTable:
             elif full and row.service in with_balance:
                 yield _under(join_with_and(full), sentence)
 
-    def _tokens(self) -> Iterator[str]:
+    def _tokens(self, with_advice: bool) -> Iterator[str]:
         """Where a ring's tokens have come from, if the table has its balance."""
         for row in (row for row in self.rows if row.figure in OF_THE_SPREAD):
             runs = self._median_runs(row)
             rings = [(heading, own.spread) for heading, own in runs if own.spread and not has_full_copies(own)]
             if by_hand := [heading for heading, shares in rings if shares.placed_by_hand]:
-                yield by_hand_words(
-                    row.service, "" if len(by_hand) == len(rings) else f" with {join_with_and(by_hand)}"
-                )
+                where = "" if len(by_hand) == len(rings) else f" with {join_with_and(by_hand)}"
+                yield by_hand_words(row.service, where) if with_advice else f"Tokens are assigned manually{where}."
             if any(shares.range_imbalance for _, shares in rings):
-                yield f"All seeds use the same token layout. To try another, change {row.service}.hash."
+                advice = f" To try another, change {row.service}.hash." if with_advice else ""
+                yield f"All seeds use the same token layout.{advice}"
 
-    def _causes(self) -> Iterator[str]:
-        """Why a service was down, in the median run of its worst design; with `verbose`, of every design."""
+    def _causes_of_outages(self, of_all: bool) -> Iterator[str]:
+        """Why a service was down, in the median run of its worst design; with `of_all`, of every design."""
         for row in (row for row in self.all_rows if row.figure == OUTAGE):
             runs = self._median_runs(row)
             runs = [(heading, figures) for heading, figures in runs if figures.outage or figures.cut_off]
-            if runs and not self.verbose:
+            if runs and not of_all:
                 runs = [max(runs, key=lambda run: run[1].longest_outage or 0)]
             headings = {next(sentences_of(row.service, figures), ""): heading for heading, figures in reversed(runs)}
             yield from (_under(heading, sentence) for sentence, heading in reversed(headings.items()) if sentence)
@@ -265,6 +304,12 @@ class ComparisonTable:
                 if (worst := row.cells[place].worst) is not None and (repeat := column.runs[worst].repeat):
                     figures.setdefault(repeat, []).append(f"{row.service} {row.label}")
         return figures
+
+
+def _range_of_medians(row: Row) -> str:
+    """Format the lowest and the highest median of a latency, such as `8-9 ms`."""
+    medians = [cell.median_value for cell in row.cells]
+    return time_range(int(min(medians)), int(max(medians)))
 
 
 def _under(heading: str, sentence: str) -> str:

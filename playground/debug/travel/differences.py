@@ -17,6 +17,7 @@ from playground.debug.reports.cases import complaint_of
 from playground.debug.travel.balance_readings import ROWS as BALANCE_ROWS
 from playground.debug.travel.balance_readings import balance_of
 from playground.debug.travel.comparison import median_interval
+from playground.debug.travel.fault_readings import CLIENT_IMPACT, differing_clients, value_in
 from playground.figures.record import ServiceFigures
 from playground.figures.words.labels import MEASURES, adds_nothing, measure_of, numbers_of, written
 from playground.io.escaping import visible
@@ -24,6 +25,7 @@ from playground.runs.commands.step_warnings import StepWarning
 from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.weaknesses import DesignFinding
+from playground.runs.reports.phases import Phase
 from playground.runs.scenarios.scenario import Expectations, Scenario
 from playground.runs.steps.show import ReportBlock
 from playground.session.language.figures import OF_LOAD
@@ -49,6 +51,8 @@ KEPT_AT_ZERO = (*MEASURES, *OF_LOAD, *REQUESTS, ELECTIONS, "messages", "messages
 """Any other figure that is 0 in all runs gets no row."""
 OBJECTIVES = ("served_in_time", "outage_count", "total_outage")
 """These have a row only if they add something in some run."""
+WHOLE_RUN = (*CLIENT_IMPACT, "served_in_time")
+"""The metrics of the whole run that nearly repeat the availability and latency during the faults."""
 ORDER = ("availability", "served_in_time", OUTAGE, SHARDS_DOWN, CLIENT_OUTAGE, *MEASURES, *BALANCE_ROWS)
 UNENDED = 1e18
 FEWEST_SEEDS = 4
@@ -94,6 +98,8 @@ class RunFigures(NamedTuple):
     shown: Mapping[str, ReportBlock] = {}
     """The answer of each `show` line, by its label."""
     shows_holdings: bool = False
+    fault_phase: Phase | None = None
+    """The requests that were sent during the faults; None without faults, or if they were not measured."""
 
     @classmethod
     def of(cls, result: RunResult) -> RunFigures:
@@ -178,6 +184,15 @@ class Row(NamedTuple):
     label: str
     cells: tuple[Cell, ...]
     is_clear: bool
+    fault_metric: str = ""
+    """If the row covers only the requests during the faults: which of the `CLIENT_IMPACT` metrics it has."""
+    client: str = ""
+    """The client to which such a row is limited, if any."""
+
+    @property
+    def is_fault_total(self) -> bool:
+        """Whether the row covers the requests of all clients during the faults."""
+        return bool(self.fault_metric) and not self.client
 
     @property
     def differs(self) -> bool:
@@ -221,13 +236,50 @@ def differences(columns: Sequence[Column]) -> list[Row]:
         names = dict.fromkeys(name for column in readings for run in column for name in run)
         numbers = [numbers_of(own) for own in figures]
         telling = [name for name in names if not numbers or not all(adds_nothing(metrics, name) for metrics in numbers)]
-        own = (_row(service, name, readings) for name in sorted(telling, key=_place))
-        rows += (row for row in own if row.figure in KEPT_AT_ZERO or not row.is_zero)
+        own = (_row(service, name, readings) for name in telling)
+        whole_run = [row for row in own if row.figure in KEPT_AT_ZERO or not row.is_zero]
+        during_faults = list(_fault_rows(service, columns))
+        rows += sorted((*during_faults, *whole_run), key=lambda row: _place(row.figure))
     for label in dict.fromkeys(label for run in runs for label in run.shown):
         rows.append(Row(SHOWN, label, visible(label), tuple(_shown(label, column.runs) for column in columns), True))
     for check in dict.fromkeys(check for run in runs for check in run.broken):
         rows.append(Row(CHECK, check, check, tuple(_failures(check, column.runs) for column in columns), True))
+    if any(row.fault_metric for row in rows):
+        return list(map(_labelled_as_whole_run, rows))
     return rows
+
+
+def _labelled_as_whole_run(row: Row) -> Row:
+    """Distinguish a metric of the whole run from the same metric during the faults."""
+    if row.figure not in WHOLE_RUN or row.service == SHOWN:
+        return row
+    return row._replace(label=f"{row.label} (whole run)")
+
+
+def _fault_rows(service: str, columns: Sequence[Column]) -> Iterator[Row]:
+    """Yield a service's availability and latency during the faults, each also by client if the clients differ."""
+    for metric in CLIENT_IMPACT:
+        clients: set[str] = set()
+        for column in columns:
+            clients |= differing_clients([run.fault_phase for run in column.runs], service, metric)
+
+        for client in ("", *sorted(clients)):
+            readings = [[_fault_reading(run, service, client, metric) for run in column.runs] for column in columns]
+            if any(map(any, readings)):
+                figure = f"{metric}_during_faults_of_{client}" if client else f"{metric}_during_faults"
+                yield _row(service, metric, readings)._replace(figure=figure, fault_metric=metric, client=client)
+
+
+def _fault_reading(run: RunFigures, service: str, client: str, metric: str) -> dict[str, MetricValue]:
+    """Return a metric during the faults under its name, or nothing if the run does not have it."""
+    row = run.fault_phase.row(service, client) if run.fault_phase else None
+    if row is None or (value := value_in(row.requests, metric)) is None:
+        return {}
+    label = measure_of(metric).label
+    if client:
+        label += f" for {client}"
+    is_lower_bound = metric in row.requests.at_least
+    return {metric: MetricValue(value, written(metric, value, is_lower_bound), label, is_lower_bound)}
 
 
 def _place(figure: str) -> int:

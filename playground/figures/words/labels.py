@@ -124,6 +124,16 @@ def written(name: str, value: float | None, is_lower_bound: bool = False) -> str
     return AT_LEAST + text if is_lower_bound else text
 
 
+def time_range(shortest: int, longest: int) -> str:
+    """Format a range of durations, such as `30 s`, `8.1-12 s` or `900 ms to 1.2 s`."""
+    low = lasting(shortest)
+    high = lasting(longest)
+    if low == high:
+        return high
+    number, unit = low.split()
+    return f"{number}-{high}" if high.split()[1] == unit else f"{low} to {high}"
+
+
 def value_of(figures: ServiceFigures, name: str) -> str:
     """One of `MEASURES` or `DETAILS` as text."""
     return written(name, getattr(figures, name), figures.is_lower_bound(name))

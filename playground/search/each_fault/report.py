@@ -34,6 +34,7 @@ from playground.search.each_fault.table import (
     rows_of,
     worst_of,
 )
+from playground.search.sweeps.batch import SeedResult
 from playground.session.language import write_step
 from playground.session.plugin.registry import system_of
 from playground.session.production import parts_of
@@ -123,7 +124,7 @@ class FaultReport:
         """The table and its causes within this width."""
         yield from lines_of(self.grid(), width)
         yield from assumption_lines(self.assumptions(), width)
-        for sentence in self._explanations():
+        for sentence in self.explanations():
             yield from wrapped(sentence, width)
 
     def advice(self, width: int) -> Iterator[str]:
@@ -146,9 +147,10 @@ class FaultReport:
 
     def notes(self) -> list[str]:
         """All sentences below the table."""
-        return [*self._explanations(), *self._remarks()]
+        return [*self.explanations(), *self._remarks()]
 
-    def _explanations(self) -> Iterator[str]:
+    def explanations(self) -> Iterator[str]:
+        """Yield the causes of what the table shows."""
         survey = self._survey
         is_brief = self._detail is Detail.BRIEF
         yield from map(visible, islice(self._causes(), MOST_CAUSES if is_brief else None))
@@ -161,17 +163,25 @@ class FaultReport:
 
     def _remarks(self) -> Iterator[str]:
         """The cure, and what the table does not cover."""
-        survey = self._survey
-        is_brief = self._detail is Detail.BRIEF
+        yield from self.mitigation()
+        yield from self.limits(with_advice=True)
+
+    def mitigation(self) -> Iterator[str]:
+        """Yield the result of the rerun with a mitigation, if the cluster needs one."""
         if self._cure:
-            yield visible(self._cure.in_words(with_outages=not is_brief))
-        elif survey.harmful:
+            yield visible(self._cure.in_words(with_outages=self._detail is not Detail.BRIEF))
+        elif self._survey.harmful:
             yield "No mitigation was tested."
-        if not is_brief:
+
+    def limits(self, with_advice: bool) -> Iterator[str]:
+        """Yield what the table does not cover. `with_advice` adds the commands that would correct a step."""
+        survey = self._survey
+        if self._detail is not Detail.BRIEF:
             yield from self._caveats()
         yield from self._isolation()
-        step_warnings = survey.results[NO_FAULT][0].details.run.step_warnings
-        yield from (visible(str(warning)) for warning in step_warnings if not warning.is_assumption)
+        for warning in survey.results[NO_FAULT][0].details.run.step_warnings:
+            if not warning.is_assumption:
+                yield visible(str(warning) if with_advice else f"{warning.place}{warning.text}.")
         services = [service.name for service, _ in parts_of(survey.spec)]
         if idle := [name for name in services if survey.spec.work(name) is None]:
             idle_names = join_with_and(idle)
@@ -232,13 +242,16 @@ class FaultReport:
     @property
     def watch(self) -> str:
         """The command that shows the worst run on the dashboard."""
+        return f"playground play {self.worst_run.scenario} --seed {self.worst_run.seed}"
+
+    @property
+    def worst_run(self) -> SeedResult:
+        """The run with the most severe effect, or else the first that has failed a check."""
         survey = self._survey
         if survey.failed and not survey.harmful:
-            run = next(iter(survey.failed.values()))
-        else:
-            worst = survey.worst
-            run = next(result for result in survey.results[worst.fault] if result.seed == worst.run.seed)
-        return f"playground play {run.scenario} --seed {run.seed}"
+            return next(iter(survey.failed.values()))
+        worst = survey.worst
+        return next(result for result in survey.results[worst.fault] if result.seed == worst.run.seed)
 
 
 def _root(unavailability: Unavailability) -> Hashable:

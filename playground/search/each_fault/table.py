@@ -10,6 +10,7 @@ from typing import NamedTuple, TypeVar
 
 from algorithms.machine import counted
 from playground.figures.measure.moves import expired_sessions
+from playground.figures.words.labels import time_range
 from playground.io.wording import join_with_and
 from playground.runs.reports.layout import wrapped
 from playground.runs.scenarios.single_fault import KINDS, NO_FAULT, SingleFault
@@ -176,12 +177,7 @@ def outages_in_words(effects: Sequence[Effect]) -> str:
     outages = [effect.outage for effect in effects]
     if not all(outages):
         return f"up to {lasting(max(outages))}" if any(outages) else ""
-    shortest = lasting(min(outages))
-    longest = lasting(max(outages))
-    if shortest == longest:
-        return longest
-    number, unit = shortest.split()
-    return f"{number}-{longest}" if longest.split()[1] == unit else f"{shortest} to {longest}"
+    return time_range(min(outages), max(outages))
 
 
 def _lost(effects: Sequence[Effect]) -> str:

@@ -42,6 +42,8 @@ from playground.runs.playing.evidence import ProgramWatcher, evidence_of
 from playground.runs.playing.result import RunResult
 from playground.runs.playing.run import Run
 from playground.runs.playing.weaknesses import DesignFinding
+from playground.runs.reports.incident import steps_of
+from playground.runs.reports.phases import Phase, fault_phase
 from playground.runs.scenarios.scenario import Scenario
 from playground.search.causes import cause_of, failed_checks
 from playground.search.sweeps.behaviour import Behaviours, Reach
@@ -190,15 +192,20 @@ def run_profile(scenario: Scenario, seed: int, profile: str) -> tuple[SeedResult
 
 @with_lazy_collector()  # Runs Python's garbage collector less often, as most objects of a run are short-lived.
 def run_seed(
-    scenario: Scenario, seed: int, observers: Sequence[Observer] = (), on_start: Callable[[Run], None] | None = None
+    scenario: Scenario,
+    seed: int,
+    observers: Sequence[Observer] = (),
+    on_start: Callable[[Run], None] | None = None,
+    with_fault_phase: bool = False,
 ) -> SeedResult:
     """Run and check one seed. A `RunFailed` exception becomes a result with the verdict `error`.
 
-    `on_start` is called with the run before its first step.
+    `on_start` is called with the run before its first step. `with_fault_phase` also measures the requests during the
+    faults, which only comparisons need.
     """
     cpu_start = process_time()
     try:
-        result = _run_and_check(scenario, seed, observers, on_start)
+        result = _run_and_check(scenario, seed, observers, on_start, with_fault_phase)
     except RunFailed as failure:
         result = _error_result(scenario, seed, failure)
 
@@ -217,7 +224,11 @@ def _error_result(scenario: Scenario, seed: int, failure: RunFailed) -> SeedResu
 
 
 def _run_and_check(
-    scenario: Scenario, seed: int, observers: Sequence[Observer], on_start: Callable[[Run], None] | None = None
+    scenario: Scenario,
+    seed: int,
+    observers: Sequence[Observer],
+    on_start: Callable[[Run], None] | None,
+    with_fault_phase: bool,
 ) -> SeedResult:
     """Run one seed, and condense its result.
 
@@ -236,9 +247,11 @@ def _run_and_check(
         # The printed command takes no shortcuts, and must reproduce exactly the failure that is reported.
         # Without `brief_fault` the run cannot end early again, so this recurses only once.
         full_scenario = msgspec.structs.replace(scenario, is_lean=False, brief_fault=None)
-        return _run_and_check(full_scenario, seed, observers)
+        return _run_and_check(full_scenario, seed, observers, on_start=None, with_fault_phase=with_fault_phase)
 
     details = _collect_details(run, result, failed, programs)
+    if with_fault_phase:
+        details = details._replace(run=details.run._replace(fault_phase=_fault_phase_of(run, result)))
     complaints = "\n  ".join(map(complaint_of, failed))
     missed_situations = [situation for situation, occurred in result.sometimes if not occurred]
     failed_names = [check.name for check in failed]
@@ -252,6 +265,14 @@ def _run_and_check(
         missed="\n".join(missed_situations),
         details=details,
     )
+
+
+def _fault_phase_of(run: Run, result: RunResult) -> Phase | None:
+    """Measure the requests during the faults; None if the run has no faults or no metrics."""
+    overview = result.overview or run.with_overview(result).overview
+    if overview is None or not overview.faults:
+        return None
+    return fault_phase(overview, steps_of(overview))
 
 
 def _collect_details(run: Run, result: RunResult, failed: list[CheckResult], programs: ProgramWatcher) -> Details:

@@ -12,6 +12,7 @@ from helpers.releases import playground
 from helpers.tiers import cases
 
 from algorithms.units import SECOND
+from playground.cli.handlers import compare
 from playground.runs.scenarios.scenario import script_scenario
 from playground.runs.scenarios.single_fault import fault_duration
 from playground.search.sweeps import batch
@@ -153,13 +154,13 @@ def press_ctrl_c(monkeypatch, after):
     printed = []
     run_seed = batch.run_seed
 
-    def interrupted(*arguments):
+    def interrupted(*arguments, **options):
         if next(started) == after:
             printed.append(sys.stdout.getvalue())
             raise KeyboardInterrupt
-        return run_seed(*arguments)
+        return run_seed(*arguments, **options)
 
-    monkeypatch.setattr(batch, "run_seed", interrupted)
+    monkeypatch.setattr(compare, "run_seed", interrupted)
     return printed
 
 

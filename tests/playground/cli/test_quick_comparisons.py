@@ -8,6 +8,7 @@ import pytest
 from helpers.measured import scenario_of
 from helpers.releases import playground
 
+from playground.cli.handlers import compare
 from playground.io.terminal import Outlet
 from playground.search.sweeps import batch
 from playground.search.sweeps.progress import CURSOR_UP, ERASE_LINE
@@ -52,12 +53,12 @@ def test_a_pipe_gets_only_the_last_table(run):
 
 
 def test_ctrl_c_leaves_the_table_of_the_finished_seeds(run, terminal, monkeypatch):
-    def interrupted(scenario, seed, run_seed=batch.run_seed):
+    def interrupted(scenario, seed, **options):
         if seed > 1:
             raise KeyboardInterrupt
-        return run_seed(scenario, seed)
+        return batch.run_seed(scenario, seed, **options)
 
-    monkeypatch.setattr(batch, "run_seed", interrupted)
+    monkeypatch.setattr(compare, "run_seed", interrupted)
     ran = run(ONLY_RAFT, "--seeds 2")
     assert ran.code == 130
     assert "with 1 seed each" in ran.out
@@ -101,11 +102,11 @@ def test_a_table_names_what_was_left_out_and_json_has_everything(run):
 
 @pytest.mark.slow
 def test_a_failure_counts_only_if_the_whole_cluster_has_it(run, monkeypatch):
-    def failing_alone(scenario, seed, run_seed=batch.run_seed):
-        result = run_seed(scenario, seed)
+    def failing_alone(scenario, seed, **options):
+        result = batch.run_seed(scenario, seed, **options)
         return result._replace(verdict="error") if len(scenario.spec.services) == 1 else result
 
-    monkeypatch.setattr(batch, "run_seed", failing_alone)
+    monkeypatch.setattr(compare, "run_seed", failing_alone)
     ran = run(OF_RAFT, "--seeds 1")
     assert ran.code == 0
     assert "Not simulated" not in ran.out
