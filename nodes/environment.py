@@ -93,7 +93,7 @@ class Environment:
         self.transport: Transport | None = None
         """The TCP simulation, for the services that use it. Set it before the first boot."""
         self.held: list[Arrival] = []
-        """The packets that a fault is holding back, in the order in which they were sent."""
+        """The packets that a fault is holding, in the order in which they were held."""
 
         self.outcomes: dict[int, Record] = {}
         """The results of client requests, by request id. The caller removes them."""

@@ -47,7 +47,7 @@ KEYWORDS = {
     "playground.teaching.lessons.scene:Scene.play": "patience=time_limit",
     "playground.teaching.lessons.scene:Scene.start": "patience=time_limit",
 }
-"""By today's module and function or method: each `old=new`."""
+"""The renamed parameters as `old=new` pairs, keyed by the current `module:name` of their function or method."""
 
 
 def accept_old_keywords(module: ModuleType, functions: Mapping[str, str]) -> None:

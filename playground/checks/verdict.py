@@ -4,7 +4,7 @@ A *check* tests one property of a run, such as linearizability. It produces a `C
 `fail` or `unknown`. `unknown` never counts as a pass. A failed result lists `Finding`s, one for each violation, and a
 finding may have `Lead`s, which point the `why` command to earlier *turns* (a node's handling of one event).
 
-A scenario may expect a check to fail. `CheckResult.verdict` then tells whether that expectation was met, and `found`
+A scenario may expect a check to fail. `CheckResult.verdict` then shows whether that expectation was met, and `found`
 keeps the check's own verdict. To ask whether the property held, use `holds`, which takes both into account.
 
 The module also turns the outcome of the linearizability search into a result (`linearizability_result`).

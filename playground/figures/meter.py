@@ -181,7 +181,7 @@ class ServiceMeter:
         if self.backlog is not None:
             self.backlog.observe(seen)
 
-        # A request begins when the client is `Asked` from outside, or when it `Invoke`s one by itself.
+        # A request starts when the client is `Asked` from outside, or when it `Invoke`s one by itself.
         if type(seen.event) is Asked:
             self._begin(seen, seen.event.request_id, seen.event.command, is_external=True)
         ended = []

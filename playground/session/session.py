@@ -77,7 +77,7 @@ JOB_STRIDE = 10_000
 
 
 class Session:
-    """A cluster and the commands carried out on it. Observers receive every observation.
+    """A cluster and the commands executed on it. Observers receive every observation.
 
     `given` is the path of the file that commands refer to as `input`. If it is empty, the file is generated from the
     seed. If `drawn` is a list, the world appends its named random choices to it.
@@ -105,7 +105,7 @@ class Session:
         self.plant = planted_now()
         """The name of the planted bug (a deliberately broken rule of an algorithm) at the start of the run, if any."""
         self.answers = Answers()
-        """The client requests that commands have sent, and their outcomes. `answers.look` updates it from the world."""
+        """The client requests that commands have sent, and their outcomes. `copy_outcomes_from` updates it."""
         self.interventions: list[Intervention] = []
         """The commands so far, resolved, with their times."""
 

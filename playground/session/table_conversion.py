@@ -163,7 +163,7 @@ def validate_spec(spec: Spec, where: str) -> None:
 
 
 def differences(spec: Spec, base: Spec) -> dict[str, Any]:
-    """Return the values in which `spec` differs from `base`, by the dotted keys that `set_option.changed` accepts.
+    """Return the values in which `spec` differs from `base`, by the dotted keys that `apply_set_options` accepts.
 
     Both clusters must have the same services. The settings of individual clients and the preset logs are ignored.
     """

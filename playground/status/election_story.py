@@ -33,7 +33,7 @@ MOST_ROUNDS = 3
 """The maximum number of rounds of one election that are reported."""
 
 SHORTEST_SILENCE = 20_000
-"""An election timer that expires within this many microseconds was fired by a command, not by a silent leader."""
+"""An election timer that expires within this many microseconds was fired by a command, not by missed heartbeats."""
 JOIN_GRACE_PERIOD = 50_000
 """A new server that is not a member this many microseconds after its boot is assumed not to be joining."""
 

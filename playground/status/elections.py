@@ -252,7 +252,7 @@ class ElectionState(ServiceState):
     def status(self) -> Status:
         """The health of the service, with a headline and a sentence that explain it."""
         if self.full_disk_clause:
-            health = Health.DEGRADED if self.leader else Health.DOWN  # A leader may still answer reads.
+            health = Health.DEGRADED if self.leader else Health.DOWN  # A leader may still serve reads.
             return Status(health, "disk full", f"{self.full_disk_clause}, and too few others can commit.")
         if self.leader:
             return self._status_with_leader()
@@ -262,7 +262,7 @@ class ElectionState(ServiceState):
 
     @property
     def electorate(self) -> Servers:
-        """The voters as `Servers`, so that a voter counts as cut off even if it reaches servers that have no vote."""
+        """The voters as `Servers`, so that a voter counts as isolated even if it reaches servers that have no vote."""
         return Servers(self.world, self.service, [name for name in self.world.names if name not in self.voters])
 
     @cached_property
@@ -323,7 +323,7 @@ class ElectionState(ServiceState):
 
     @property
     def _missing_voters(self) -> tuple[Missing, ...]:
-        """The voters that do not run or are cut off from the best-connected voter, each with the reason."""
+        """The voters that are not running or are partitioned from the best-connected voter, each with the reason."""
         missing = self.electorate.missing(self.voters)
         present = [name for name in self.voters if name not in missing]
         return missing_among(self.electorate, missing, present)
@@ -552,7 +552,7 @@ class ElectionState(ServiceState):
             turnouts.append(_Turnout(present, len(group), needed))
 
         worst = min(turnouts, key=lambda turnout: turnout.present - turnout.needed, default=_NO_TURNOUT)
-        if worst.present >= worst.needed:  # Servers disagree on the members, or the old ones are cut off from the new.
+        if worst.present >= worst.needed:  # Servers disagree on the members, or old and new are partitioned.
             return Cause(Reason.MEMBERS_DIFFER, subject=self.voters_noun)
 
         prefix = ""

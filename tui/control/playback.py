@@ -4,7 +4,7 @@
 timer, it lets a `Driver` advance the run and then repaints the screen. The other controllers use it to reach the
 current run and to execute commands on it.
 
-Time stands still while the run is *paused* by the user, *covered* by a window, or *held* by a lesson. The timer is
+Time is stopped while the run is *paused* by the user, *covered* by a window, or *held* by a lesson. The timer is
 stopped meanwhile; `LiveRun.is_time_stopped` is true in all three cases.
 
 Output goes through `Voice`: `say` writes to the status line, `tell` also writes to the console, and `paint` repaints.
@@ -106,7 +106,7 @@ class Playback:
     def update_frame_timer(self) -> None:
         """Start or stop the frame timer to match the run's state, and repaint.
 
-        There are no frames while time stands still, so a paused screen uses no CPU.
+        There are no frames while time is stopped, so a paused screen uses no CPU.
         """
         assert self._timer is not None, "Keys come when the screen is mounted."
         assert self._driver is not None, "Keys come when the screen is mounted."
@@ -215,7 +215,7 @@ class Playback:
         self.update_frame_timer()
 
     def refuse_if_held(self) -> None:
-        """Raise CannotNow if a lesson is holding time still."""
+        """Raise CannotNow if a lesson has paused the run."""
         if self.run.story and self.run.story.holds():
             raise CannotNow("Paused by the lesson. See its last line for the next key.")
 

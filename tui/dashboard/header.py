@@ -39,11 +39,11 @@ _PROGRESS_WIDTH = len(" 10 of 20 ")
 """The columns reserved for a lesson's progress, so that the items beside it do not move."""
 
 _REMEDY_PERCENT = 40
-"""The share of the row that a remedy may take."""
+"""The percentage of the row that a remedy may take."""
 _OFFER_PERCENT = 60
-"""The share of the row that an offer may take."""
+"""The percentage of the row that an offer may take."""
 _PROGRESS_BAR_PERCENT = 20
-"""The share of a lesson's header that its progress bar takes."""
+"""The percentage of a lesson's header that its progress bar takes."""
 
 _TILES_ABREAST = 3
 """The number of tiles that the dashboard usually shows side by side."""

@@ -3,7 +3,7 @@
 The strip has two rows inside a border. The upper row names the servers and clients, and the lower one has their
 captions. A server's name is drawn as a *chip*, on a background of the server's colour.
 
-During a network partition, each *side* (a set of servers that is cut off from the others) is drawn with its clients,
+During a network partition, each *side* (a set of servers that is isolated from the others) is drawn with its clients,
 and a *wall* of crosses separates the sides. Clients that reach several sides, or none, get a box at the right.
 
 `draw_machines` divides the machines into `Group`s, chooses a `Spacing` that fits, and draws them. `Room` tracks which

@@ -160,7 +160,7 @@ class Viewpoint(Struct):
     everything: bool = False
     """Whether to show internal state, and the messages and events of other services."""
     focus: str = ""
-    """The part that the arrow keys act on: `tiles`, `story`, `time`, `node`, `events` or `charts`."""
+    """The part that the arrow keys act on: `tiles`, `story`, `time`, `node`, `events`, `charts` or `tutor`."""
     zoom: str = ""
     """What is enlarged in place of the tiles: `tile` for the selected service, the name of a part, or empty."""
     is_full: bool = False

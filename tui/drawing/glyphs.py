@@ -169,7 +169,7 @@ class Glyphs(Struct, frozen=True, eq=False):
     frozen: str
     """A node whose process is paused."""
     isolated: str
-    """A node that is cut off from all other servers."""
+    """A node that is isolated from all other servers."""
     lost: str
     """A lost message."""
     ill: str

@@ -4,9 +4,9 @@ A `Key` binds keys to an *action*, such as "kill". Pressing one calls the method
 that has it (see `tui.control.controls`). `KEYS` is the whole table, and `LESSON_KEYS` lists what differs in a lesson.
 `rebound` applies the user's own key settings.
 
-The footer shows only the actions in `FOOTER`, and the command palette finds the others. Menus and hints should take a
-key's name from here, so that they follow the user's settings. Give a new action an ordinary key, because terminals may
-intercept function keys and chords.
+The footer shows the actions in `FOOTER`, with "diagram" sometimes in place of "heal". The command palette finds the
+others. Menus and hints should take a key's name from here, so that they follow the user's settings. Give a new action
+an ordinary key, because terminals may intercept function keys and chords.
 
 A *tile* is the pane that shows one service, and a *branch* is an alternative history of a run.
 """

@@ -4,9 +4,9 @@ The player decides what each page shows and when time may pass. It runs the page
 cluster, and a lesson can have several scenes. The *reader* is the person who takes the lesson.
 
 A page may set a *goal* for the reader to reach. Commands outside a goal are *free play*, which is not recorded. After a
-command of the reader, time runs through the cluster's *reaction*, and then stands still again.
+command of the reader, time runs through the cluster's *reaction*, and then pauses again.
 
-- `LessonScript` lasts for the whole lesson, and tells the run when to call the player and when to hold time still.
+- `LessonScript` lasts for the whole lesson, and tells the run when to call the player and when to pause.
 - `LessonRun` shows one scene, passes the reader's commands to the player, and speeds up long waits.
 - `PageWalk` is the state of a *walk*, in which a page's commands are shown one step at a time.
 
@@ -133,7 +133,7 @@ class LessonScript:
         self.player.catch_up()
 
     def holds(self) -> bool:
-        """Return whether time must stand still for the reader.
+        """Return whether the run must stay paused for the reader.
 
         It must while the reader reads, answers or writes code, and until the reader starts on a goal. After the end of
         the lesson, time runs freely.
@@ -169,7 +169,7 @@ class LessonRun(LiveRun):
     Inherited from `LiveRun`:
 
     - `pace` is the current speed, and `now` the virtual time in microseconds.
-    - `paused` stops time, and `standing` is true whenever time is stopped, for any reason.
+    - `paused` stops time, and `is_time_stopped` is true whenever time is stopped, for any reason.
     - `following` collects and shows the steps of a walk, or of a followed request.
     - `session` is the simulated cluster. `log`, `watchers`, `monitor` and `readings` (cached health) observe it.
     """
@@ -324,7 +324,7 @@ class LessonRun(LiveRun):
         super().arrive(within)
         self.settle()
         if self.taught.player.is_reacting and not (self.closed or self._is_in_action):
-            self.run_to(self.now + LONGEST_WAIT)  # This returns early once the lesson holds time still again.
+            self.run_to(self.now + LONGEST_WAIT)  # This returns early once the lesson pauses the run again.
 
     def pace_words(self) -> str:
         """Describe the pace for the header: the step of a walk, a wait for the reader, or else the speed."""

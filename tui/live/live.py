@@ -80,7 +80,7 @@ UNPICKLABLE = (PicklingError, TypeError, AttributeError)
 
 
 class _KeyframeSchedule:
-    """Decides when a keyframe is due, so that saving keyframes takes only a small share of the real time.
+    """Decides when a keyframe is due, so that saving keyframes takes only a small fraction of the real time.
 
     One is due when both countdowns have expired, or when a long jump has almost reached its goal.
     """
@@ -111,7 +111,7 @@ class LiveRun:
 
     `advance` chooses each frame's goal from the first of these states that applies:
 
-    1. *Standing* (`paused`, `is_covered` or `is_held`): the goal is the horizon, so no time passes.
+    1. *Stopped* (`paused`, `is_covered` or `is_held`): the goal is the horizon, so no time passes.
     2. *Rushing* (`rushing_to`, set by `rush_to`): the goal is that instant, and the run pauses on arrival.
     3. *Seeking* (`seeking`, set by the caller): there is no goal, and the run continues until a breakpoint is hit.
     4. *Playing*: `following` or else `pace` decides how far the goal lies ahead.
@@ -437,7 +437,7 @@ class LiveRun:
 
     @property
     def is_time_stopped(self) -> bool:
-        """Whether time stands still, because the run is paused or covered, or the story waits for the user."""
+        """Whether virtual time is stopped, because the run is paused or covered, or the story waits for the user."""
         return self.paused or self.is_covered or self.is_held
 
     @property

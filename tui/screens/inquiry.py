@@ -4,7 +4,7 @@
 the run so far) and returns an `Answer`: a window to open and a line for the status bar. Answering may replay the run,
 so it happens in a background thread.
 
-The *table of costs* is the dashboard's table of the impact of each action (a row) on each service (a column).
+The dashboard's *impact table* shows the impact of each action (a row) on each service (a column).
 A *branch* is one alternative history of the cluster. `Controls` gives access to the screen's other controllers, among
 them the *voice*, which writes to the status line. Times are virtual microseconds.
 """
@@ -57,7 +57,7 @@ def _heading_for_change(change: Change, status: str, title: str, last_action: st
 def _has_later_request(run: LiveRun, cell: Cell) -> bool:
     """Return whether the user's last command is a request, sent at least `SLOW_THRESHOLD` after the cell's action.
 
-    Such a request has no row in the table of costs, but it is more recent than the action.
+    Such a request has no row in the impact table, but it is more recent than the action.
     """
     if not run.session.interventions:
         return False
@@ -198,14 +198,14 @@ class Inquiry:
         return ""
 
     def _last_action(self) -> tuple[int, str]:
-        """Return the time of the last action in the table of costs, and a phrase that names it; `(0, "")` if none."""
+        """Return the time of the last action in the impact table, and a phrase that names it; `(0, "")` if none."""
         rows = self._controls.view.still().costs()
         if not rows:
             return 0, ""
         return rows[-1].time.start, f'the last action, "{rows[-1].names[0]}"'
 
     def action_diagram(self) -> None:
-        """Open the sequence diagram for the selected cell of the table of costs, or else of the selected service."""
+        """Open the sequence diagram for the selected cell of the impact table, or else for the selected service."""
         self._controls.playback.stand_still()
         picture = self._controls.view.still()
         cell = picture.selected_cell()
@@ -256,7 +256,7 @@ class Inquiry:
         """
         self._controls.playback.stand_still()
         run = self._controls.run
-        run.update_branch()  # The comparison reads the branch, which may lack the latest commands.
+        run.update_branch()  # The comparison reads the branch, which may be missing the latest commands.
         if name == run.branches.current.name:
             if run.can_go_back:
                 advice = ': rewind and run a command, or change a setting in "What if"'

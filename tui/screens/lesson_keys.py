@@ -531,7 +531,7 @@ class LessonControl:
             self._voice.say(self.words("time-waits"), "$text-warning")
 
     def action_step(self) -> None:
-        """Advance by one event, so that the reader can approach a goal event by event."""
+        """Run to the next change in the selected service, so that the reader can approach a goal step by step."""
         self.taught.release()  # Lets time pass at an open goal.
         self._playback.action_step()
 

@@ -4,7 +4,7 @@ The screen keeps no cluster state and implements no actions. Every key of `tui.i
 `action_perform`, which passes the action to the view or to the controller (in `tui.control`) that implements it.
 The screen itself drives the painting of each frame, and decides which buttons the footer shows.
 
-A *tile* is the picture of one service. `Controls` holds the controllers, among them `playback` (the passing of time),
+A *tile* is the diagram of one service. `Controls` holds the controllers, among them `playback` (the passing of time),
 `selection` (the selected service and node), `voice` (the status line) and `touring` (the guided tour). Actions are
 identified by name. The less obvious names are "forth" (select the next node), "grow" (add a node), "heal" (repair the
 links) and "calm" (end all faults).
@@ -88,7 +88,7 @@ def _share_with_diagram(buttons: dict[str, Button], key: str, columns: int, is_o
 class MainScreen(SteadyScreen[None]):
     """The screen that shows one live run as a dashboard. `heading` is the title of what is shown.
 
-    Time stands still until `on_mount` starts the playback, which then calls `paint` for every frame. `paint` lets the
+    Time is stopped until `on_mount` starts the playback, which then calls `paint` for every frame. `paint` lets the
     controllers react to the run, and then calls `show`, the hook for updating widgets. While a window covers the
     screen, the playback normally stops time.
     """

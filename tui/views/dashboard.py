@@ -529,7 +529,7 @@ class DashboardView:
         self._voice.attempt(self._controls.travel.go_to_mark_before)
 
     def action_forth(self) -> None:
-        """Go to the next event, if the timeline has the focus."""
+        """Go to the next recorded command or the end of the branch, if the timeline has the focus."""
         if self.viewpoint.focus != TIME:
             raise SkipAction
         self._voice.attempt(self._controls.travel.go_forth)

@@ -226,7 +226,7 @@ class LessonView:
         view = self._board.viewpoint
         self._slides = slides_of(player, self._narrates_run, self._command_keys)
         slide = self._slides[self.index]
-        # The player knows nothing of slides, so tell it whether the reader has yet to see the goal's.
+        # The player does not track slides, so record whether the reader has not yet reached the goal's slide.
         player.is_before_goal = bool(self.slides_left)
 
         if player.is_in_free_play:

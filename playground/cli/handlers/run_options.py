@@ -46,7 +46,7 @@ class Options(msgspec.Struct, frozen=True):
     observers: tuple[Observer, ...] = ()
     """Additional observers to attach to each run."""
     tells_effort: bool = False
-    """Whether every scenario needs evidence of activity to pass, and not only those that `must_show_work` selects."""
+    """Whether every run needs evidence of activity to pass, and not only those that `requires_evidence` selects."""
     markdown: str | None = None
 
     @property

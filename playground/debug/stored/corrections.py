@@ -38,7 +38,7 @@ class Correction(NamedTuple):
     """The edition of the `production` preset (the real systems' defaults) that introduced the fix.
 
     Runs of an earlier edition do not get the fix, and the default matches every run. A recording stores its edition, so
-    a new edition affects only files that just say `use production`.
+    a new edition affects only files that specify only `use production`.
     """
 
 

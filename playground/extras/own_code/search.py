@@ -570,7 +570,7 @@ class Examination:
         return self.sweep.tried < min(enough, len(self.limits.seeds))
 
     def _time_limit_evidence(self) -> Evidence:
-        """Return a doubt if time ran out before either search had a result, or a remark if only one has a result."""
+        """Return a doubt if the time limit expired before either search had a result, or a remark if only one did."""
         if self.limits.total_time == math.inf or self._is_over or self.experiment.plan.is_futile:
             return Evidence()
         has_steps = self.searched is not None and self.searched.steps > 0

@@ -1,7 +1,7 @@
-"""Follows what the servers cannot do. Times are microseconds of true time.
+"""Tracks the unavailabilities of a service: the work that its servers cannot do. Times are microseconds of true time.
 
-Outages need requests. So they miss a topic that the workload does not use, and a group's commits, which nobody waits
-for. These are read from the servers' state.
+Outages are measured from requests, so they miss a topic that the workload does not use, and a group's offset commits,
+for which no request waits. Unavailabilities are read from the servers' state instead.
 """
 
 from __future__ import annotations
@@ -22,22 +22,22 @@ _Part = tuple[Work, str, str]
 
 
 class UnavailabilityTracker:
-    """Tracks the unavailabilities of one service. Give `follow` those of each new diagnosis."""
+    """Tracks the unavailabilities of one service. Call `follow` with the unavailabilities of each new diagnosis."""
 
     def __init__(self, timeline: Timeline) -> None:
         self._timeline = timeline
         self._followed_at: int | None = None
         self._down_since: dict[Hashable, int] = {}
-        """For each of the `_parts` that are down, for whatever reasons."""
+        """The time at which each of the `_parts` that are down became unavailable, for any cause."""
         self._lacking: dict[Hashable, Unavailability] = {}
-        """By their parts: the unavailabilities that no timeout ends."""
+        """The current unavailabilities that a timeout or an election cannot end, by their parts."""
         self._lengths: dict[Hashable, Counter[Unavailability]] = {}
-        """For each of those: how long it has had each of its causes."""
+        """For each entry of `_lacking`: how long each of its causes has lasted."""
         self._first_seen: dict[Hashable, int] = {}
-        """For each of these causes, and for all the present ones."""
+        """The time at which each current cause, and each cause in `_lengths`, was first observed."""
         self._last_seen: dict[Unavailability, int] = {}
         self.ended: deque[Unavailability] = deque(maxlen=MOST_KEPT)
-        """The latest of those that are over, unless they were passing states."""
+        """The most recent unavailabilities from `_lacking` that have ended, excluding those shorter than `SHORTEST`."""
 
     def follow(self, seen: Sequence[Unavailability], now: int) -> None:
         lacking: dict[Hashable, Unavailability] = {
@@ -65,7 +65,7 @@ class UnavailabilityTracker:
         self._followed_at = now
 
     def present(self, now: int) -> tuple[tuple[Unavailability, ...], int]:
-        """What is down now, the oldest first, and how long any part of that has been."""
+        """Return the current unavailabilities, oldest first, and the longest time that any part has been down."""
         if self._followed_at is None:  # A cluster that is only starting has not stopped.
             return (), 0
         seen = self._timeline.state().unavailabilities()
@@ -88,7 +88,7 @@ class UnavailabilityTracker:
 
 
 def _cause(unavailability: Unavailability) -> Hashable:
-    """A plug-in may give only the clause."""
+    """Return the structured cause of an unavailability, or its text if a plug-in provides only that."""
     return unavailability.why or unavailability.cause
 
 

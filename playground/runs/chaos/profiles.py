@@ -83,7 +83,7 @@ class Chaos(Record, frozen=True):
     fixed: tuple[str, ...] = ()
     """The items of `CHOICES` that are not drawn."""
     unfair: bool = False
-    """Whether any number of servers may be unavailable at the same time. If so, liveness is not checked."""
+    """Whether any number of servers may be unavailable at the same time. If so, the liveness check may fail."""
     like: tuple[int, ...] = ()
     """Seeds whose draws this run mostly reuses. Each seed is a variation of the previous one."""
     nemesis: Nemesis | None = None
@@ -188,7 +188,7 @@ class Profile(NamedTuple):
     sizes: tuple[int, ...] = (3, 3, 3, 3, 5, 5, 5, 7)
     """The number of servers."""
     sizes_for_changes: tuple[int, ...] = ()
-    """Replaces `sizes` in seeds with own kinds, since a membership change needs over three servers."""
+    """Replaces `sizes` in seeds with own kinds, so that more have the extra servers that a membership change needs."""
     light_loads: tuple[bool, ...] = (False,)
     """Whether a light workload replaces the scenario's. Requests cost more to simulate than faults."""
     core: Literal["never", "in the end", "between rounds"] = "never"
@@ -262,7 +262,7 @@ _SEQUENCES = Profile(summary="", schedule="recovery", light_loads=(True, False),
 _PROGRAMS = Profile(
     summary="A few long faults hit your programs, their links and one server at a time.",
     schedule="programs",
-    # Faults begin within `duration`, and may last beyond it.
+    # Faults start within `duration`, and may last beyond it.
     times=Chaos(start=2 * SECOND, duration=5 * SECOND, longest=300 * SECOND),
     counts=(1, 2, 2, 3, 3, 4),
     targets=(

@@ -363,7 +363,7 @@ def _semantic_error(step: Step, spec: Spec) -> str:
         reason = f"this loop never runs because its interval ({period}) is longer than its duration ({duration})"
         return f'{reason}. Put the duration of a fault after the fault, as in "every 2s for 10s kill n1 for 1s".'
 
-    # `unit_errors` yields a message for each mistake in the units of a condition.
+    # `unit_errors` yields a message for each error in the units of a condition.
     if isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
         return next(unit_errors(step.condition, spec), "")
     if isinstance(step, Show):

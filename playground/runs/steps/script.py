@@ -298,7 +298,7 @@ class Script(ScriptState):
         return with_requests(self)
 
     def not_done(self) -> tuple[NotDone, ...]:
-        """Return the client requests that were issued by steps and did not succeed."""
+        """Return the client requests that were issued by steps and ended as `Failed` or `Unknown`."""
         answers = self.session.answers
         answers.copy_outcomes_from(self.session.world)  # Collects the outcomes that have arrived since the last call.
         # This calls the imported function, which returns None for a request that has nothing to report.

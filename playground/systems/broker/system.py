@@ -199,7 +199,7 @@ class BrokerInspection(Inspection):
     holders = staticmethod(BrokerHolders)  # Reads which node stores what.
     select = staticmethod(place)
     welcome = staticmethod(welcome)  # Describes how the service takes in a new node.
-    farewell = staticmethod(farewell)  # Describes how it does without a removed node.
+    farewell = staticmethod(farewell)  # Describes how the service handles a removed node.
     consumers = staticmethod(consumers)
     ledger = staticmethod(BrokerLedger)  # Records the history that reports need.
     backlog = staticmethod(GroupBacklog)  # Tracks the records that wait for consumers.

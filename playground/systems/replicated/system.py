@@ -3,10 +3,11 @@
 Nothing here depends on the consensus algorithm. A system subclasses the parts that it needs to extend, and passes them
 to `store_on_a_log`, which fills in the rest. The parts' interfaces are documented in `playground.session.plugin`.
 
-A *voter* is a server that counts towards a majority. Adding or removing a node never changes the voters, so
-`LogInspection` has notices that tell the user which `members` command would. A server's *view* (from `log_views`) is
-a read-only summary of its state, with the same fields for every algorithm. An `Ask` is a parsed client request of the
-command language. The *settle phase* ends a run: all faults are healed, and the service must recover.
+A *voter* is a server that counts towards a majority. By default, adding or removing a node does not change the voters,
+so `LogInspection` has notices that show which `members` command would. Raft overrides this for the `production` preset
+(see `playground.systems.raft.members`). A server's *view* (from `log_views`) is a read-only summary of its state, with
+the same fields for every algorithm. An `Ask` is a parsed client request of the command language. The *settle phase*
+ends a run: all faults are healed, and the service must recover.
 """
 
 from __future__ import annotations
@@ -218,7 +219,7 @@ class LogInspection(Inspection):
     def farewell(self, world: World, service: str, node: str, removed: Collection[str]) -> Farewell | None:
         """Return the notice that a removed node is still a voter, or None if it is not one.
 
-        Voters are never removed automatically, just as they are never added, so the notice only suggests a command.
+        By default, voters are neither added nor removed automatically, so the notice only suggests a command.
         """
         voters = _voters(world, service)
         if node not in voters:

@@ -2,7 +2,7 @@
 
 `RingSettling` drives the *settle phase* that ends a run: all faults are healed, and the ring must become *calm*, with
 nothing left to repair or move. `why_not_calm` explains why a ring is not calm yet, and `backlog` measures how much data
-has yet to move. All of them read the servers' internal state: `servers` returns it for those that are up, and `table`
+must still move. All of them read the servers' internal state: `servers` returns it for those that are up, and `table`
 returns their newest *ring table*, which lists the members in one epoch.
 
 A key's *home nodes* are its N replicas. A *hint* is a write that a node keeps for an unreachable replica, and a
@@ -125,9 +125,9 @@ def differences(states: dict[str, State]) -> Iterator[str]:
 
 
 def backlog(world: World, service: str) -> dict[Hashable, int]:
-    """Count the missing copies, the misplaced copies and the hints.
+    """Count the missing replicas, the misplaced replicas and the hints.
 
-    The counts are keyed by epoch, because each epoch has its own home nodes. A copy that is merely out of date is not
+    The counts are keyed by epoch, because each epoch has its own home nodes. A replica that is merely stale is not
     counted: under load, some always are.
     """
     reference = newest(world, service)
@@ -161,7 +161,7 @@ class RingSettling:
     2. Repeat a read until it returns that write (`_has_read`).
     3. Wait until the ring is calm: no node is suspected, no data is moving, and all replicas are equal.
 
-    If the usual time runs out first, the caller calls `begin_overtime` and continues. If it gives up, `why_not`
+    If the usual timeout expires first, the caller calls `begin_overtime` and continues. If it gives up, `why_not`
     explains why.
     """
 

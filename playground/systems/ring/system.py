@@ -310,7 +310,7 @@ class RingChecking(Checking):
 
     `watcher` has the checks that run on the dashboard. `weaknesses` lists what given settings do not guarantee, and
     `as_shown` keeps those that did harm in a run. Once all faults are healed, `settling` waits for the ring to recover,
-    and `backlog` measures the data that has yet to move.
+    and `backlog` measures the data that has not yet moved.
     """
 
     names = (*checks.NAMES, INVARIANTS)

@@ -559,10 +559,10 @@ class LessonPlayer:
             self._end_page()
 
     def _end_goal(self, goal: Goal) -> None:
-        """Finish a try at the goal, and award its points if this is the first time that the reader has reached it."""
+        """Finish an attempt at the goal, and award its points if the reader has reached it for the first time."""
         mark = self.attempt.mark(self.number)
         is_finished = self.scene.is_reached or self.is_shown
-        # Only submitted code can end a try without success. Any other goal is watched until it is reached.
+        # Only submitted code can end an attempt without success. Other goals are watched until they are reached.
         self.stage = Stage.READING if is_finished else Stage.CODING
         if not self.is_shown:
             self._meddled = True

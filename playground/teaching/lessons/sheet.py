@@ -325,7 +325,7 @@ def _describe_lost_goal(goal: Goal, reason: str, player: LessonPlayer, keys: Map
 def _describe_instructions(goal: Goal, player: LessonPlayer, keys: Mapping[str, str]) -> Iterator[Passage]:
     """Yield how to work on a goal: its commands or the offer of the free hint, and whether time is manual."""
     if player.hides_commands:
-        if not player.scene.commands:  # After the first command, the row is needed to explain a failed try.
+        if not player.scene.commands:  # After the first command, the row is needed for a failed attempt.
             yield Passage("muted", player.say("free-hint"))
     elif player.has_open_goal:
         yield from needed(player.as_typed(goal), player.say, keys)

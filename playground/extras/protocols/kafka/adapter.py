@@ -65,7 +65,7 @@ LARGEST_WITHOUT_RECORDS = 1 << 20
 LONGEST_CLIENT_ID = 100
 """The length to which a client id is truncated in the name of its connection."""
 REQUEST_PREFIX = struct.Struct(">hhi")
-"""Every request begins with its API key, its version and its correlation id."""
+"""Every request starts with its API key, its version and its correlation id."""
 FIRST_REPEAT = 500_000
 """The initial backoff before a message is resent."""
 SLOWEST_REPEAT = 4_000_000

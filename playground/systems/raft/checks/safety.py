@@ -300,7 +300,7 @@ class RaftInvariants:
     def _check_lease_read(self, turn: Turn, state: State) -> None:
         """Check Leases Exclusive: a server must not serve a read under its lease once a later term has a leader.
 
-        A read that is answered in the turn in which it arrives relies on the lease alone.
+        A read that is served in the turn in which it arrives relies on the lease alone.
         """
         message = turn.event.message  # type: ignore[union-attr]
         if not isinstance(message, ClientRequest) or not isinstance(message.request.command, kv.Get):

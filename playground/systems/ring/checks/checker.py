@@ -352,7 +352,7 @@ class RingChecker:
     # ------------------------------------------------------------ periodic checks and verdicts
 
     def look(self, world: World) -> None:
-        """Compare the replicas and the nodes' ring tables, at most once per `COMPARISON_INTERVAL` interval."""
+        """Compare the replicas and the nodes' ring tables, at most once per `COMPARISON_INTERVAL`."""
         if self._damage:
             self._reread_damaged_disks()
         if world.now >= self._compared_at + COMPARISON_INTERVAL:

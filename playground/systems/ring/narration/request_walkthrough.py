@@ -211,7 +211,7 @@ class RingTracer(Tracer):
         return f"{letter}={self._quorum}"
 
     def _narrate_skipped(self, node: str, state: State, operation: Operation) -> None:
-        """Narrate which replicas the coordinator skips because it considers them down, and who stands in."""
+        """Narrate which replicas the coordinator skips because it considers them down, and their fallback nodes."""
         replicas = dict.fromkeys(operation.owners)
         if self.is_write:
             replicas.update(dict.fromkeys(operation.next_owners))

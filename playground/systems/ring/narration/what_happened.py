@@ -291,7 +291,7 @@ class RingNarrator(Narrator):
                 self.say(f"{name} considers itself a member but is not in {newest}.", (name,), Health.DEGRADED)
 
     def _report_eviction(self, state: RingState) -> None:
-        """Report that the countdown to remove a dead node has begun, or that the removal is held back."""
+        """Report that the countdown to remove a dead node has begun, or that the removal is blocked."""
         before = self._eviction
         eviction = state.eviction
         self._eviction = eviction
@@ -311,7 +311,7 @@ class RingNarrator(Narrator):
                 # While hints are outstanding, the suspicion of a running node belongs to the absence already reported.
                 continue
 
-            # A suspicion that the watcher has only heard of gets no line, nor does one from an outdated probe.
+            # A suspicion that the watcher received by gossip gets no line, nor does one from an outdated probe.
             is_own_probe = turn is not None and type(turn.event) is TimerFired and turn.node == watcher
             is_silent = not self.servers.talk(watcher, name) or self.servers.are_hindered((watcher, name))
             is_first = not self._suspected and not self._are_sides_declared_dead
@@ -341,7 +341,7 @@ class RingNarrator(Narrator):
         self._dead = [*self._dead, *dead]
 
     def _report_returns(self, state: RingState) -> None:
-        """Report the nodes that have got their hints, and the dead ones that all members consider alive again."""
+        """Report the nodes that have received their hints, and the dead ones that all members consider alive again."""
         awaiting_hints = state.targets(state.hints)
         caught_up = [name for name in self._hinted if name in state.present and name not in awaiting_hints]
         if caught_up and self._has_replayed_hints:
@@ -374,7 +374,7 @@ class RingNarrator(Narrator):
             return
         self._are_sides_declared_dead = True
         if have_sides_changed:
-            # A kill may have removed the last node that still trusted the other side. Nobody has learned anything new.
+            # A kill may have removed the last node that still trusted the other side. No new failure was detected.
             return
 
         everyone = list(chain.from_iterable(state.sides))

@@ -4,7 +4,7 @@
 checkers of this package. `ProgramWatcher` wraps it for the terminal UI.
 
 Safety violations are reported as they occur. Liveness is harder, because lost work looks the same as late work. The
-checker therefore tracks *debts*, which are things that a program has yet to do, and *signs*, which are events that must
+checker therefore tracks *debts*, which are things that a program must still do, and *signs*, which are events that must
 keep recurring. A debt is a violation only once the programs have run without faults for longer than
 `recovery_timeout`. The *settle phase* at the end of a run, when all faults have ended, gives them that time. A missing
 progress line or leader is also a violation while the only fault is that a minority of the servers has been killed.
@@ -104,7 +104,7 @@ NO_PROOF = "but an error or a warning counts as work only if you match it with -
 
 
 class Debt(NamedTuple):
-    """Something that a program has yet to do."""
+    """Something that a program must do, but has not yet done."""
 
     check: str
     """The check that fails if the debt becomes overdue."""
