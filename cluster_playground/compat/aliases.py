@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
@@ -30,7 +30,8 @@ ADAPTERS = {
 class Aliases:
     """The finder for one table, whose entries `moved.MOVED` describes.
 
-    `members` is like `renamed_members.MEMBERS`, and `keywords` like `renamed_keywords.KEYWORDS`.
+    `members` is like `renamed_members.MEMBERS`, and `keywords` like `renamed_keywords.KEYWORDS`. If `owns` is given,
+    a module for which it returns False is left alone, even if the tables have its name.
     """
 
     def __init__(
@@ -38,7 +39,9 @@ class Aliases:
         table: Mapping[str, str],
         members: Mapping[str, str] | None = None,
         keywords: Mapping[str, str] | None = None,
+        owns: Callable[[ModuleSpec], bool] | None = None,
     ) -> None:
+        self._owns = owns
         self._homes: dict[str, list[str]] = {module: [] for module in ADAPTERS}
         """By old module: where its contents are now."""
         self._renamed: dict[str, dict[str, str]] = {}
@@ -74,10 +77,10 @@ class Aliases:
             was_package = name in self._parents and found.submodule_search_locations is None
             if not is_listed and not was_package:
                 return found
+            if self._owns is not None and not self._owns(found):
+                return found
             members = self._members.get(name, {})
             keywords = self._keywords.get(name, {})
-            if (members or keywords) and not _is_ours(found):
-                return found
             loader: Any = _Extending(found.loader, partial(self._moved_name, name), was_package, members, keywords)
             found.loader = loader
             return found
@@ -215,7 +218,7 @@ class _Extending:
             module.__class__ = _OldModule
 
 
-_ALIASES = Aliases(MOVED, MEMBERS, KEYWORDS)
+_ALIASES = Aliases(MOVED, MEMBERS, KEYWORDS, owns=_is_ours)
 
 
 def keep_old_paths() -> None:
