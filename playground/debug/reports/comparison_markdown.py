@@ -20,7 +20,7 @@ from playground.runs.playing.setup import RunSetup, setup_of
 from playground.runs.reports.setup_lines import add_setup
 from playground.runs.scenarios.compared_designs import Design, heading_of
 from playground.runs.scenarios.scenario import Scenario
-from playground.session.timings import cluster_line, short_timeouts
+from playground.session.timings import short_timeouts
 from playground.session.variation import format_for_title
 
 T = TypeVar("T")
@@ -98,19 +98,19 @@ def _add_setups(document: Document, subject: Subject) -> None:
     """Describe each distinct cluster once, and then each distinct script, without the compared settings."""
     scenarios = list(subject.scenarios.values())
     shared = tuple(setting for setting in scenarios[0].stated if all(setting in own.stated for own in scenarios))
-    clusters: dict[Design, tuple[RunSetup, str]] = {}
+    clusters: dict[Design, RunSetup] = {}
     scripts: dict[Design, str] = {}
     for design, scenario in subject.scenarios.items():
         spec = scenario.spec
         setup = setup_of(replace(scenario, stated=shared), (*spec.nodes, *spec.clients))
-        clusters[design] = replace(setup, script=""), cluster_line(spec, scenario.cluster, with_advice=False)
+        clusters[design] = replace(setup, script="")
         scripts[design] = setup.script.strip()
 
     if len(scenarios) > 1:
         document.paragraph(f"Configurations: {'; '.join(map(format_for_title, subject.scenarios))}.")
     for introduction, cluster in _distinct(clusters):
         document.paragraph(introduction)
-        add_setup(document, *cluster)
+        add_setup(document, cluster)
     for introduction, script in _distinct(scripts):
         if script:
             document.paragraph(introduction)

@@ -2,8 +2,8 @@
 
 One lasts from the first request that is not served until the next success. It counts if that takes at least
 `slow_threshold`, and if every client that uses the service is affected or the success itself had to wait that long. So
-a service has no outage while nobody asks, nor while one client is cut off and the others are served at once, nor if the
-very next request is served at once, unless a client has waited for the first until it failed.
+a service has no outage while it has no traffic, nor while one client is partitioned and the others are served promptly,
+nor if the very next request is served promptly, unless a client has waited for the first until it failed.
 """
 
 from __future__ import annotations

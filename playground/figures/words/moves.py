@@ -264,6 +264,9 @@ def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
     verb = "is" if moved == 1 else "are"
     total = counted(max(move.total, move.after.total + len(move.after.unheld)), "partition")
     text = f"{moved:,} of {total} {verb} reassigned" if moved else "no partitions move"
+    if 0 < moved <= FEW:
+        owners = {handover.item: handover.new for handover in move.hand_overs if handover.new not in ("", handover.old)}
+        text += f" ({', '.join(f'{partition} to {owner}' for partition, owner in sorted(owners.items()))})"
     stopped = len(stopped_items(move))
     if not all(handover.new for handover in net_hand_overs(move)):  # The rebalance goes on, so more may move.
         stop = f"consumption pauses on {stopped:,}"

@@ -8,6 +8,8 @@ from algorithms.machine import Record
 from nodes.draws import typical
 from playground.runs.scenarios.scenario import Scenario
 from playground.session.language.write import write_step
+from playground.session.load import busy_clients, usual_rate
+from playground.session.timings import cluster_line, short_timeouts
 from playground.session.zones import nodes_in, zone_names
 
 
@@ -22,6 +24,12 @@ class RunSetup(Record, frozen=True):
     """The typical one-way latency of a link."""
     latency_between_zones: int | None
     """The same for a link between two zones; None if it does not differ."""
+    cluster: str
+    """The preset and the real systems that it imitates, without advice; empty if there is no preset."""
+    clients: tuple[str, ...]
+    """The clients that run a workload."""
+    rates: dict[str, float]
+    """The requests per second that these clients send to each service with an open-loop workload."""
     question: str
     """The question in the first line of the script; empty if it has none."""
     script: str
@@ -32,11 +40,19 @@ def setup_of(scenario: Scenario, nodes: Sequence[str]) -> RunSetup:
     """Describe a scenario whose cluster ends up with these `nodes`."""
     spec = scenario.spec
     network = spec.network
+    rates = {}
+    for service in spec.services:
+        workload = spec.work(service.name)
+        if workload is not None and workload.kind == "open":
+            rates[service.name] = usual_rate(spec, service.name)
     return RunSetup(
         servers=spec.nodes,
         zones={zone: nodes_in(spec, zone, tuple(nodes)) for zone in zone_names(spec)},
         latency=typical(network.latency),
         latency_between_zones=typical(network.between_zones) if network.between_zones else None,
+        cluster=cluster_line(spec, scenario.cluster, with_advice=False) or short_timeouts(spec),
+        clients=tuple(dict.fromkeys(client for client, _ in busy_clients(spec))),
+        rates=rates,
         question=scenario.question,
         script=_script(scenario) if scenario.is_script else "",
     )

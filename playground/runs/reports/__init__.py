@@ -16,7 +16,7 @@ These modules provide its content:
     client_recovery when the clients were back to normal
     summary         the rows at the end, with a column for each service
     headline        the opening sentences, with the `impact` on each service and the `outcomes` of changes
-    check_entries   the checks and steps that failed; `shown_blocks` has the output of `show` steps
+    check_entries   the checks and steps that failed; `shown_blocks` has what the script prints
     strips          the diagram of faults and outages over time
     holdings_table  the distribution of data
     figure_table    the table of all metrics, for -v and for sweeps

@@ -46,8 +46,8 @@ GLUE = "\N{NO-BREAK SPACE}"
 LAYOUTS = (("   ", 40), ("  ", 40), ("  ", 25), ("  ", 22), ("  ", 18), ("  ", 11), ("│", 11))
 """The layouts to try, from roomy to tight: what separates two cells, and the width at which a cell is wrapped."""
 
-_UNBREAKABLE_SPACE = re.compile(r"(?<=≥) | (?=m?s\b|req/s|~|of \d+\b)|(?<=\d of) ")
-"""A space within a phrase such as `≥ 2 s`, `30 ms` or `3 of 5`, or before a `~`."""
+_UNBREAKABLE_SPACE = re.compile(r"(?<=≥) | (?=m?s\b|req/s|~|of \d+\b|failed|pending)|(?<=\d of) ")
+"""A space within a phrase such as `≥ 2 s`, `30 ms`, `3 of 5` or `4 failed`, or before a `~`."""
 
 
 # ---------------------------------------------------------------- the rows of one run

@@ -25,7 +25,7 @@ from playground.runs.playing.result import STEPS, RunResult
 from playground.runs.playing.weaknesses import HANGING, HARMS
 from playground.runs.reports.client_recovery import RecoveryState
 from playground.runs.reports.impact import impact_sentences
-from playground.runs.reports.outcomes import outcome_sentences
+from playground.runs.reports.outcomes import leader_outcome, outcome_sentences
 from playground.runs.reports.results import Results, results_of
 from playground.runs.reports.sentences import tally, verdict_line
 from playground.status.backlog import LONG_UNREAD
@@ -76,6 +76,8 @@ def measured_sentences(results: Results, found_by_checks: Sequence[str] = ()) ->
     overview = results.overview
     services = [replace(figures, title=overview.title_of(name)) for name, figures in overview.figures.items()]
     impact = [*impact_sentences(overview, results.phases), *_unrecovered(results)] if results.phases else []
+    if len(services) == 1 and impact:
+        impact[0] = " ".join([impact[0], *leader_outcome(overview)])
     return _sentences(services, found_by_checks, impact)
 
 
@@ -87,7 +89,7 @@ def _sentences(services: Sequence[ServiceFigures], found_by_checks: Sequence[str
     opening = [load, damage] if is_load_first else [damage, load]
 
     changes = [moved_sentence(services), *outcome_sentences(services), expired_sentence(services)]
-    sentences = [*opening, *impact, _stale_reads(services), _lag(services), " ".join(filter(None, changes))]
+    sentences = [*opening, *impact, _stale_reads(services), _consumers(services), " ".join(filter(None, changes))]
     return list(filter(None, sentences))
 
 
@@ -103,12 +105,17 @@ def _unrecovered(results: Results) -> Iterator[str]:
         yield f"Clients of {join_with_and(titles)} were still affected when the run ended."
 
 
-def _lag(services: Sequence[ServiceFigures]) -> str:
-    """Report the consumer lag, unless an outage of the same length explains it."""
-    lagging = max(services, key=lambda service: service.unread_for or 0, default=None)
-    if lagging is None or (lagging.unread_for or 0) - (lagging.longest_outage or 0) < LONG_UNREAD:
-        return ""
-    return f"Consumer lag reached {lasting(lagging.unread_for or 0)} ({counted(lagging.peak_lag or 0, 'record')})."
+def _consumers(services: Sequence[ServiceFigures]) -> str:
+    """Report the records that were consumed twice, and any consumer lag that no outage of its length explains."""
+    sentences = []
+    for service in services:
+        lag = service.unread_for or 0
+        if lag - (service.longest_outage or 0) >= LONG_UNREAD:
+            records = counted(service.peak_lag or 0, "record")
+            sentences.append(f"Consumer lag in {service.title} reached {lasting(lag)} ({records}).")
+        if service.read_twice:
+            sentences.append(f"Consumers received {counted(service.read_twice, 'record')} twice.")
+    return " ".join(sentences)
 
 
 def own_words(result: RunResult) -> list[str]:
@@ -170,7 +177,7 @@ def _allowed(result: RunResult) -> str:
     if any(service.lost_writes for service in result.figures.values()):
         return "that loss is"
     if not harms:
-        return "what its checks found is"
+        return "the failures of its checks are" if len(result.excused) > 1 else "the failed check is"
     counts: Counter[str] = Counter()
     for _, noun, count in harms:
         counts[noun] += count

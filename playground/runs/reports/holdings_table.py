@@ -24,6 +24,8 @@ class HoldingHistory(NamedTuple):
     service: str
     moves: Sequence[Move]
     after: Shares
+    product: str = ""
+    """The name to display instead of the service's, if it imitates a real system."""
 
     @property
     def before(self) -> Shares:
@@ -32,7 +34,7 @@ class HoldingHistory(NamedTuple):
 
     @property
     def label(self) -> str:
-        return visible(self.after.label_in(self.service))
+        return visible(self.after.label_in(self.product or self.service))
 
     @property
     def nodes(self) -> list[str]:

@@ -36,7 +36,7 @@ def impact_sentences(overview: Overview, phases: Sequence[Phase]) -> Iterator[st
             yield impact.text()
     if unaffected := [impact for impact in impacts if not impact.is_affected]:
         titles = join_with_and([impact.title for impact in unaffected])
-        latency = unaffected[0].usual_latency() if len(impacts) == 1 else ""
+        latency = unaffected[0].usual_latency() if len(impacts) == 1 and overview.has_load else ""
         when = " after the start" if any(impact.had_slow_start for impact in unaffected) else ""
         yield with_capital_article(f"{titles} had no outages and no failed or slow requests{when}{latency}.")
 
@@ -255,6 +255,13 @@ class _Impact:
         assert usual is not None, "Every phase has a row for every service."
 
         whose = "" if row.is_total else f" of {' '.join(filter(None, (row.client, row.kind)))}"
+        # Scripts often set up a slow network with their first step, which is then the reference for the next one.
+        previous = [
+            before for earlier, before in slower if earlier.until == phase.since and _is_same_group(before, row)
+        ]
+        if previous:
+            rise = f"rose from {_median(previous[0].requests)} to {_median(row.requests)}"
+            return f"the median latency{whose} {rise} {self._when(phase)} (baseline: {_median(usual.requests)})"
         rise = f"rose from {_median(usual.requests)} to {_median(row.requests)}"
         return f"the median latency{whose} {rise} {self._when(phase)}"
 
@@ -267,6 +274,10 @@ class _Impact:
 def _parts(phase: Phase, service: str) -> list[PhaseRow]:
     """Return the rows of the clients, or else of the kinds of request, if these differ in the phase."""
     return [row for row in phase.rows if row.service == service and row.differs and not (row.client and row.kind)]
+
+
+def _is_same_group(row: PhaseRow, other: PhaseRow) -> bool:
+    return (row.client, row.kind) == (other.client, other.kind)
 
 
 def _median(stats: RequestStats) -> str:

@@ -22,7 +22,7 @@ from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period, ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
-from playground.runs.reports.moves_by_step import moves_by_boundary
+from playground.runs.reports.moves_by_step import moves_by_boundary, step_behind
 from playground.runs.reports.step_times import Boundary, boundaries_of, times_between
 from playground.status.backlog import LONG_UNREAD, Unread
 from playground.status.holdings import Move
@@ -124,7 +124,10 @@ def steps_of(
         reactions[service] = _reactions_from(first, overview, service, boundaries, lost)
 
     starts = [boundary.at for boundary in boundaries]
-    events = [(_step_of(span, starts), span) for span in overview.faults if not span.is_command]
+    events = []
+    for event in (span for span in overview.faults if not span.is_command):
+        cause = step_behind(event, boundaries)
+        events.append((_step_of(event, starts) if cause is None else cause, event))
     steps = []
     for number in range(first, len(boundaries)):
         boundary = boundaries[number]

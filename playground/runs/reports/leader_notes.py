@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from playground.runs.commands.step_warnings import UNTESTED, StepWarning
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step
 from playground.runs.reports.step_labels import STOPPING_COMMANDS
-
-if TYPE_CHECKING:
-    from playground.runs.reports.results import Results  # That module imports the timeline, which imports this one.
 
 DISABLING_COMMANDS = (*STOPPING_COMMANDS, "pause ", "isolate ", "partition ")
 """Prefixes of the commands that force a failover if they hit the leader."""
@@ -36,9 +32,8 @@ def leader_note(step: Step, overview: Overview) -> str:
     return ", ".join(notes)
 
 
-def untested_failover(results: Results) -> Iterator[StepWarning]:
+def untested_failover(overview: Overview) -> Iterator[StepWarning]:
     """Yield a caveat if servers were disabled, but a service's leader was not. Another seed may hit it."""
-    overview = results.overview
     if not overview.has_load:
         return
     faults = [fault for fault in overview.faults if fault.is_command and fault.command.startswith(DISABLING_COMMANDS)]

@@ -28,7 +28,7 @@ def as_markdown(reports: Sequence[RunReport], repeat: str = "") -> str:
         _add_answer(document, report)
         if report.result.setup:
             document.heading("Setup", level=3)
-            add_setup(document, report.result.setup, report.cluster)
+            add_setup(document, report.result.setup)
         _add_results(document, report)
         _add_causes(document, report)
         _add_assumptions(document, report)
@@ -45,7 +45,8 @@ def _add_answer(document: Document, report: RunReport) -> None:
     failures = [f"Failed: {entry.label}" for entry in report.checks if entry.label and entry.sign == "fail"]
     undecided = [f"Undecided: {entry.label}" for entry in report.checks if entry.sign == "unknown"]
     answer = [report.unserved, *failures, *undecided, *report.points, *report.headline]
-    document.bullets(filter(None, answer) if any(answer) else [f"{tally(result)}."])
+    for paragraph in answer if any(answer) else [f"{tally(result)}."]:
+        document.paragraph(paragraph)
 
 
 def _add_results(document: Document, report: RunReport) -> None:

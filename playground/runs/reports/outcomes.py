@@ -1,4 +1,4 @@
-"""States the outcome of the changes that a run has made, for its headline: joins, replication and lock handovers."""
+"""States the outcome of the changes that a run has made, for its headline: elections, joins and lock handovers."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from playground.figures.record import ServiceFigures
 from playground.figures.words.outages import instant
 from playground.io.escaping import visible
 from playground.io.wording import join_with_and
+from playground.runs.playing.overview import Overview
 from playground.status.holdings import Held
 from playground.status.words import they
 
@@ -19,6 +20,16 @@ def outcome_sentences(services: Sequence[ServiceFigures]) -> Iterator[str]:
     for figures in services:
         yield from _voter_outcome(figures)
         yield from _lock_outcome(figures)
+
+
+def leader_outcome(overview: Overview) -> Iterator[str]:
+    """Yield the last election of each service whose clients use its leader."""
+    for end in overview.end_states.values():
+        elections = len(end.elected) - 1
+        if elections > 0 and not end.has_shard_leaders:
+            last = end.elected[-1]
+            count = f", in the last of {elections:,} elections" if elections > 1 else ""
+            yield f"{last.node} was elected leader at {instant(last.since)}{count}."
 
 
 def _data_outcome(services: Sequence[ServiceFigures]) -> Iterator[str]:

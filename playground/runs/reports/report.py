@@ -98,12 +98,11 @@ class RunReport(NamedTuple):
     next_command: str
 
     def summary_table(self, *, is_narrow: bool = False) -> list[tuple[str, ...]]:
-        """Return the summary as a table, like `summary_grid`. A run without load has none."""
+        """Return the summary as a table, like `summary_grid`. A run with too few requests has none."""
         results = self.results
-        traffic = traffic_rows(self.result.shown)
-        if results is None or not results.summary or not (results.overview.has_load or traffic):
+        if results is None or not results.summary:
             return []
-        return [*summary_grid(results.summary, results.overview, is_narrow=is_narrow), *traffic]
+        return [*summary_grid(results.summary, results.overview, is_narrow=is_narrow), *traffic_rows(self.result.shown)]
 
 
 def report_of(result: RunResult, verbose: bool = False) -> RunReport:
@@ -131,7 +130,7 @@ def report_of(result: RunResult, verbose: bool = False) -> RunReport:
         description=_description(result, verbose=verbose),
         unserved=unserved_line(result) if result.unserved else "",
         caveats=list(_caveats(result, verbose=verbose)),
-        assumptions=[*untested_failover(results), *result.assumptions] if results else result.assumptions,
+        assumptions=[*untested_failover(overview), *result.assumptions] if overview else result.assumptions,
         cluster=result.cluster_line or result.short_timeouts,
         results=results,
         metrics_table=_metrics_table(result) if verbose else (),
@@ -181,4 +180,6 @@ def _holdings(result: RunResult, *, verbose: bool) -> list[HoldingHistory]:
             last_move_end = max((move.until for move in services[block.service].moves), default=0)
             if block.at >= last_move_end:
                 del services[block.service]
-    return developments(services, only_changed=not verbose)
+    products = result.overview.products
+    histories = developments(services, only_changed=not verbose)
+    return [history._replace(product=products.get(history.service, "")) for history in histories]

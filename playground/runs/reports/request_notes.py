@@ -9,16 +9,21 @@ from collections.abc import Collection, Iterator, Sequence
 from algorithms.machine import counted
 from playground.figures.experience import Experience
 from playground.figures.explain.request_causes import request_cause
-from playground.figures.measure.requests import End, Request
+from playground.figures.measure.latencies import percentile
+from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.measure.service_context import SEVERAL
 from playground.figures.record import Period
+from playground.figures.words.outages import instant
 from playground.figures.words.sentences import LONGEST_ERROR
 from playground.io.escaping import brief, visible
 from playground.io.wording import join_with_and
 from playground.status.cause_words import in_words
 from playground.status.causes import Reason
+from playground.status.words import lasting
 
 MAX_QUOTED_ERRORS = 2
+MANY_TIMEOUTS = 0.1
+"""The fraction of requests that must time out before they distort the median latency of a phase."""
 ANY_SERVER = "<server>"
 """Replaces the name of a server in errors that differ only in that name."""
 
@@ -31,13 +36,33 @@ def error_sentence(requests: Sequence[Request], servers: Collection[str]) -> str
 
     errors = _grouped_errors(failed, servers)
     quoted = errors.most_common(MAX_QUOTED_ERRORS)
-    parts: list[str] = []
-    for error, count in quoted:
-        subject = f"{count:,}" if parts else f"{counted(count, 'request')} {'fails' if count == 1 else 'fail'}"
-        parts.append(f'{subject} with "{brief(error, LONGEST_ERROR)}"' if error else f"{subject} without a message")
+    parts = [
+        f'{count:,} with "{brief(error, LONGEST_ERROR)}"' if error else f"{count:,} without a message"
+        for error, count in quoted
+    ]
     if others := len(failed) - sum(count for _, count in quoted):
         parts.append(f"{others:,} with {'another error' if others == 1 else 'other errors'}")
-    return f"{join_with_and(parts)}."
+
+    first = instant(min(request.began for request in failed))
+    last = instant(max(request.began for request in failed))
+    when = f"at {first}" if first == last else f"from {first} to {last}"
+    subject = f"{counted(len(failed), 'request')} sent {when} {'fails' if len(failed) == 1 else 'fail'}"
+    if len(errors) > 1:
+        return f"{subject}: {join_with_and(parts)}."
+    (error,) = errors
+    return f'{subject} with "{brief(error, LONGEST_ERROR)}".' if error else f"{subject}."
+
+
+def success_sentence(requests: Sequence[Request], slow_threshold: int) -> str:
+    """Give the latency of the successful requests, if so many timed out that the phase table does not show it."""
+    successes = sorted(request.took for request in requests if request.is_served and request.kind is Kind.PLAIN)
+    timeouts = sum(not request.is_served and request.has_latency(slow_threshold) for request in requests)
+    if len(successes) < SEVERAL or timeouts < MANY_TIMEOUTS * len(requests):
+        return ""
+    median = lasting(percentile(successes, 50))
+    return (
+        f"The {len(successes):,} successful requests take {median} at the median, and up to {lasting(successes[-1])}."
+    )
 
 
 def _grouped_errors(failed: Sequence[Request], servers: Collection[str]) -> Counter[str]:

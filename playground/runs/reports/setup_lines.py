@@ -6,7 +6,7 @@ from algorithms.machine import counted
 from playground.io.escaping import visible
 from playground.io.markdown import Document
 from playground.runs.playing.setup import RunSetup
-from playground.status.words import lasting
+from playground.status.words import lasting, listed
 
 MAX_NODES_PER_ZONE = 8
 """A zone with more nodes is described by their number."""
@@ -23,13 +23,28 @@ def zone_line(setup: RunSetup | None) -> str:
     return visible(f"zones: {', '.join(zones)}")
 
 
-def add_setup(document: Document, setup: RunSetup, cluster_line: str) -> None:
-    """Add the body of the section "Setup" to a Markdown report. `cluster_line` names the preset, if there is one."""
+def add_setup(document: Document, setup: RunSetup) -> None:
+    """Add the body of the section "Setup" to a Markdown report."""
     network = f"network: {lasting(setup.latency)} one-way latency"
     if setup.latency_between_zones is not None:
         network += f" within a zone, and {lasting(setup.latency_between_zones)} between zones"
 
-    facts = [f"simulation of {counted(len(setup.servers), 'server')}", cluster_line, zone_line(setup), network]
+    facts = [
+        f"simulation of {counted(len(setup.servers), 'server')}",
+        setup.cluster,
+        zone_line(setup),
+        network,
+        _workload(setup),
+    ]
     document.bullets(fact[0].upper() + fact[1:] for fact in facts if fact)
     if setup.script:
         document.code(setup.script.strip())
+
+
+def _workload(setup: RunSetup) -> str:
+    """Describe the clients' normal request rate; empty unless it is the same for all services."""
+    rates = set(setup.rates.values())
+    if len(rates) != 1:
+        return ""
+    target = " to each system" if len(setup.rates) > 1 else ""
+    return f"workload: {rates.pop():,.0f} req/s{target}, from {listed(setup.clients)}"

@@ -311,9 +311,7 @@ def _duplicates(service: _Service) -> SummaryValue:
         return _count("duplicates", None)
 
     written_twice = sum(check.total for check in checks if check.holds is False)
-    details = []
-    if written_twice:
-        details.append(f"{written_twice:,} written twice")
-    if consumed_twice:
-        details.append(f"{consumed_twice:,} consumed twice")
-    return _count("duplicates", written_twice + (consumed_twice or 0), details)
+    consumed_twice = consumed_twice or 0
+    kinds = {"written twice": written_twice, "consumed twice": consumed_twice}
+    parts = [f"{count:,} {kind}" for kind, count in kinds.items() if count]
+    return SummaryValue("duplicates", ", ".join(parts) or "0", written_twice + consumed_twice)

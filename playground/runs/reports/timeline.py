@@ -42,7 +42,7 @@ from playground.runs.reports.leader_notes import leader_note
 from playground.runs.reports.member_remarks import MemberRemark, member_remarks, place_of
 from playground.runs.reports.moments import asides, refusal
 from playground.runs.reports.phases import requests_by_step
-from playground.runs.reports.request_notes import cause_sentences, error_sentence
+from playground.runs.reports.request_notes import cause_sentences, error_sentence, success_sentence
 from playground.runs.reports.step_labels import step_heading, still_active
 from playground.status.causes import Cause, Reason
 from playground.status.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
@@ -348,7 +348,7 @@ class _StepWriter:
         known = {cause.reason for cause in _main_causes(reaction.figures.periods)}
         # An overload has sentences of its own.
         causes = [] if reaction.load.overloads else list(cause_sentences(requests, outages, experience, known))
-        return [*causes, errors] if errors else causes
+        return list(filter(None, (*causes, errors, success_sentence(requests, experience.slow_threshold))))
 
     def _remember(self, service: str, reaction: Reaction, *, has_harm: bool) -> None:
         self._previous_causes[service] = _main_causes(reaction.figures.periods)

@@ -359,7 +359,7 @@ def _describe_quorums(read: PendingRequest, written: Written) -> str:
 
 def _describe_replaced(sibling: Version, written: Written) -> str:
     """Describe a version, and the acknowledged write that had replaced it."""
-    assert written.acked_at is not None, "only an acknowledged write replaces for good"
+    assert written.acked_at is not None, "only an acknowledged write replaces a value permanently"
     old = sentences.version(written.key, sibling)
     new = sentences.version(written.key, written.version)
     return f"{old}, although {new} had replaced it (acknowledged at {sentences.moment(written.acked_at)})"

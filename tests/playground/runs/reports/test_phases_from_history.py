@@ -213,8 +213,9 @@ def test_the_rows_on_records_follow_from_the_history(seed, is_production):
     )
     assert summary["skipped records"].number <= never_consumed
 
-    steps = [poll for poll in polls if poll.ended_at <= results.overview.until]
-    generations = {dict(poll.details)["generation"] for poll in steps if poll.ended_at > SECOND}
+    # Only the consumers of `production` record their generation. One in which no record was polled does not appear.
+    steps = [dict(poll.details) for poll in polls if SECOND < poll.ended_at <= results.overview.until]
+    generations = {details["generation"] for details in steps if "generation" in details}
     assert summary["consumer group"].number >= len(generations) - 1
 
 

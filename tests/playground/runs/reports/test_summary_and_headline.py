@@ -14,6 +14,7 @@ RAFT = 'set services=["raft"]\n'
 RING = 'set services=["ring"]\n'
 BROKER = 'set services=["broker"]\n'
 KEEPER = 'set services=["keeper"]\n'
+SHORT_RETENTION = "set broker.retention_time=1s\nset broker.segment_time=300ms\n"
 QUIET = "wait 2s\n"
 TWO_REGIONS = """use production
 set services=["etcd"]
@@ -46,7 +47,7 @@ CHANGES = {
     "lost writes": (BROKER + "set acks=1\n", "isolate n1\nwait 2s\nkill n1\nheal\nwait 1s"),
     "stale reads": (RING + "set r=1\nset w=1\n", "partition n1 n2 app1 | * for 3s\nwait 1s"),
     "duplicates": (BROKER, "wait 500ms\nkill c1\nwait 4s"),
-    "skipped records": (BROKER + "set acks=1\n", "isolate n1\nwait 2s\nkill n1\nheal\nwait 1s"),
+    "skipped records": (BROKER + SHORT_RETENTION, "kill c1 c2 for 4s\nwait 1s"),
     "replication": (RING, "kill n1\nwait 1s"),
     "client recovery": (RAFT, "kill leader\nwait 2s"),
 }
