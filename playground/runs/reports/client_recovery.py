@@ -1,7 +1,8 @@
 """Determines when the clients of a service were back to normal after a run's steps. Times are microseconds.
 
-Clients have recovered when the last outage has ended, the last failed or slow request has ended, and the median latency
-is no longer clearly above the baseline. A report claims this only if enough normal requests follow to confirm it.
+Clients have recovered when the last outage has ended, no new request fails or is slow, and the median latency is no
+longer clearly above the baseline. Earlier requests may still time out after that. A report claims a recovery only if
+enough normal requests follow to confirm it.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from enum import StrEnum
 from itertools import pairwise
 
 from algorithms.machine import Record
+from algorithms.units import MS
 from playground.figures.experience import Experience
 from playground.figures.measure.requests import End, Request
 from playground.figures.request_stats import is_slower
@@ -19,6 +21,8 @@ from playground.runs.reports.step_labels import is_idle
 
 MIN_NORMAL_REQUESTS = 5
 """The number of requests that must be sent after the impact has ended, and succeed promptly, to confirm a recovery."""
+LAST_REQUEST_GAP = 300 * MS
+"""If the last affected request was sent at most this long before a repair, the impact lasted until that repair."""
 
 
 class RecoveryState(StrEnum):
@@ -37,11 +41,13 @@ class ClientRecovery(Record, frozen=True):
 
     state: RecoveryState
     at: int | None = None
-    """When the last impact on clients ended, if the state is `RECOVERED` or `UNCONFIRMED`."""
+    """The time after which new requests were normal, if the state is `RECOVERED` or `UNCONFIRMED`."""
     step_at: int | None = None
     """When the last step before that time started that can affect the service; None if there is no such step."""
     follows_repair: bool = False
     """Whether that step only ended faults."""
+    last_failure_at: int | None = None
+    """When the last failed request ended. It may have been sent long before."""
 
 
 def client_recovery(
@@ -63,32 +69,48 @@ def client_recovery(
     if has_pending or any(outage.lasts for outage in outages):
         return ClientRecovery(RecoveryState.NOT_RECOVERED)
 
-    ends = [request.ended for request in troubled]
-    ends += [outage.until for outage in outages if outage.until > steps[first].time.start]
+    impacts = [request.began for request in troubled]
+    impacts += [outage.until for outage in outages if outage.until > steps[first].time.start]
     last_used = max(number for number, own in enumerate(by_step) if own)
     for number in range(first, last_used + 1):
-        # A median that has risen without any request becoming slow stays up until the next step changes it.
-        failover_end = max(ends, default=0)
-        later_requests = [request for request in by_step[number] if request.began >= failover_end]
-        if is_slower(later_requests or by_step[number], baseline, threshold):
-            if number == last_used and later_requests:
+        # The median can stay high although no request is slow. It then counts as high until the step ends.
+        latest_impact = max(impacts, default=-1)
+        later_requests = [request for request in by_step[number] if request.began > latest_impact]
+        if is_slower(later_requests, baseline, threshold):
+            if number == last_used:
                 return ClientRecovery(RecoveryState.NOT_RECOVERED)
-            ends += [request.ended for request in later_requests]
-    if not ends:
+            impacts.append(later_requests[-1].began)
+    if not impacts:
         return ClientRecovery(RecoveryState.NO_IMPACT)
 
-    recovered_at = max(ends)
-    normal_requests = sum(request.began >= recovered_at for request in requests)
+    own_steps = [step for step in steps if step.reactions[service].is_touched and not is_idle(step)]
+    recovered_at = _not_before_its_cause(max(impacts), own_steps[first:])
+    normal_requests = sum(request.began > recovered_at for request in requests)
     is_quiet = run_end - recovered_at > _longest_lull(steps[-1], by_step[-1], threshold)
-    state = (
-        RecoveryState.RECOVERED if normal_requests >= MIN_NORMAL_REQUESTS and is_quiet else RecoveryState.UNCONFIRMED
+    is_confirmed = normal_requests >= MIN_NORMAL_REQUESTS and is_quiet
+
+    last_step = [step for step in own_steps if step.time.start <= recovered_at][-1]
+    return ClientRecovery(
+        state=RecoveryState.RECOVERED if is_confirmed else RecoveryState.UNCONFIRMED,
+        at=recovered_at,
+        step_at=None if last_step.is_start else last_step.time.start,
+        follows_repair=last_step.is_repair,
+        last_failure_at=max((request.ended for request in troubled if not request.is_served), default=None),
     )
 
-    earlier_steps = [step for step in steps if step.time.start <= recovered_at]
-    last_step = [step for step in earlier_steps if step.reactions[service].is_touched and not is_idle(step)][-1]
-    if last_step.is_start:
-        return ClientRecovery(state, recovered_at)
-    return ClientRecovery(state, recovered_at, last_step.time.start, last_step.is_repair)
+
+def _not_before_its_cause(last_impact: int, steps: Sequence[Step]) -> int:
+    """Return the time of the recovery, given when the last affected request was sent or the last outage ended.
+
+    That request can predate the fault that caught it in flight. If the impact lasts until a repair, it predates the
+    repair. Neither must make the recovery seem to precede its step.
+    """
+    if steps and last_impact < steps[0].time.start:
+        return steps[0].time.start
+    for step in steps:
+        if step.is_repair and 0 < step.time.start - last_impact <= LAST_REQUEST_GAP:
+            return step.time.start
+    return last_impact
 
 
 def _longest_lull(last_step: Step, requests: Sequence[Request], slow_threshold: int) -> int:

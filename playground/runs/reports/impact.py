@@ -232,8 +232,10 @@ class _Impact:
         """Describe the highest median latency if it rose, and the slowest request that succeeded."""
         measured = [row.requests for _, row in self._totals if row.requests.latency_p50 is not None]
         slowest = max((stats.slowest_success or 0 for stats in measured), default=0)
-        noun = "successful request" if any(stats.unserved for stats in measured) else "request"
-        slowest_clause = f"the slowest {noun} took {lasting(slowest)}" if slowest else ""
+        noun = " successful request" if any(stats.unserved for stats in measured) else " request"
+        if not self._figures.failed and not self._figures.waiting and not self._figures.overloads:
+            noun = ""  # The sentence has just said "no requests failed".
+        slowest_clause = f"the slowest{noun} took {lasting(slowest)}" if slowest else ""
 
         median_clause = self._median_rise()
         if self._baseline is None and measured:

@@ -57,6 +57,7 @@ def _add_results(document: Document, report: RunReport) -> None:
     if summary := report.summary_table():
         (_, *services), *rows = summary
         document.table([("whole run", *services), *rows])
+        document.paragraph("Client recovery is the time after which there was no outage and new requests were normal.")
 
     for table in holdings_tables(report.holdings, TABLE_WIDTH):
         document.table(table)

@@ -159,12 +159,13 @@ def used_columns(blocks: Sequence[PhaseBlock]) -> list[str]:
 def phase_grid(blocks: Sequence[PhaseBlock]) -> list[tuple[str, ...]]:
     """Return the headings and the rows, for a format that lays out its tables by itself."""
     columns = used_columns(blocks)
-    grid = [("from", "phase", *("requests" if name == "group" else name for name in columns))]
+    grid = [("from", "phase", *("scope" if name == "group" else name for name in columns))]
     for block in blocks:
         since, label = block.since, block.label
         for line in block.lines:
-            line = line._replace(group=line.group or "all", unavailable=line.unavailable or "no")
-            grid.append((since, label, *(getattr(line, name) for name in columns)))
+            line = line._replace(group=line.group or "all", unavailable=line.unavailable or "none")
+            cells = (getattr(line, name) for name in columns)
+            grid.append((since, label, *("n/a" if cell == "-" else cell for cell in cells)))
             since = label = ""
     return grid
 
@@ -176,6 +177,8 @@ def phase_legend(blocks: Sequence[PhaseBlock], overview: Overview) -> str:
     if "slow" in columns:
         threshold = max(experience.slow_threshold for experience in overview.experiences.values())
         sentences.append(f"A slow request succeeded, but took at least {lasting(threshold)}.")
+    if "p99" in columns and any(line.p99 == "-" for block in blocks for line in block.lines):
+        sentences.append(f"p99 needs at least {MIN_REQUESTS_FOR_P99} requests.")
     if "pending" in columns:
         sentences.append("A pending request had no response when the run ended.")
     if any(AT_LEAST in cell for block in blocks for line in block.lines for cell in line):

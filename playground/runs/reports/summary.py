@@ -188,7 +188,11 @@ def _client_recovery(recovery: ClientRecovery) -> SummaryValue:
     remarks = []
     if recovery.step_at is not None:
         step = "repair" if recovery.follows_repair else "step"
-        remarks.append(f"{lasting(recovery.at - recovery.step_at)} after the {step} at {instant(recovery.step_at)}")
+        delay = recovery.at - recovery.step_at
+        when = f"{lasting(delay)} after the {step} at {instant(recovery.step_at)}"
+        remarks.append(when if delay else f"at the {step}")
+    if recovery.last_failure_at is not None and recovery.last_failure_at - recovery.at >= CLIENT_IDLE_TIME:
+        remarks.append(f"but earlier requests failed until {instant(recovery.last_failure_at)}")
     return SummaryValue(label, f"at {instant(recovery.at)}", recovery.at, remarks=tuple(remarks))
 
 

@@ -160,14 +160,14 @@ def test_the_rows_on_requests_follow_from_the_history(seed, is_production):
         assert summary["latency p50/p99"].number == percentiles(requests, threshold)[0]
 
         later = [request for request in requests if request.at >= first_step_at]
-        troubled_until = [it.at + it.took for it in later if it.outcome != "ok" or it.took >= threshold]
+        troubled_at = [it.at for it in later if it.outcome != "ok" or it.took >= threshold]
         recovery = results.recoveries[service]
         if recovery.state is RecoveryState.NO_IMPACT:
-            assert not troubled_until
+            assert not troubled_at
         elif recovery.state is RecoveryState.RECOVERED:
             outage_ends = [outage.until for outage in results.overview.experiences[service].outages]
-            assert summary["client recovery"].number == recovery.at >= max([0, *troubled_until, *outage_ends])
-            assert any(request.at >= recovery.at for request in later)
+            assert summary["client recovery"].number == recovery.at >= max([0, *troubled_at, *outage_ends])
+            assert any(request.at > recovery.at for request in later)
         if any(
             request.outcome == "pending" and request.at + request.took == results.overview.until for request in later
         ):
