@@ -22,3 +22,5 @@ class SummaryValue(Record, frozen=True):
     """Further short phrases, which follow the `text`."""
     remarks: tuple[str, ...] = ()
     """Less important phrases, which a terminal omits if the table has several services."""
+    headline: str = ""
+    """A sentence for the report's headline, if the value is a risk that a reader must not miss."""

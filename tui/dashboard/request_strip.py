@@ -78,7 +78,7 @@ def color_of(row: Canvas, quality: Quality) -> str:
         return mix(row.ground, colors.mint, CALM)
     if quality is Quality.NOT_ASKED:
         return colors.faint
-    return colors.vermilion if quality >= Quality.FAILED else colors.gold
+    return colors.gold if quality in (Quality.SLOW, Quality.UNREAD) else colors.vermilion
 
 
 def draw_tile_strip(row: Canvas, picture: Picture, service: str) -> None:

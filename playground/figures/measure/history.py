@@ -23,15 +23,15 @@ Span = tuple[int, int]
 
 
 class Quality(IntEnum):
-    """What clients got in a slice of time, from best to worst."""
+    """What clients got in a slice of time. The values are released, so they do not all rank the qualities."""
 
     NOT_ASKED = 0
     SERVED = 1
     SLOW = 2
     UNREAD = 3
-    FAILED = 4
-    PARTLY_DOWN = 5
-    OUTAGE = 6
+    PARTLY_DOWN = 4
+    OUTAGE = 5
+    FAILED = 6
 
 
 class RequestHistory(Struct, frozen=True):

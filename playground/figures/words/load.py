@@ -103,7 +103,8 @@ def step_sentences(load: StepLoad) -> Iterator[str]:
     if where := " ".join(_where_work_goes(longest)):
         yield where
     if latest := longest.changed:
-        yield f"From {instant(latest.since)}, the highest utilization is {latest.peak:,.0f}% ({_rates(latest)})."
+        demand = f"new requests need up to {latest.peak:,.0f}% of a server's capacity"
+        yield f"From {instant(latest.since)}, {demand} ({_rates(latest)})."
     if others := len(load.overloads) - 1:
         yield f"Servers saturate {counted(others, 'more time')} in this step."
 

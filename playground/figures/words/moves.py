@@ -272,9 +272,7 @@ def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
         stop = f"consumption pauses on {stopped:,}"
         text = f"{text}, and {stop}" if moved else f"{stop} of {total}"
     elif stopped:
-        text += (
-            f", {'and' if moved else 'but'} consumption pauses on {stopped:,} for up to {lasting(_longest_stop(moves))}"
-        )
+        text += f", {'and' if moved else 'but'} consumption pauses {_pauses(moves)}"
     changes = [change for change in moves if change.joined or change.left]
     if changes and (opening := next(_members(added_up(changes), group), "")):
         yield f"{opening}: {text}."
@@ -282,16 +280,22 @@ def _partitions(moves: Sequence[Move], time: range) -> Iterator[str]:
         yield f"In {group}, {text}."
 
 
-def _longest_stop(moves: Sequence[Move]) -> int:
+def _pauses(moves: Sequence[Move]) -> str:
+    """Describe how long the partitions had no consumer. Those with a much shorter pause are counted separately."""
     since: dict[str, int] = {}
-    longest = 0
+    pauses: dict[str, int] = {}
     for move in moves:
         for handover in move.hand_overs:
-            if handover.new:
-                longest = max(longest, move.until - since.pop(handover.item, move.until))
-            else:
-                since[handover.item] = move.until
-    return longest
+            partition = handover.item
+            if not handover.new:
+                since[partition] = move.until
+            elif partition in since:
+                pauses[partition] = max(pauses.get(partition, 0), move.until - since.pop(partition))
+
+    longest = max(pauses.values(), default=0)
+    short = [pause for pause in pauses.values() if 2 * pause < longest]
+    text = f"on {len(pauses) - len(short):,} for up to {lasting(longest)}"
+    return f"{text}, and on {len(short):,} more for up to {lasting(max(short))}" if short else text
 
 
 def _left_uneven(last: Move, figures: ServiceFigures, broker: str, *, is_reassignment_known: bool) -> Iterator[str]:

@@ -29,7 +29,8 @@ class RecoveryState(StrEnum):
     """How a run ended for the clients of a service."""
 
     NO_TRAFFIC = "no traffic"
-    NO_IMPACT = "no impact"
+    NO_IMPACT = "not needed"
+    """No request failed or was slow. Data may still have been lost, stale or consumed late."""
     RECOVERED = "recovered"
     UNCONFIRMED = "unconfirmed"
     """The impact has stopped, but the run ended too soon afterwards to show that it stays away."""
@@ -43,7 +44,10 @@ class ClientRecovery(Record, frozen=True):
     at: int | None = None
     """The time after which new requests were normal, if the state is `RECOVERED` or `UNCONFIRMED`."""
     step_at: int | None = None
-    """When the last step before that time started that can affect the service; None if there is no such step."""
+    """When the last step before that time started that can affect the service.
+
+    It is None if there is no such step, or if it did not end an earlier fault, which may then be the real cause.
+    """
     follows_repair: bool = False
     """Whether that step only ended faults."""
     last_failure_at: int | None = None
@@ -90,10 +94,11 @@ def client_recovery(
     is_confirmed = normal_requests >= MIN_NORMAL_REQUESTS and is_quiet
 
     last_step = [step for step in own_steps if step.time.start <= recovered_at][-1]
+    is_reference = last_step.is_repair or not (last_step.is_start or last_step.earlier)
     return ClientRecovery(
         state=RecoveryState.RECOVERED if is_confirmed else RecoveryState.UNCONFIRMED,
         at=recovered_at,
-        step_at=None if last_step.is_start else last_step.time.start,
+        step_at=last_step.time.start if is_reference else None,
         follows_repair=last_step.is_repair,
         last_failure_at=max((request.ended for request in troubled if not request.is_served), default=None),
     )

@@ -62,7 +62,7 @@ def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
         verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
         verdict = f"A guarantee was broken, as the scenario {verb}."
     elif result.excused:
-        verdict = f"{_nothing_lost(result)} The run passes: {_allowed(result)} expected.".lstrip()
+        verdict = f"{_nothing_lost(result)} By design, {_allowed(result)} expected.".lstrip()
     elif sentences:
         verdict = "No guarantee was broken."
     else:
@@ -78,7 +78,8 @@ def measured_sentences(results: Results, found_by_checks: Sequence[str] = ()) ->
     impact = [*impact_sentences(overview, results.phases), *_unrecovered(results)] if results.phases else []
     if len(services) == 1 and impact:
         impact[0] = " ".join([impact[0], *leader_outcome(overview)])
-    return _sentences(services, found_by_checks, impact)
+    risks = [visible(value.headline) for row in results.summary for value in row.values.values()]
+    return _sentences(services, found_by_checks, [*risks, *impact])
 
 
 def _sentences(services: Sequence[ServiceFigures], found_by_checks: Sequence[str], impact: Sequence[str]) -> list[str]:

@@ -230,42 +230,45 @@ class _Impact:
 
     def _latency_clause(self) -> str:
         """Describe the highest median latency if it rose, and the slowest request that succeeded."""
-        measured = [row.requests for _, row in self._totals if row.requests.latency_p50 is not None]
-        slowest = max((stats.slowest_success or 0 for stats in measured), default=0)
-        noun = " successful request" if any(stats.unserved for stats in measured) else " request"
-        if not self._figures.failed and not self._figures.waiting and not self._figures.overloads:
-            noun = ""  # The sentence has just said "no requests failed".
-        slowest_clause = f"the slowest{noun} took {lasting(slowest)}" if slowest else ""
-
-        median_clause = self._median_rise()
-        if self._baseline is None and measured:
-            highest = max(measured, key=lambda stats: stats.latency_p50 or 0)
+        measured = [(phase, row.requests) for phase, row in self._totals if row.requests.latency_p50 is not None]
+        if not measured:
+            return ""
+        median_phase, median_clause = self._median_rise()
+        if self._baseline is None:
+            highest = max((stats for _, stats in measured), key=lambda stats: stats.latency_p50 or 0)
             median_clause = f"the median latency {'was' if len(measured) == 1 else 'reached'} {_median(highest)}"
-        if median_clause:
-            return f"{median_clause}, and {slowest_clause}" if slowest_clause else median_clause
-        return slowest_clause if any(stats.slow for stats in measured) else ""
 
-    def _median_rise(self) -> str:
-        """Describe the highest median latency that clearly exceeds the baseline's; empty if none does."""
+        slowest_phase, slowest = max(measured, key=lambda pair: pair[1].slowest_success or 0)
+        if not slowest.slowest_success:
+            return median_clause
+        noun = "successful request" if any(stats.unserved for _, stats in measured) else "request"
+        duration = lasting(slowest.slowest_success)
+        if not median_clause:
+            return f"the slowest {noun} took {duration}" if any(stats.slow for _, stats in measured) else ""
+        if median_phase not in (None, slowest_phase):
+            return f"{median_clause}, and the slowest {noun} took {duration} {self._when(slowest_phase)}"
+        return f"{median_clause}, and the slowest {noun} took {duration}"
+
+    def _median_rise(self) -> tuple[Phase | None, str]:
+        """Return the phase with the highest median latency that clearly exceeds the baseline's, and its clause."""
         slower = [(phase, row) for phase, row in self._rows if row.is_slower and (row.is_total or row.differs)]
         if not slower or self._baseline is None:
-            return ""
+            return None, ""
         phase, row = max(slower, key=lambda pair: (pair[1].is_total, pair[1].requests.latency_p50 or 0))
         usual = self._baseline.row(self._service, row.client, row.kind)
         if usual is None:  # The baseline had only one client or one kind of request, and so needed no such row.
             usual = self._baseline.row(self._service)
         assert usual is not None, "Every phase has a row for every service."
 
-        whose = "" if row.is_total else f" of {' '.join(filter(None, (row.client, row.kind)))}"
         # Scripts often set up a slow network with their first step, which is then the reference for the next one.
         previous = [
             before for earlier, before in slower if earlier.until == phase.since and _is_same_group(before, row)
         ]
-        if previous:
-            rise = f"rose from {_median(previous[0].requests)} to {_median(row.requests)}"
-            return f"the median latency{whose} {rise} {self._when(phase)} (baseline: {_median(usual.requests)})"
-        rise = f"rose from {_median(usual.requests)} to {_median(row.requests)}"
-        return f"the median latency{whose} {rise} {self._when(phase)}"
+        reference = previous[0] if previous else usual
+        whose = "" if row.is_total else f" of {' '.join(filter(None, (row.client, row.kind)))}"
+        rise = f"rose from {_median(reference.requests)} to {_median(row.requests)} {self._when(phase)}"
+        baseline = f" (baseline: {_median(usual.requests)})" if previous else ""
+        return phase, f"the median latency{whose} {rise}{baseline}"
 
     def _when(self, phase: Phase) -> str:
         if phase.until >= self._run_end:

@@ -91,8 +91,10 @@ def report_facts(report: RunReport) -> dict[str, Any]:
     results = report.results
     if results is None:
         return facts
+    during_faults = results.during_faults()
     return facts | {
         "phases": [_phase(phase) for phase in results.phases],
+        "during_faults": _phase(during_faults) if during_faults else None,
         "summary": {row.label: plain(row.values) for row in results.summary},
         "client_recovery": plain(dict(results.recoveries)),
         "timeline": [_entry(entry) for entry in results.timeline.entries],

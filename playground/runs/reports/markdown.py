@@ -5,17 +5,25 @@ The document is meant to be pasted into a design review, so it explains its own 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Iterator, Sequence
+from functools import partial
+from itertools import groupby, pairwise
+from operator import itemgetter
 
+from algorithms.units import SECOND
+from playground.figures.words.labels import measure_of
 from playground.io.markdown import Document
 from playground.io.release import VERSION
+from playground.io.wording import join_with_and
+from playground.runs.playing.account import Kind
 from playground.runs.reports.holdings_table import holdings_tables, idle_notes
-from playground.runs.reports.phase_table import NUMERIC, phase_blocks, phase_grid, phase_legend
+from playground.runs.reports.phase_table import NUMERIC, PhaseBlock, phase_blocks, phase_grid, phase_legend
 from playground.runs.reports.report import RunReport
 from playground.runs.reports.results import Results
 from playground.runs.reports.sentences import tally
 from playground.runs.reports.setup_lines import add_setup
-from playground.status.words import as_sentence
+from playground.runs.steps.state import LONGEST_WAIT
+from playground.status.words import as_sentence, lasting
 
 TABLE_WIDTH = 140
 """The width in characters beyond which a table of nodes is turned, or reduced to its extremes."""
@@ -29,10 +37,13 @@ def as_markdown(reports: Sequence[RunReport], repeat: str = "") -> str:
         if report.result.setup:
             document.heading("Setup", level=3)
             add_setup(document, report.result.setup)
+            document.paragraph(_script_delays(report))
         _add_results(document, report)
         _add_causes(document, report)
         _add_assumptions(document, report)
         _add_reproduction(document, report, repeat)
+        if report.results:
+            _add_breakdown(document, report.results)
     return document.text()
 
 
@@ -49,6 +60,17 @@ def _add_answer(document: Document, report: RunReport) -> None:
         document.paragraph(paragraph)
 
 
+def _script_delays(report: RunReport) -> str:
+    """Explain why the steps ran later than the script's `wait` lines suggest; empty if they did not."""
+    moments = report.result.account.moments if report.result.account else ()
+    for moment, following in pairwise(moments):
+        if moment.kind is Kind.REQUEST and moment.reply:
+            wait = min(moment.reply.took, LONGEST_WAIT)
+            if SECOND <= wait <= following.at - moment.at:
+                return f"After a request, the script waits up to {lasting(LONGEST_WAIT)} for the response."
+    return ""
+
+
 def _add_results(document: Document, report: RunReport) -> None:
     document.heading("Results", level=3)
     results = report.results
@@ -57,7 +79,7 @@ def _add_results(document: Document, report: RunReport) -> None:
     if summary := report.summary_table():
         (_, *services), *rows = summary
         document.table([("whole run", *services), *rows])
-        document.paragraph("Client recovery is the time after which there was no outage and new requests were normal.")
+        document.paragraph(_summary_legend([label for label, *_ in rows]))
 
     for table in holdings_tables(report.holdings, TABLE_WIDTH):
         document.table(table)
@@ -73,11 +95,42 @@ def _add_results(document: Document, report: RunReport) -> None:
     _add_checks(document, report)
 
 
+def _summary_legend(labels: Collection[str]) -> str:
+    sentences = ["Client recovery is the time after which there was no outage, and no new request failed or was slow."]
+    if measure_of("ceiling").label in labels:
+        sentences.append("The saturation point is the request rate at which the first server reaches its capacity.")
+        sentences.append("Throughput is the number of successful requests per second, averaged over the whole run.")
+    return " ".join(sentences)
+
+
 def _add_phases(document: Document, results: Results) -> None:
-    blocks = phase_blocks(results.shown_phases, results.overview, verbose=False, is_compact=False)
+    blocks = _blocks(results, verbose=False)
+    _add_phase_table(document, blocks)
+    document.paragraph(phase_legend(blocks, results.overview))
+
+
+def _add_breakdown(document: Document, results: Results) -> None:
+    """Add the rows of all clients and kinds of request for the affected services, even if they are alike."""
+    rows = [row for phase in results.shown_phases if not phase.is_baseline for row in phase.rows]
+    affected = {row.service for row in rows if not row.is_unaffected}
+    if any(row.service in affected and not row.is_total and not row.differs for row in rows):
+        document.heading("Appendix: requests by client and type", level=3)
+        _add_phase_table(document, _blocks(results, verbose=True, services=affected))
+
+
+def _blocks(results: Results, *, verbose: bool, services: Collection[str] = ()) -> list[PhaseBlock]:
+    """Format the phases, and the total of those with a fault. The total has no start, because it may have gaps."""
+    formatted = partial(phase_blocks, overview=results.overview, verbose=verbose, is_compact=False, services=services)
+    blocks = formatted(results.shown_phases)
+    if during_faults := results.during_faults():
+        (total,) = formatted([during_faults])
+        blocks.append(total._replace(since="", label="all phases with a fault or change"))
+    return blocks
+
+
+def _add_phase_table(document: Document, blocks: Sequence[PhaseBlock]) -> None:
     grid = phase_grid(blocks)
     document.table(grid, right_aligned=[column for column, heading in enumerate(grid[0]) if heading in NUMERIC])
-    document.paragraph(phase_legend(blocks, results.overview))
 
 
 def _add_checks(document: Document, report: RunReport) -> None:
@@ -95,18 +148,41 @@ def _add_causes(document: Document, report: RunReport) -> None:
     if report.results:
         timeline = report.results.timeline
         for entry in timeline.entries:
-            sentences = []
-            for service, sentence in entry.lines_with_services():
-                sentences.append(f"{service}: {sentence}" if service and not timeline.has_one_service else sentence)
+            lines = list(entry.lines_with_services())
+            sentences = [sentence for _, sentence in lines] if timeline.has_one_service else _by_service(lines)
             items.append((f"{entry.time}: {entry.first_line}", sentences))
         if timeline.omitted_faults:
             items.append((f"Faults with less impact that are not listed: {timeline.omitted_faults:,}.", ()))
-    remarks = [*report.misread, *_joined(report.other_weaknesses), *_joined(report.accepted_weaknesses)]
+    remarks = [*report.misread, *_joined(report.other_weaknesses), *_accepted_weaknesses(report)]
     items += [(remark, ()) for remark in remarks]
 
     if items:
         document.heading("Causes", level=3)
         document.outline(items)
+
+
+def _accepted_weaknesses(report: RunReport) -> Iterator[str]:
+    """Explain each documented weakness that has made a check fail, and name the settings that prevent it."""
+    overview = report.result.overview
+    for finding in report.result.by_design:
+        if not finding.is_accepted:
+            continue
+        system = overview.title_of(finding.service) if overview else finding.service
+        sentences = [f"By design in {system}: {finding.explanation}."]
+        if finding.first_cause:
+            sentences.append(f"In this run, {finding.first_cause}.")
+        if finding.prevention:
+            sentences.append(f"To prevent it, set {join_with_and([finding.prevention, *finding.further_preventions])}.")
+        yield " ".join(sentences)
+
+
+def _by_service(lines: Sequence[tuple[str, str]]) -> list[str]:
+    """Join the consecutive sentences on each service, and prefix them with its name."""
+    paragraphs = []
+    for service, own_lines in groupby(lines, key=itemgetter(0)):
+        text = " ".join(sentence for _, sentence in own_lines)
+        paragraphs.append(f"{service}: {text}" if service else text)
+    return paragraphs
 
 
 def _joined(lines: Sequence[str]) -> list[str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import zip_longest
 from textwrap import wrap
 from typing import NamedTuple
@@ -69,8 +69,10 @@ def percent_text(count: int, total: int) -> str:
 # ---------------------------------------------------------------- cells
 
 
-def phase_blocks(phases: Sequence[Phase], overview: Overview, *, verbose: bool, is_compact: bool) -> list[PhaseBlock]:
-    """Format the phases. With `verbose`, every client and kind of request has a line.
+def phase_blocks(
+    phases: Sequence[Phase], overview: Overview, *, verbose: bool, is_compact: bool, services: Collection[str] = ()
+) -> list[PhaseBlock]:
+    """Format the phases, of all services unless some are given. With `verbose`, every group has a line.
 
     A table that `is_compact` gives the unaffected services one line together, and does not count unavailable shards.
     """
@@ -79,7 +81,7 @@ def phase_blocks(phases: Sequence[Phase], overview: Overview, *, verbose: bool, 
         pooled = phase.unaffected if is_compact and not verbose else ()
         lines: list[PhaseLine] = []
         for service in overview.experiences:
-            if service not in pooled:
+            if service not in pooled and (not services or service in services):
                 lines += _service_lines(phase, service, overview, verbose=verbose, is_compact=is_compact)
         if pooled and phase.unaffected_requests:
             lines.append(_line("others" if lines else "all", phase.unaffected_requests, unavailable=""))

@@ -6,6 +6,8 @@ import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
+from msgspec.structs import replace
+
 from algorithms.machine import counted
 from playground.figures.experience import Experience
 from playground.figures.explain.request_causes import request_cause
@@ -18,7 +20,7 @@ from playground.figures.words.sentences import LONGEST_ERROR
 from playground.io.escaping import brief, visible
 from playground.io.wording import join_with_and
 from playground.status.cause_words import in_words
-from playground.status.causes import Reason
+from playground.status.causes import Cause, Missing, Reason, common_cause
 from playground.status.words import lasting
 
 MAX_QUOTED_ERRORS = 2
@@ -94,20 +96,31 @@ def cause_sentences(
         if request.is_troubled(experience.slow_threshold) and not any(_meets(request, outage) for outage in outages):
             by_client.setdefault(request.client, []).append(request)
 
-    clients_by_cause: dict[str, list[str]] = {}
+    all_clients = {request.client for request in requests}
+    alike: dict[Cause, dict[str, Cause]] = {}
     for client, own in sorted(by_client.items()):
         if len(own) < SEVERAL and all(request.is_served for request in own):
             continue
         until = max(request.ended for request in own)
         cause = request_cause(experience.log, client, own[0].began, until)
         if cause and cause.reason not in known:
-            clients_by_cause.setdefault(in_words(cause), []).append(client)
+            alike.setdefault(_without_clients(cause, all_clients), {})[client] = cause
 
-    for cause_text, clients in clients_by_cause.items():
+    for causes in alike.values():
+        clients = list(causes)
         troubled = [request for client in clients for request in by_client[client]]
-        is_everyone = {*clients} >= {request.client for request in requests}
-        subject = "Some requests" if is_everyone else f"Some requests from {join_with_and(clients)}"
-        yield visible(f"{subject} {_predicate(troubled)}: {cause_text}.")
+        subject = "Some requests" if {*clients} >= all_clients else f"Some requests from {join_with_and(clients)}"
+        yield visible(f"{subject} {_predicate(troubled)}: {in_words(common_cause(causes.values()))}.")
+
+
+def _without_clients(cause: Cause, clients: Collection[str]) -> Cause:
+    """Return the part of a cause that is about servers. Clients that differ only in their own links share it."""
+    missing = []
+    for absentee in cause.missing:
+        if absentee.node not in clients:
+            peers = tuple(peer for peer in absentee.peers if peer not in clients)
+            missing.append(Missing(absentee.node, absentee.state, peers))
+    return replace(cause, missing=tuple(missing)) if missing else cause
 
 
 def _meets(request: Request, outage: Period) -> bool:

@@ -12,7 +12,7 @@ from playground.runs.playing.overview import Overview
 from playground.runs.playing.result import RunResult
 from playground.runs.reports.client_recovery import ClientRecovery, client_recovery
 from playground.runs.reports.incident import Step
-from playground.runs.reports.phases import Phase, phases_of, requests_by_step
+from playground.runs.reports.phases import Phase, fault_phase, phases_of, requests_by_step
 from playground.runs.reports.summary import SummaryRow, summary_rows
 from playground.runs.reports.timeline import (
     Timeline,
@@ -41,6 +41,11 @@ class Results(NamedTuple):
     """The phases for a table. In a brief report of a long run, the steps with the least impact are folded."""
     recoveries: Mapping[str, ClientRecovery] = {}
     summary: Sequence[SummaryRow] = ()
+
+    def during_faults(self) -> Phase | None:
+        """Compute one phase from all steps with an active fault; None unless there are several such steps."""
+        phase = fault_phase(self.overview, self.steps) if self.phases else None
+        return phase if phase and phase.is_folded else None
 
 
 def results_of(overview: Overview, result: RunResult | None = None, *, verbose: bool = False) -> Results:

@@ -303,9 +303,11 @@ def _consumer_group(figures: ServiceFigures, end: EndState) -> SummaryValue:
     text = counted(rebalances, "rebalance")
     lag = value_of(figures, "unread_for") if figures.unread_for else "0 ms"
     lag_phrase = f"max lag {lag} and {counted(figures.peak_lag or 0, 'record')}"
+    # Lag counts only the records that consumers can read.
+    held_back = [f"records invisible for {value_of(figures, 'held_back_for')}"] if figures.held_back_for else []
     if (figures.unread_for or 0) >= LONG_UNREAD:
-        return SummaryValue("consumer group", text, rebalances, details=(lag_phrase,))
-    return SummaryValue("consumer group", text, rebalances, remarks=(lag_phrase,))
+        return SummaryValue("consumer group", text, rebalances, details=(lag_phrase,), remarks=tuple(held_back))
+    return SummaryValue("consumer group", text, rebalances, remarks=(lag_phrase, *held_back))
 
 
 def _duplicates(service: _Service) -> SummaryValue:

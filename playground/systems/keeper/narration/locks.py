@@ -193,11 +193,13 @@ def locks_row(history: LockHistory, now: int) -> SummaryValue:
     history.end_stopped_clients()
     examples = history.examples
     if history.most_holders:
-        text = f"{history.most_holders} holders for {lasting(history.overlap(now))}"
+        duration = lasting(history.overlap(now))
+        text = f"{history.most_holders} holders for {duration}"
         details = tuple(_events(examples["overlap"]))
         if history.is_overlapping:
             details = ("ongoing at the end", *details)
-        return SummaryValue(LABEL, text, history.most_holders, details)
+        headline = f"For {duration}, {history.most_holders} clients believed that they held the same lock."
+        return SummaryValue(LABEL, text, history.most_holders, details, headline=headline)
     if history.lost:
         details = (*_events(examples["loss"]), "no concurrent holders")
         return SummaryValue(LABEL, f"{history.lost:,} lost", history.lost, details)

@@ -28,6 +28,9 @@ MOST_EXPIRED = 100
 class KeeperLedger:
     """The ledger of one service. Its `observe` must be an observer of the world."""
 
+    sees_only_servers = False
+    """Only the clients know when they believe that they hold a lock."""
+
     def __init__(self, world: World, service: str) -> None:
         self._world = world
         self._service = service
