@@ -38,6 +38,8 @@ class EndState(NamedTuple):
     """Whether the system has consumer groups, even if this run has none."""
     recovery: Mapping[str, int]
     """The work of recovery, by kind. Unlike `ServiceFigures.recovery`, it excludes the final checks."""
+    recovery_finished_at: Mapping[str, int]
+    """See `RecoveryWork.finished_at`."""
     own_rows: Sequence[SummaryValue]
     """The rows that the system adds to a report's summary."""
 
@@ -66,6 +68,7 @@ def end_state_of(session: Session, service: str, recovery: RecoveryWork, meter: 
         has_shard_leaders=state.has_shards,
         has_consumers=meter.backlog is not None,
         recovery=recovery.counts(),
+        recovery_finished_at=dict(recovery.finished_at),
         own_rows=tuple(own_rows),
     )
 

@@ -342,9 +342,8 @@ class ServiceMeter:
             latency = at - pending.began
             is_served = end in (End.OK, End.REFUSED)
             if is_served and any(map(self._servers.context.is_down, pending.parts)):
-                self._servers.refresh_diagnosis(
-                    at
-                )  # The servers have probably recovered since they were last diagnosed.
+                # The servers have probably recovered since they were last diagnosed.
+                self._servers.refresh_diagnosis(at)
             if is_served and self.load is not None:
                 self.load.serve(latency)
             ended_outage = self.outages.end(pending, at, end)
@@ -446,7 +445,7 @@ class ServiceMeter:
         """Return how long the oldest unconsumed record has waited; 0 if that is normal for a healthy consumer group."""
         if not self.backlog:
             return 0
-        lag_threshold = LONG_WAIT_FACTOR * self.slow_threshold  # `LONG_WAIT_FACTOR` is a factor, not a duration.
+        lag_threshold = LONG_WAIT_FACTOR * self.slow_threshold
         open_waits = (wait.length for wait in self.backlog.waits(now) if wait.is_open)
         longest = max(open_waits, default=0)
         return longest if longest >= lag_threshold else 0

@@ -46,6 +46,9 @@ class RecoveryWork:
         self._service = service
         self._system = session.system(service)
         self._counts = Counter(dict.fromkeys(self._system.inspection.recovery, 0))
+        self.finished_at: dict[str, int] = {}
+        """For each kind of work that has to wait: when the latest piece was finished (us)."""
+        self._has_work = False
         self.removals: list[Removal] = []
         self._epoch = 0
         self.attach(session)
@@ -59,6 +62,10 @@ class RecoveryWork:
         if type(seen) is Turn and self._commands and (self._meter is None or self._meter.has_started):
             for kind in self._system.inspection.recovery_in(seen):
                 self._counts[kind] += 1
+                self._has_work = True
+            if self._has_work:
+                for kind in self._system.inspection.recovery_finished_in(seen):
+                    self.finished_at[kind] = seen.at
             if (removed := self._system.inspection.removed_in(seen)) and removed.epoch > self._epoch:
                 self._follow(removed, seen.at)
 

@@ -46,7 +46,7 @@ def line_width(width: int) -> int:
 class Tutor(Widget):
     """`show` gives it its captions."""
 
-    ALLOW_SELECT = False  # As for a `CellWidget`.
+    ALLOW_SELECT = False
 
     class Moved(Message):
         """Other lines are in sight."""

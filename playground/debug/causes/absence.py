@@ -178,9 +178,8 @@ def _silence(
     ]
     coming = [flight for flight in missing if (flight.sender.node, flight.target) == (peer, point.node)]
     found = list(fates(graph, [flight for flight in coming if kind in ("", flight.kind)], point.at))
-    is_late = any(
-        absence.fault and not absence.flights[0].loss for absence in found
-    )  # Further messages would be late too.
+    # Further messages would be late too.
+    is_late = any(absence.fault and not absence.flights[0].loss for absence in found)
     for since, until, state in graph.bands(peer, point.service):
         if state in (DOWN, PAUSED) and since <= point.at and until > last.at and not is_late:
             fault = stopped_by(graph, peer, since, state, point.service)

@@ -46,7 +46,7 @@ class ClientRecovery(Record, frozen=True):
     step_at: int | None = None
     """When the last step before that time started that can affect the service.
 
-    It is None if there is no such step, or if it did not end an earlier fault, which may then be the real cause.
+    It is None if there is no such step, or if an earlier fault that is still active may be the real cause.
     """
     follows_repair: bool = False
     """Whether that step only ended faults."""
@@ -94,7 +94,8 @@ def client_recovery(
     is_confirmed = normal_requests >= MIN_NORMAL_REQUESTS and is_quiet
 
     last_step = [step for step in own_steps if step.time.start <= recovered_at][-1]
-    is_reference = last_step.is_repair or not (last_step.is_start or last_step.earlier)
+    has_own_outage = any(not period.is_earlier for period in last_step.reactions[service].figures.periods)
+    is_reference = not last_step.is_start and (last_step.is_repair or has_own_outage or not last_step.earlier)
     return ClientRecovery(
         state=RecoveryState.RECOVERED if is_confirmed else RecoveryState.UNCONFIRMED,
         at=recovered_at,

@@ -63,6 +63,8 @@ def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
         verdict = f"A guarantee was broken, as the scenario {verb}."
     elif result.excused:
         verdict = f"{_nothing_lost(result)} By design, {_allowed(result)} expected.".lstrip()
+    elif any(figures.stale_reads for figures in result.figures.values()):
+        verdict = "No guarantee was broken: this configuration allows stale reads."
     elif sentences:
         verdict = "No guarantee was broken."
     else:

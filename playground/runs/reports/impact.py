@@ -11,7 +11,7 @@ from algorithms.machine import counted
 from playground.figures.measure.intervals import extents, within
 from playground.figures.measure.requests import DEADLINE
 from playground.figures.record import Period
-from playground.figures.request_stats import RequestStats
+from playground.figures.request_stats import MIN_LATENCY_RATIO, RequestStats
 from playground.figures.words.labels import value_of
 from playground.figures.words.outages import instant
 from playground.io.wording import join_with_and
@@ -104,7 +104,7 @@ class _Impact:
 
     def _outage_clause(self) -> str:
         of_service = [outage for outage in self._outages if not outage.client]
-        of_clients = [outage for outage in self._outages if outage.client]
+        of_clients = [outage for outage in self._outages if outage.client and self._singles_out_its_client(outage)]
         longest = max(of_service, key=lambda outage: outage.longest, default=None)
         if longest is None:
             return self._client_outages(of_clients) or self._no_outage_clause()
@@ -124,7 +124,19 @@ class _Impact:
             return f"{of_client}. For all clients, {clause}"
         return clause[0].upper() + clause[1:] if clause.startswith(("reads ", "writes ")) else clause
 
+    def _singles_out_its_client(self, outage: Period) -> bool:
+        """Return whether the outage's client fared clearly worse in that phase than some other client.
+
+        If all clients have many slow or failed requests, one of them has a long gap between successes by chance.
+        """
+        rows = [row for phase, row in self._rows if phase.since <= outage.since < phase.until and not row.kind]
+        troubled = {row.client: _troubled_fraction(row.requests) for row in rows if row.client and row.requests.sent}
+        own = troubled.pop(outage.client, 1.0)
+        return not troubled or 2 * min(troubled.values()) <= own
+
     def _no_outage_clause(self) -> str:
+        if self._outages:
+            return f"{self.title} had no cluster-wide outage"
         if self._unmet_outages or self._figures.further_stoppages:
             return f"{self.title} was partly unavailable, but no request encountered that"
         if self._figures.overloads:  # "No outage" would sound like good news.
@@ -251,10 +263,10 @@ class _Impact:
 
     def _median_rise(self) -> tuple[Phase | None, str]:
         """Return the phase with the highest median latency that clearly exceeds the baseline's, and its clause."""
-        slower = [(phase, row) for phase, row in self._rows if row.is_slower and (row.is_total or row.differs)]
+        slower = [(phase, row) for phase, row in self._rows if row.is_slower and _describes_median(phase, row)]
         if not slower or self._baseline is None:
             return None, ""
-        phase, row = max(slower, key=lambda pair: (pair[1].is_total, pair[1].requests.latency_p50 or 0))
+        phase, row = max(slower, key=lambda pair: (not pair[1].kind, pair[1].requests.latency_p50 or 0))
         usual = self._baseline.row(self._service, row.client, row.kind)
         if usual is None:  # The baseline had only one client or one kind of request, and so needed no such row.
             usual = self._baseline.row(self._service)
@@ -279,6 +291,20 @@ class _Impact:
 def _parts(phase: Phase, service: str) -> list[PhaseRow]:
     """Return the rows of the clients, or else of the kinds of request, if these differ in the phase."""
     return [row for row in phase.rows if row.service == service and row.differs and not (row.client and row.kind)]
+
+
+def _describes_median(phase: Phase, row: PhaseRow) -> bool:
+    """Return whether a row's median is worth reporting: that of all requests, or a clearly higher one of a part."""
+    if 2 * row.requests.unserved >= row.requests.sent:  # The median then only shows the timeout.
+        return False
+    total = phase.row(row.service)
+    if row.is_total or total is None:
+        return True
+    return row.differs and (row.requests.latency_p50 or 0) >= MIN_LATENCY_RATIO * (total.requests.latency_p50 or 0)
+
+
+def _troubled_fraction(stats: RequestStats) -> float:
+    return (stats.unserved + stats.slow) / stats.sent
 
 
 def _is_same_group(row: PhaseRow, other: PhaseRow) -> bool:

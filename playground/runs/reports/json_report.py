@@ -105,7 +105,7 @@ def report_facts(report: RunReport) -> dict[str, Any]:
 
 def _phase(phase: Phase) -> dict[str, Any]:
     facts = {"since": phase.since, "until": phase.until, "label": phase.label, "is_baseline": phase.is_baseline}
-    return facts | {"rows": plain(phase.rows)}
+    return facts | {"rows": plain(phase.rows), "steady_states": plain(phase.steady_states)}
 
 
 def _entry(entry: Entry) -> dict[str, Any]:

@@ -20,7 +20,7 @@ from playground.runs.reports.holdings_table import holdings_tables, idle_notes
 from playground.runs.reports.phase_table import NUMERIC, PhaseBlock, phase_blocks, phase_grid, phase_legend
 from playground.runs.reports.report import RunReport
 from playground.runs.reports.results import Results
-from playground.runs.reports.sentences import tally
+from playground.runs.reports.sentences import idle_lines, tally
 from playground.runs.reports.setup_lines import add_setup
 from playground.runs.steps.state import LONGEST_WAIT
 from playground.status.words import as_sentence, lasting
@@ -98,15 +98,18 @@ def _add_results(document: Document, report: RunReport) -> None:
 def _summary_legend(labels: Collection[str]) -> str:
     sentences = ["Client recovery is the time after which there was no outage, and no new request failed or was slow."]
     if measure_of("ceiling").label in labels:
-        sentences.append("The saturation point is the request rate at which the first server reaches its capacity.")
+        sentences.append("The saturation point is the request rate at which one of the final servers would be full.")
         sentences.append("Throughput is the number of successful requests per second, averaged over the whole run.")
     return " ".join(sentences)
 
 
 def _add_phases(document: Document, results: Results) -> None:
     blocks = _blocks(results, verbose=False)
-    _add_phase_table(document, blocks)
-    document.paragraph(phase_legend(blocks, results.overview))
+    _add_phase_table(document, phase_grid(blocks))
+    legend = phase_legend(blocks, results.overview)
+    if any(phase.steady_states for phase in results.shown_phases):
+        legend += ' An "after" row has the requests that followed the last outage, overload or failure of its phase.'
+    document.paragraph(legend)
 
 
 def _add_breakdown(document: Document, results: Results) -> None:
@@ -115,7 +118,8 @@ def _add_breakdown(document: Document, results: Results) -> None:
     affected = {row.service for row in rows if not row.is_unaffected}
     if any(row.service in affected and not row.is_total and not row.differs for row in rows):
         document.heading("Appendix: requests by client and type", level=3)
-        _add_phase_table(document, _blocks(results, verbose=True, services=affected))
+        blocks = _blocks(results, verbose=True, services=affected)
+        _add_phase_table(document, phase_grid(blocks, with_outages=False))  # Outages are not measured for each row.
 
 
 def _blocks(results: Results, *, verbose: bool, services: Collection[str] = ()) -> list[PhaseBlock]:
@@ -124,12 +128,11 @@ def _blocks(results: Results, *, verbose: bool, services: Collection[str] = ()) 
     blocks = formatted(results.shown_phases)
     if during_faults := results.during_faults():
         (total,) = formatted([during_faults])
-        blocks.append(total._replace(since="", label="all phases with a fault or change"))
+        blocks.append(total._replace(since=""))
     return blocks
 
 
-def _add_phase_table(document: Document, blocks: Sequence[PhaseBlock]) -> None:
-    grid = phase_grid(blocks)
+def _add_phase_table(document: Document, grid: Sequence[Sequence[str]]) -> None:
     document.table(grid, right_aligned=[column for column, heading in enumerate(grid[0]) if heading in NUMERIC])
 
 
@@ -199,7 +202,8 @@ def _joined(lines: Sequence[str]) -> list[str]:
 def _add_assumptions(document: Document, report: RunReport) -> None:
     result = report.result
     items = [as_sentence(assumption.text) for assumption in report.assumptions]
-    items += _joined(report.caveats)
+    items += _joined(list(idle_lines(result.overview))) if result.overview else ()
+    items += [as_sentence(warning.text) for warning in report.step_warnings]
     items.append(f"These results come from one simulated run (seed {result.seed}), not from a real cluster.")
     document.heading("Assumptions", level=3)
     document.bullets(items)

@@ -23,13 +23,15 @@ def outcome_sentences(services: Sequence[ServiceFigures]) -> Iterator[str]:
 
 
 def leader_outcome(overview: Overview) -> Iterator[str]:
-    """Yield the last election of each service whose clients use its leader."""
+    """Yield the last election of each service whose clients use its leader, or that the faults have caused none."""
     for end in overview.end_states.values():
         elections = len(end.elected) - 1
         if elections > 0 and not end.has_shard_leaders:
             last = end.elected[-1]
             count = f", in the last of {elections:,} elections" if elections > 1 else ""
             yield f"{last.node} was elected leader at {instant(last.since)}{count}."
+        elif elections == 0 and end.leader and overview.faults and not end.has_shard_leaders:
+            yield f"{end.leader} remained the leader."
 
 
 def _data_outcome(services: Sequence[ServiceFigures]) -> Iterator[str]:

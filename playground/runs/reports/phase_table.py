@@ -102,11 +102,21 @@ def _service_lines(
         if row.is_total:
             group = label if has_several_services else "all" if parts else ""
         else:
-            group = " ".join(filter(None, (row.client, row.kind)))
-            if has_several_services:
-                group = f" {group}" if is_compact else f"{label}, {group}"
+            group = _part_label(" ".join(filter(None, (row.client, row.kind))), label, overview, is_compact=is_compact)
         unavailable = _unavailable_text(row, phase, overview, is_compact=is_compact)
         yield _line(visible(group), row.requests, unavailable)
+
+    for steady in phase.steady_states:
+        if steady.service == service and (verbose or not is_compact):
+            group = f"after {instant(steady.since)}"
+            yield _line(visible(_part_label(group, label, overview, is_compact=is_compact)), steady.requests, "")
+
+
+def _part_label(group: str, service_label: str, overview: Overview, *, is_compact: bool) -> str:
+    """Label some of a service's requests so that it is clear to which service they belong."""
+    if len(overview.experiences) == 1:
+        return group
+    return f" {group}" if is_compact else f"{service_label}, {group}"
 
 
 def _worst_clients(rows: Sequence[PhaseRow]) -> list[PhaseRow]:
@@ -158,9 +168,9 @@ def used_columns(blocks: Sequence[PhaseBlock]) -> list[str]:
     return [name for name in PhaseLine._fields if any(getattr(line, name) != empty.get(name) for line in lines)]
 
 
-def phase_grid(blocks: Sequence[PhaseBlock]) -> list[tuple[str, ...]]:
+def phase_grid(blocks: Sequence[PhaseBlock], *, with_outages: bool = True) -> list[tuple[str, ...]]:
     """Return the headings and the rows, for a format that lays out its tables by itself."""
-    columns = used_columns(blocks)
+    columns = [name for name in used_columns(blocks) if with_outages or name != "unavailable"]
     grid = [("from", "phase", *("scope" if name == "group" else name for name in columns))]
     for block in blocks:
         since, label = block.since, block.label

@@ -13,16 +13,26 @@ from bisect import bisect_right
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.machine import Record, counted
 from playground.figures.experience import Experience
+from playground.figures.measure.intervals import joined
 from playground.figures.measure.requests import Request
 from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period
 from playground.figures.request_stats import MIN_LATENCY_GAP, RequestStats, differ, is_slower, stats_of
+from playground.figures.words.outages import instant
+from playground.io.wording import join_with_and
 from playground.runs.playing.overview import Overview
 from playground.runs.reports.incident import Step
 from playground.runs.reports.step_labels import phase_label
 from playground.status.slow_threshold import SLOW_THRESHOLD
+
+MIN_STEADY_REQUESTS = 20
+MIN_STEADY_FRACTION = 0.25
+"""A steady state needs this number of requests, and this fraction of those in its phase."""
+MAX_LISTED_PERIODS = 3
 
 
 class PhaseOutage(Record, frozen=True):
@@ -65,6 +75,14 @@ class PhaseRow(Record, frozen=True):
         return self.requests.is_clean and not has_outage and not self.is_slower
 
 
+class SteadyState(Record, frozen=True):
+    """The requests to one service that a phase has after its last outage, overload and failure."""
+
+    service: str
+    since: int
+    requests: RequestStats
+
+
 class Phase(Record, frozen=True):
     """The time from one step to the next, with a row for each group of requests."""
 
@@ -80,6 +98,8 @@ class Phase(Record, frozen=True):
     """The services that can share one row, because they are unaffected and have similar latencies."""
     unaffected_requests: RequestStats | None = None
     """The requests of those services together."""
+    steady_states: tuple[SteadyState, ...] = ()
+    """For each service whose trouble ended well before the phase did."""
 
     def row(self, service: str, client: str = "", kind: str = "") -> PhaseRow | None:
         """Return the row of one group of requests; None if the phase has none."""
@@ -115,6 +135,7 @@ class _Slice(NamedTuple):
     earlier_outages: Sequence[Period]
     baseline: Sequence[Request]
     slow_threshold: int
+    overload_ends: Sequence[int] = ()
 
 
 def requests_by_step(service: str, experience: Experience, steps: Sequence[Step]) -> list[list[Request]]:
@@ -163,7 +184,9 @@ def phases_of(
             outages = _outages_started(service, own_steps)
             threshold = experience.slow_threshold
             continuing = [outage for outage in earlier_outages[service] if outage.until >= since + threshold]
-            slices[service] = _Slice(own_requests, outages, continuing, baselines[service], threshold)
+            overloads = overview.figures[service].overloads
+            overload_ends = [overload.until for overload in overloads if overload.within(range(since, until))]
+            slices[service] = _Slice(own_requests, outages, continuing, baselines[service], threshold, overload_ends)
             earlier_outages[service] = [*continuing, *outages]
             if is_baseline:
                 baselines[service] = own_requests
@@ -176,22 +199,36 @@ def phases_of(
 
 
 def fault_phase(overview: Overview, steps: Sequence[Step]) -> Phase | None:
-    """Build one phase from all the steps during which a fault is active, for comparisons; None without faults."""
-    numbers = [number for number, step in enumerate(steps) if step.faults or step.earlier]
-    if not numbers:
+    """Build one phase from all the times at which a fault is active; None without faults.
+
+    A change such as `add node` counts until the next step, and a stopped node until it has started again.
+    """
+    own_steps = [step for step in steps if step.faults or step.earlier]
+    if not own_steps:
         return None
-    own_steps = [steps[number] for number in numbers]
+    times = [range(step.time.start, min(step.time.stop, overview.until)) for step in own_steps]
+    start_ups = [range(fault.until, fault.starting_until) for fault in overview.faults if fault.starting_until]
+    periods = joined([*times, *start_ups], pause=1)
 
     slices = {}
     for service, experience in overview.experiences.items():
         by_step = requests_by_step(service, experience, steps)
-        requests = [request for number in numbers for request in by_step[number]]
+        requests: list[Request] = []
+        for step, step_requests in zip(steps, by_step, strict=True):
+            if step.faults or step.earlier:
+                requests += step_requests
+            elif start_ups:
+                requests += [request for request in step_requests if any(request.began in time for time in start_ups)]
         baseline = by_step[0] if steps[0].is_start else []
-        slices[service] = _Slice(
-            requests, _outages_started(service, own_steps), (), baseline, experience.slow_threshold
-        )
-    time = range(own_steps[0].time.start, min(own_steps[-1].time.stop, overview.until))
-    return _phase(time, "during the faults", slices, is_baseline=False, is_folded=len(numbers) > 1)
+        outages = _outages_started(service, own_steps)
+        slices[service] = _Slice(requests, outages, (), baseline, experience.slow_threshold)
+
+    label = f"{len(periods):,} periods with faults"
+    if len(periods) <= MAX_LISTED_PERIODS:
+        label = join_with_and([f"{instant(period.start)} to {instant(period.stop)}" for period in periods])
+    time = range(periods[0].start, periods[-1].stop)
+    phase = _phase(time, f"total of {label}", slices, is_baseline=False, is_folded=len(own_steps) > 1)
+    return replace(phase, steady_states=())  # They describe a single step.
 
 
 def _step_groups(steps: Sequence[Step], kept: Collection[int] | None) -> list[tuple[list[int], bool]]:
@@ -235,7 +272,21 @@ def _phase(time: range, label: str, slices: Mapping[str, _Slice], *, is_baseline
     if unaffected:
         pooled_requests = [request for service in unaffected for request in slices[service].requests]
         pooled = stats_of(pooled_requests, slices[unaffected[0]].slow_threshold)
-    return Phase(time.start, time.stop, label, rows, is_baseline, is_folded, unaffected, pooled)
+    steady_states = () if is_baseline or is_folded else tuple(_steady_states(slices))
+    return Phase(time.start, time.stop, label, rows, is_baseline, is_folded, unaffected, pooled, steady_states)
+
+
+def _steady_states(slices: Mapping[str, _Slice]) -> Iterator[SteadyState]:
+    for service, part in slices.items():
+        ends = [outage.until for outage in (*part.outages, *part.earlier_outages)]
+        ends += part.overload_ends
+        ends += [request.began for request in part.requests if not request.is_served]
+        if not ends:
+            continue
+        since = max(ends)
+        later = [request for request in part.requests if request.began > since]
+        if max(MIN_STEADY_REQUESTS, MIN_STEADY_FRACTION * len(part.requests)) <= len(later) < len(part.requests):
+            yield SteadyState(service, since, stats_of(later, part.slow_threshold))
 
 
 def _similar_and_unaffected(rows_by_service: Mapping[str, Sequence[PhaseRow]]) -> tuple[str, ...]:
@@ -260,8 +311,9 @@ def _rows(service: str, part: _Slice) -> Iterator[PhaseRow]:
     if len(clients) > 1 or cut_off:
         for client in clients:
             yield _row(service, _Group(client), part, differs=clients_differ)
-            if clients_differ and _kinds_differ(client, part):
-                yield from _kind_rows(service, client, part, differs=True)
+            kinds = {request.is_read for request in part.requests if request.client == client}
+            if clients_differ and len(kinds) > 1:
+                yield from _kind_rows(service, client, part, differs=_kinds_differ(client, part))
 
     if len({request.is_read for request in part.requests}) > 1:
         yield from _kind_rows(service, "", part, differs=not clients_differ and _kinds_differ("", part))

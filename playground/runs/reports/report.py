@@ -70,6 +70,8 @@ class RunReport(NamedTuple):
     """The warning for a run in which no request succeeded."""
     caveats: Sequence[str]
     """Warnings about idle services and about steps that had less effect than it seems. An indented line is advice."""
+    step_warnings: Sequence[StepWarning]
+    """The warnings about steps, for a format that shows neither line numbers nor advice."""
     assumptions: Sequence[StepWarning]
     cluster: str
     """The preset and the real systems that the run is based on."""
@@ -130,6 +132,7 @@ def report_of(result: RunResult, verbose: bool = False) -> RunReport:
         description=_description(result, verbose=verbose),
         unserved=unserved_line(result) if result.unserved else "",
         caveats=list(_caveats(result, verbose=verbose)),
+        step_warnings=[warning for warning in _warnings(result) if not warning.is_assumption],
         assumptions=[*untested_failover(overview), *result.assumptions] if overview else result.assumptions,
         cluster=result.cluster_line or result.short_timeouts,
         results=results,
@@ -159,10 +162,13 @@ def _caveats(result: RunResult, *, verbose: bool) -> Iterator[str]:
     if result.overview is None:
         return
     yield from idle_lines(result.overview)
+    yield from step_warning_lines(replace(result, shortfalls=_warnings(result)), verbose)
 
+
+def _warnings(result: RunResult) -> tuple[StepWarning, ...]:
+    """Return the warnings about steps, except for those that the timeline has."""
     in_timeline = unused_nodes(result)
-    warnings = tuple(warning for warning in result.shortfalls if warning not in in_timeline)
-    yield from step_warning_lines(replace(result, shortfalls=warnings), verbose)
+    return tuple(warning for warning in result.shortfalls if warning not in in_timeline)
 
 
 def _metrics_table(result: RunResult) -> list[Row]:

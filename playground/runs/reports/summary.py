@@ -10,6 +10,8 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.machine import Record, counted
 from playground.checks.verdict import CheckResult
 from playground.figures.end_state import UP, EndState
@@ -138,7 +140,7 @@ def _standard_values(service: _Service) -> Iterator[SummaryValue]:
         yield _stale_reads(service)
 
     if any(kind.is_data for kind in kinds):
-        yield _data_replication(figures)
+        yield replace(_data_replication(figures), remarks=_hint_remarks(end))
     elif end.leader_noun:
         yield _log_replication(service)
     yield _client_recovery(service.recovery)
@@ -168,7 +170,11 @@ def _availability(figures: ServiceFigures) -> SummaryValue:
         details.append(f"{figures.failed:,} failed")
     if figures.waiting:
         details.append(f"{figures.waiting:,} pending")
-    text = f"{value_of(figures, 'availability')} of {figures.requests:,}"
+    percentage = value_of(figures, "availability")
+    per_mille = 1000 * figures.served // figures.requests
+    if 990 <= per_mille < 1000:  # Near 100%, rounding down to a whole percent would multiply the failure rate.
+        percentage = f"{per_mille / 10:.1f}%"
+    text = f"{percentage} of {figures.requests:,}"
     return SummaryValue("availability", text, figures.served, tuple(details))
 
 
@@ -193,6 +199,8 @@ def _client_recovery(recovery: ClientRecovery) -> SummaryValue:
         remarks.append(when if delay else f"at the {step}")
     if recovery.last_failure_at is not None and recovery.last_failure_at - recovery.at >= CLIENT_IDLE_TIME:
         remarks.append(f"but earlier requests failed until {instant(recovery.last_failure_at)}")
+    elif recovery.last_failure_at is not None and recovery.at - recovery.last_failure_at >= CLIENT_IDLE_TIME:
+        remarks.append(f"no failures after {instant(recovery.last_failure_at)}")
     return SummaryValue(label, f"at {instant(recovery.at)}", recovery.at, remarks=tuple(remarks))
 
 
@@ -256,6 +264,16 @@ def _data_replication(figures: ServiceFigures) -> SummaryValue:
     if periods:
         return SummaryValue("replication", f"restored at {instant(max(period.until for period in periods))}", 0)
     return SummaryValue("replication", "complete", 0)
+
+
+def _hint_remarks(end: EndState) -> tuple[str, ...]:
+    """Describe the hinted handoff of a ring; empty if no hint was stored."""
+    stored = end.recovery.get("hints", 0)
+    if not stored:
+        return ()
+    cleared_at = end.recovery_finished_at.get("hints")
+    cleared = "none delivered" if cleared_at is None else f"last delivered or expired at {instant(cleared_at)}"
+    return f"{counted(stored, 'hint')} stored", cleared
 
 
 def _log_replication(service: _Service) -> SummaryValue:

@@ -339,6 +339,8 @@ class _StepWriter:
 
     def _request_sentences(self, service: str, reaction: Reaction, requests: Sequence[Request]) -> list[str]:
         """Return the errors of a step's requests, and the causes of those that met no outage."""
+        if not reaction.has_requests:
+            return ["Request counts are no longer available for this period."]
         if self._has_only_typed_requests(service):
             return []
         experience = self._overview.experiences[service]

@@ -273,9 +273,8 @@ def _new_chaos(scenario: Scenario, profile_name: str) -> Chaos:
     if spec.production and not spec.rules.fits_profile:  # An older edition, which must keep its runs.
         return chaos
 
-    chaos = preserving_settings(
-        chaos, _pinned_settings(scenario)
-    )  # Disables the draws that could override these settings.
+    # Disables the draws that could override these settings.
+    chaos = preserving_settings(chaos, _pinned_settings(scenario))
     if spec.production and not profile_of(chaos).is_for_programs:
         return for_production(chaos, spec, scenario.lines)  # Adapts the faults to the cluster's timeouts.
     return chaos

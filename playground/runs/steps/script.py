@@ -260,9 +260,7 @@ class Script(ScriptState):
 
         block = self.shown[-1]
         is_table = bool(block.columns)
-        is_sentence = (
-            VALUE_PLACEHOLDER in step.label
-        )  # `VALUE_PLACEHOLDER` is the placeholder "{}", which the value replaces.
+        is_sentence = VALUE_PLACEHOLDER in step.label
         if block.summary:
             self.note_reading(line, shown=block.summary)
         elif not is_table and not is_sentence:

@@ -214,6 +214,10 @@ class Inspection:
         """One of `recovery` for each piece of such work in a server's turn."""
         return ()
 
+    def recovery_finished_in(self, turn: Turn) -> Iterable[str]:
+        """Return the kinds of `recovery` of which a server's turn finishes a piece that had to wait, such as a hint."""
+        return ()
+
     def removed_in(self, turn: Turn) -> Removed | None:
         """The nodes that the service has removed by itself, if a server has learnt of a change in this turn."""
         return None

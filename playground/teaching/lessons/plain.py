@@ -180,9 +180,8 @@ class _Dialogue:
             self.player.step(line)
         else:
             done = self.player.command(line)
-            self.told = tuple(
-                passage for passage in self.told if passage.label != self.say("not-yet")
-            )  # Each try is answered.
+            # Each try is answered.
+            self.told = tuple(passage for passage in self.told if passage.label != self.say("not-yet"))
             if done.request_id is not None:
                 self.requests[done.request_id] = done.text
                 self.print(done.text)

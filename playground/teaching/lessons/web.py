@@ -56,10 +56,8 @@ def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
     counters = _counters(lesson)
     with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
         sections = "\n".join(_Author(player, counters).sections())
-    scripts = (
-        source("teaching/lessons/web.js"),
-        source(SCRIPT),
-    )  # The first waits for the players that the second makes.
+    # The first waits for the players that the second makes.
+    scripts = (source("teaching/lessons/web.js"), source(SCRIPT))
     return render(PAGE, language=lesson.language, cover=lesson.cover, scripts=scripts, sections=sections, links=links)
 
 

@@ -17,7 +17,7 @@ def test_outages_are_counted_and_added_up():
     steps = THREE_TIMES + "expect outages(raft) == 3\nexpect total-outage() > 4400ms and total-outage() < 6300ms"
     _, result = script(steps, RAFT, "nodes=3")
     assert result.outcome == "pass"
-    assert "outages 3 (" in flowing(result)
+    assert "(3 outages, " in flowing(result)
 
 
 @pytest.mark.slow

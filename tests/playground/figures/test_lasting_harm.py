@@ -36,7 +36,8 @@ def told(figures):
 
 def test_the_first_lines_say_what_stayed_down_and_the_run_still_passes():
     _, result = script("kill n1 n2\nwait 2s", *RAFT)
-    assert report(result).splitlines()[1] == "  At the end, Raft is still down. No guarantee was broken."
+    assert report(result).splitlines()[1] == "  At the end, Raft is still down."
+    assert "No guarantee was broken." in " ".join(report(result).split())
     assert result.exit_code == 0
 
 

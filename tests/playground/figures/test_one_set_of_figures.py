@@ -56,7 +56,7 @@ def test_the_tiles_the_result_on_the_screen_the_report_json_junit_and_diff_agree
         assert (in_json[service], of_diff.services[service]) == (json.loads(json.dumps(plain(figures))), figures)
         assert outage == in_diff[service, "longest outage"]
         assert in_junit[f"{service}.served"] == str(figures.served)
-        assert f"{outage}" in report(result)
+        assert outage in report(result, verbose=True)
     tile, broker = monitor.services["broker"].told(), result.figures["broker"]
     extent = f"{len(broker.outage.shards)} of 6 partitions"
     assert (tile.extent[0], tile.stalled) == (f"{extent} down", pytest.approx(broker.longest_outage, abs=SECOND / 10))
@@ -130,12 +130,14 @@ def test_a_service_that_has_served_all_requests_after_an_outage_says_how_many_we
     _, result = script("wait 1s\nkill leader\nwait 1s\n", RAFT)
     raft = result.figures["raft"]
     assert raft.slow > 0
-    assert f"100% of {raft.requests}, {raft.slow} slow" in flowing(result)
+    assert f"100% of {raft.requests} " in flowing(result)
+    assert re.search(rf"kill n\d +\d+ +0 +{raft.slow} ", report(result))
 
 
-@pytest.mark.parametrize(("links", "label"), [("* -> n1", "slow * -> n1 60ms"), ("all -- all", "... 60ms")])
-def test_the_label_of_a_fault_keeps_its_amount(links, label):
-    assert label in flowing(script(f"wait 1s\nslow {links} 60ms\nwait 500ms\n", RAFT)[1])
+@pytest.mark.parametrize("links", ["* -> n1", "all -- all"])
+def test_the_label_of_a_fault_keeps_its_amount(links):
+    text = report(script(f"wait 1s\nslow {links} 60ms\nwait 500ms\n", RAFT)[1])
+    assert re.search(r"^ *faults .*60 ?ms", text, re.MULTILINE)
 
 
 @pytest.mark.slow

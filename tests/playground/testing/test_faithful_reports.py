@@ -14,6 +14,8 @@ from playground.testing.trial import Trial
 QUERIES = {
     "report": lambda cluster: cluster.report(),
     "html_report": lambda cluster: cluster.html_report(),
+    "markdown_report": lambda cluster: cluster.markdown_report(),
+    "report_data": lambda cluster: cluster.report_data(),
     "figures": lambda cluster: cluster.figures("raft"),
     "holdings": lambda cluster: cluster.holdings("raft"),
     "moves": lambda cluster: cluster.moves("raft"),
@@ -50,6 +52,7 @@ def test_a_corrupt_read_fails_the_report_by_default():
     assert cluster.ask("broken(linearizable)") is True
     assert "✗ linearizable" in cluster.report()
     assert "666" in cluster.html_report()
+    assert "666" in cluster.markdown_report()
 
 
 def test_a_corrupt_read_fails_a_test_with_the_fixture():

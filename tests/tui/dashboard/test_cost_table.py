@@ -103,14 +103,14 @@ def disagreements(seed):
 def _false_claims(cell, said):
     if count_in(cell, "stale read") != count_in(said, r"reads? (?:is|are) stale"):
         yield "stale"
-    failed = count_in(said, r"requests? fails?\b") + count_in(said, r"of [\d,]+ requests? fails?\b")
-    failed += count_in(said.partition(" requests ")[2], r"fails?\b")
-    if count_in(cell, "requests? failed") != failed:
+    if count_in(cell, "requests? failed") != count_in(said, r"requests? sent [^:]*? fails?\b"):
         yield "failed"
     if re.findall(r"(n\d) elected", cell) != re.findall(r"(n\d) is elected", said) and "leaders are" not in said:
         yield "elected"
 
-    outages = re.findall(r"(?:is|are) down (for [^:]*?s\b|from [\d.]+ s to the end)", said, re.IGNORECASE)
+    outages = re.findall(
+        r"(?:is|are) (?:down|unavailable) (for [^:]*?s\b|from [\d.]+ s to the end)", said, re.IGNORECASE
+    )
     outages += re.findall(r"\bDown (for [^:]*?s\b|from [\d.]+ s to the end)", said)
     if ("still down" in cell) != any("to the end" in time for time in outages):
         yield "still down"

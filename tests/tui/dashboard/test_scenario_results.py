@@ -133,10 +133,10 @@ async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they
         play(app.main.run)
         await press(pilot, "2")
         assert "✕ see the result" in shown(app).splitlines()[0]
-        assert "Data is lost: 1 acknowledged write" in shown(app)
+        assert "Data was lost: 1 acknowledged write" in shown(app)
         answer(app, "go +100ms")
         await press(pilot, "1")
-        assert "Data is lost" not in shown(app)
+        assert "Data was lost" not in shown(app)
         assert "✕ 1 acknowledged write lost" in shown(app).splitlines()[0]
         answer(app, "go 200ms")
         await press(pilot, "1")

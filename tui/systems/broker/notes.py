@@ -74,7 +74,7 @@ def draw_notes(
         return f"{consumer} (down)" if is_down else consumer
 
     flow = Flow(canvas)
-    group = groups[0] if groups else EMPTY_GROUP  # `EMPTY_GROUP` is an empty group.
+    group = groups[0] if groups else EMPTY_GROUP
     lists_members = rows_of_members(scene, group, canvas.width) > 0
     for consumers, reason in unassigned_consumers(group, lists_members):
         names = " ".join(map(label, consumers))

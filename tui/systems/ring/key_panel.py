@@ -41,9 +41,8 @@ def draw_key_row(canvas: Canvas, face: KeyFace, has_walk: bool = False) -> None:
     colors = canvas.colors
     y = canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
-    replicas = list(
-        {(replica.node, replica.copy): replica for replica in face.replicas}.values()
-    )  # One sign for a node's hints.
+    # One sign for a node's hints.
+    replicas = list({(replica.node, replica.copy): replica for replica in face.replicas}.values())
     strays = [it for it in replicas if it.token is None and not _plus(face, it)]
     replicas = [replica for replica in replicas if replica not in strays]
     room = canvas.width - x - sum(len(replica.node) + 2 + len(_plus(face, replica)) for replica in replicas) + 1

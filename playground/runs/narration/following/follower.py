@@ -392,9 +392,8 @@ class Follower(BaseFollower):
             summary = f"{trail.client} takes the write for sent."
         else:
             summary = f"{trail.client} gets its answer{after}: {status}."
-        crashed_sender_note = describe_crashed_sender(
-            self._crashed_sender
-        )  # Explains a response from a node that is down by now.
+        # Explains a response from a node that is down by now.
+        crashed_sender_note = describe_crashed_sender(self._crashed_sender)
         text = f"{summary} {explanation}".rstrip() + crashed_sender_note
         return _Response(status, text, tone)
 

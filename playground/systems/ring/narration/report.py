@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from algorithms.machine import Received, Record, Save, counted
+from algorithms.machine import Erase, Received, Record, Save, counted
 from algorithms.placement.ring import Member
+from algorithms.ring.hints import PREFIX as HINT_PREFIX
 from algorithms.ring.hints import Hint
 from algorithms.ring.messages import FetchKeys, KeysFetched
 from algorithms.ring.settings import RingSettings
@@ -88,6 +89,13 @@ def recovery_in(turn: Turn) -> Iterator[str]:
             yield "hints"
         elif type(effect) is Save and is_copying and effect.cell.startswith("key/"):
             yield "copied-keys"
+
+
+def recovery_finished_in(turn: Turn) -> Iterator[str]:
+    """Yield "hints" for each hint that a server deletes, because it was delivered or has expired."""
+    for effect in turn.effects:
+        if type(effect) is Erase and effect.cell.startswith(HINT_PREFIX):
+            yield "hints"
 
 
 def removed_in(turn: Turn) -> Removed | None:

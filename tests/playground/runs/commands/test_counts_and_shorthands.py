@@ -267,9 +267,11 @@ def test_an_operator_adds_no_second_node_after_etcd_has_refused_the_first():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("script", "begins"), [("add node", "moved"), ("add node\nwait 2s\nkill n1 for 2s", "outage")])
-def test_a_headline_begins_with_what_has_moved_only_if_nothing_was_harmed(script, begins):
+@pytest.mark.parametrize(
+    ("script", "impact"), [("add node", "no outages"), ("add node\nwait 2s\nkill n1 for 2s", "were unavailable")]
+)
+def test_a_headline_states_the_client_impact_and_then_what_has_moved(script, impact):
     _, result = measured.script(f"{BROKER}\n{script}\nwait 4s")
     first, *later = headline(result).split(". ")
-    assert begins in first
-    assert "moved" in " ".join((first, *later))
+    assert impact in first
+    assert "moved" in " ".join(later)

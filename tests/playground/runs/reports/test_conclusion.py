@@ -41,7 +41,7 @@ def figure(conclusion, name):
 @pytest.mark.slow
 def test_two_designs_stand_side_by_side_and_an_expected_loss_is_still_a_loss():
     conclusion = of("two-designs-acks-all-and-acks-1")
-    assert conclusion.sentence.text.startswith("Data is lost: 11 acknowledged writes in acks_1.")
+    assert conclusion.sentence.text.startswith("Data was lost: 11 acknowledged writes in acks_1.")
     assert conclusion.sentence.tone == "bad"
     assert "lost writes 0 11" in text_of(conclusion)
     assert conclusion.harm == {"acks_1": "11 acknowledged writes lost"}

@@ -274,7 +274,7 @@ def test_an_overload_comes_before_what_is_down():
 
 def test_lost_data_comes_first():
     _, result = script("kill all\ndisk all wipe\nrestart all\nwait 1s")
-    assert headline(result).startswith(f"Data is lost: {result.figures['ring'].lost_writes} acknowledged writes")
+    assert headline(result).startswith(f"Data was lost: {result.figures['ring'].lost_writes} acknowledged writes")
 
 
 def test_of_many_faults_the_worst_are_told_and_the_others_counted():

@@ -1,5 +1,6 @@
 """`playground run --markdown`, read back with a Markdown parser."""
 
+from pathlib import Path
 from random import Random
 
 import pytest
@@ -9,6 +10,7 @@ from playground.io.markdown import Document
 from playground.runs.reports.markdown import as_markdown
 from playground.runs.reports.report import report_of
 from tests.helpers.measured import script
+from tests.helpers.releases import playground
 
 PARSER = MarkdownIt("commonmark").enable(["table", "strikethrough"])
 MARKUP = [
@@ -90,3 +92,21 @@ def test_the_script_in_a_report_gives_the_same_run():
     _, result = script(text, "nodes=3")
     _, again = script(result.setup.script)
     assert again.digest == result.digest
+
+
+def test_the_option_replaces_its_own_file_but_not_a_users(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("t.chaos").write_text('set services=["raft"]\nwait 100ms\n', encoding="utf-8")
+    Path("notes.md").write_text("# My notes\n", encoding="utf-8")
+
+    assert [playground("run", "t.chaos", "--markdown", "t.md").code for _ in range(2)] == [0, 0]
+    assert playground("run", "t.chaos", "--markdown", "notes.md").code == 2
+    assert Path("notes.md").read_text(encoding="utf-8") == "# My notes\n"
+
+
+def test_the_appendix_has_each_client_and_kind_of_request_even_if_they_are_alike():
+    _, result = script('set services=["raft"]\nwait 2s\nslow * -- * 30ms\nwait 2s\n')
+    main, _, appendix = as_markdown([report_of(result)]).partition("Appendix")
+    groups = {"app1", "app2", "reads", "writes"}
+    assert groups <= set(texts(appendix))
+    assert {"app1", "app2"}.isdisjoint(texts(main))

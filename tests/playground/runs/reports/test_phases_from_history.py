@@ -120,6 +120,13 @@ def test_every_count_and_latency_of_the_phase_table_follows_from_the_history(see
                 assert counts == (len(own), outcomes["failed"], outcomes["pending"], slow), (phase.label, row)
                 assert (stats.latency_p50, stats.latency_p99, stats.latency_max) == percentiles(own, threshold)
 
+            for steady in (steady for steady in phase.steady_states if steady.service == service):
+                later = [request for request in in_phase if request.at > steady.since]
+                assert {request.outcome for request in later} == {"ok"}
+                stats = steady.requests
+                assert stats.sent == len(later)
+                assert (stats.latency_p50, stats.latency_p99, stats.latency_max) == percentiles(later, threshold)
+
 
 @pytest.mark.parametrize(("seed", "is_production"), SCRIPTS)
 def test_each_outage_of_the_phase_table_is_a_time_in_its_phase_without_a_success(seed, is_production):

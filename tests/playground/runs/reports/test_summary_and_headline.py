@@ -1,6 +1,7 @@
 """The summary, the headline and the phase table of runs whose outcome is known from the algorithms."""
 
 import json
+import re
 
 import pytest
 
@@ -124,6 +125,62 @@ def test_recovery_is_not_credited_to_a_step_that_changed_nothing():
     recovery = results_of(text).recoveries["raft"]
     assert recovery.at > 2101 * MS
     assert recovery.step_at == 2 * SECOND
+
+
+def test_recovery_is_not_dated_from_a_harmless_step_during_an_earlier_fault():
+    text = RAFT + "set nodes=3\nat 1s slow app1 -- * 200ms for 3s\nat 2s skew n1 +1ms\nat 6s skew n2 +1ms\nwait 1s\n"
+    recovery = results_of(text).recoveries["raft"]
+    assert recovery.at >= 3500 * MS
+    assert recovery.step_at in (None, 4 * SECOND)
+
+
+def test_the_total_during_the_faults_has_the_requests_of_exactly_their_phases():
+    results = results_of(RAFT + "at 1s lose n1 -- * 10%\nat 2s skew n2 +1ms\nat 3s calm\nwait 1s\n")
+    _, first, second, _ = results.phases
+    total = results.during_faults().row("raft").requests
+    assert total.sent == first.row("raft").requests.sent + second.row("raft").requests.sent
+    assert results_of(RAFT + "at 1s kill n1\nwait 1s\n").during_faults() is None
+
+
+def test_the_total_during_the_faults_includes_the_start_up_of_a_restarted_node():
+    text = RAFT + "set start_time=500ms\nat 1s kill n1 for 500ms\nat 3s kill n2 for 500ms\nwait 2s\n"
+    results = results_of(text)
+    requests = results.overview.experiences["raft"].requests
+    expected = sum(request.began // SECOND in (1, 3) for request in requests)
+    assert results.during_faults().row("raft").requests.sent == pytest.approx(expected, abs=2)  # Two were in flight.
+
+
+def test_the_steady_state_after_a_failover_has_the_latency_of_the_baseline():
+    baseline, failover = results_of(RAFT + "at 2s kill leader\nwait 4s\n").phases
+    (steady,) = failover.steady_states
+    assert failover.row("raft").requests.latency_max > 100 * MS
+    assert steady.requests.latency_p50 == pytest.approx(baseline.row("raft").requests.latency_p50, rel=0.5)
+    assert steady.since - failover.since == pytest.approx(failover.row("raft").outage.length, abs=50 * MS)
+
+
+def test_hints_are_reported_as_delivered_only_after_their_node_is_back():
+    def remarks(steps):
+        (row,) = (row for row in results_of(RING + steps).summary if row.label == "replication")
+        return " ".join(row.values["ring"].remarks)
+
+    assert "none delivered" in remarks("at 1s kill n1\nwait 2s\n")
+    assert float(re.search(r"at ([\d.]+) s", remarks("at 1s kill n1 for 2s\nwait 2s\n"))[1]) >= 3
+    assert remarks(QUIET) == ""
+
+
+def test_the_headline_gives_the_median_of_a_client_only_if_that_client_is_slower():
+    def headline(links):
+        return " ".join(report_of(script(f"{RAFT}at 2s slow {links} 80ms\nwait 3s\n")[1]).headline)
+
+    assert "latency of app1" in headline("app1 -- *")
+    assert "latency of" not in headline("* -- *")
+
+
+@pytest.mark.parametrize(("fault", "has_two_holders"), [("pause app1 for 3s", True), ("kill app1", False)])
+def test_two_holders_of_one_lock_are_in_the_headline(fault, has_two_holders):
+    text = f"{KEEPER}at 1s lock /a on app1\nat 1.2s lock /a on app2\nat 1.5s {fault}\nwait 4s\n"
+    headline = " ".join(report_of(script(text)[1]).headline)
+    assert ("2 clients believed" in headline) == has_two_holders
 
 
 def test_steps_of_one_instant_keep_the_order_of_the_script():
