@@ -40,6 +40,8 @@ class EndState(NamedTuple):
     """The work of recovery, by kind. Unlike `ServiceFigures.recovery`, it excludes the final checks."""
     recovery_finished_at: Mapping[str, int]
     """See `RecoveryWork.finished_at`."""
+    recovery_pending: Mapping[str, int]
+    """The work that is still waiting on running servers, by kind."""
     own_rows: Sequence[SummaryValue]
     """The rows that the system adds to a report's summary."""
 
@@ -56,7 +58,8 @@ def end_state_of(session: Session, service: str, recovery: RecoveryWork, meter: 
     """Read the present state of a service. This does not change the run."""
     timeline = session.timelines[service]
     state = timeline.state()
-    own_rows = session.system(service).inspection.summary(session.world, service, session.ledgers.get(service))
+    inspection = session.system(service).inspection
+    own_rows = inspection.summary(session.world, service, session.ledgers.get(service))
     return EndState(
         members=_member_states(state),
         voters=state.voters,
@@ -69,6 +72,7 @@ def end_state_of(session: Session, service: str, recovery: RecoveryWork, meter: 
         has_consumers=meter.backlog is not None,
         recovery=recovery.counts(),
         recovery_finished_at=dict(recovery.finished_at),
+        recovery_pending=inspection.recovery_pending(session.world, service),
         own_rows=tuple(own_rows),
     )
 

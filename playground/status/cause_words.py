@@ -49,7 +49,7 @@ CLAUSES = {
     Reason.NO_TOPIC: "the topic does not exist yet",
     Reason.LEADER_UNKNOWN: "clients have not yet discovered the new leader",
     Reason.BEHIND_STUCK_WRITE: "writes are queued behind a blocked write to the same broker",
-    Reason.OWN_SERVER_LOST: "requests are still being sent to {awaited}",
+    Reason.OWN_SERVER_LOST: "clients are still trying to use {awaited}",
     Reason.RECONNECTING: "clients are backing off between reconnection attempts",
     Reason.SLOW_DISK: "{names_are} blocked on disk I/O ({subject} per sync)",
     Reason.SLOW_LEADER_DISK: "the leader {names_are} blocked on disk I/O ({subject} per sync), which delays heartbeats",

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator
+from dataclasses import dataclass, field
 
 from nodes.network import Link
 from playground.figures.measure.diagnosis import MOST_DIAGNOSES, Diagnosis
@@ -20,12 +21,12 @@ SAMPLE_INTERVAL = 200_000
 """Less than the shortest outage that only requests show. Sampling at every diagnosis would slow a run noticeably."""
 
 
+@dataclass
 class ObstacleLog:
-    """The obstacles of one service, each from the time at which it was sampled."""
+    """The obstacles of one service, each from the time at which it was sampled. Equal runs have equal logs."""
 
-    def __init__(self) -> None:
-        self._samples: list[Obstacles] = [{}]
-        self._times = [0]
+    _samples: list[Obstacles] = field(default_factory=lambda: [{}])
+    _times: list[int] = field(default_factory=lambda: [0])
 
     def add(self, obstacles: Obstacles, now: int) -> None:
         """Record a sample if it differs from the latest. A long run forgets the oldest samples."""

@@ -62,7 +62,7 @@ def headline_sentences(result: RunResult, results: Results | None) -> list[str]:
         verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
         verdict = f"A guarantee was broken, as the scenario {verb}."
     elif result.excused:
-        verdict = f"{_nothing_lost(result)} By design, {_allowed(result)} expected.".lstrip()
+        verdict = f"{_nothing_lost(result)} This configuration allows {_allowed(result)}.".lstrip()
     elif any(figures.stale_reads for figures in result.figures.values()):
         verdict = "No guarantee was broken: this configuration allows stale reads."
     elif sentences:
@@ -90,10 +90,21 @@ def _sentences(services: Sequence[ServiceFigures], found_by_checks: Sequence[str
     # An overload explains what stayed down, so it comes first unless data was lost.
     is_load_first = any(service.overloads for service in services) and not any(_losses(services))
     opening = [load, damage] if is_load_first else [damage, load]
+    opening.insert(1 if any(_losses(services)) else 0, _processor_overload(services))
 
     changes = [moved_sentence(services), *outcome_sentences(services), expired_sentence(services)]
     sentences = [*opening, *impact, _stale_reads(services), _consumers(services), " ".join(filter(None, changes))]
     return list(filter(None, sentences))
+
+
+def _processor_overload(services: Sequence[ServiceFigures]) -> str:
+    """Report the overloads that a slow processor causes. The few shards that count as down would understate them."""
+    clauses = [
+        f"{service.title} was overloaded, and {service.failed:,} of its {counted(service.requests, 'request')} failed"
+        for service in services
+        if service.hindrance and service.failed and not service.overloads
+    ]
+    return _sentence("; ".join(clauses)) if clauses else ""
 
 
 def _unrecovered(results: Results) -> Iterator[str]:
@@ -173,19 +184,19 @@ def _nothing_lost(result: RunResult) -> str:
 
 
 def _allowed(result: RunResult) -> str:
-    """Name the expected impact with its verb, as in `9 stale reads are`."""
+    """Name the expected impact, as in `the 9 stale reads`."""
     harms = _noticed(result)
     if any(noun == HANGING for _, noun, _ in harms):
-        return "that harm is"
+        return "that harm"
     if any(service.lost_writes for service in result.figures.values()):
-        return "that loss is"
+        return "that loss"
     if not harms:
-        return "the failures of its checks are" if len(result.excused) > 1 else "the failed check is"
+        return "some checks to fail" if len(result.excused) > 1 else "one check to fail"
     counts: Counter[str] = Counter()
     for _, noun, count in harms:
         counts[noun] += count
     parts = [counted(count, noun) for noun, count in counts.items()]
-    return f"{join_with_and(parts)} {'is' if counts.total() == 1 else 'are'}"
+    return f"the {join_with_and(parts)}"
 
 
 def lasting_harm(result: RunResult) -> str:

@@ -17,7 +17,14 @@ from playground.io.release import VERSION
 from playground.io.wording import join_with_and
 from playground.runs.playing.account import Kind
 from playground.runs.reports.holdings_table import holdings_tables, idle_notes
-from playground.runs.reports.phase_table import NUMERIC, PhaseBlock, phase_blocks, phase_grid, phase_legend
+from playground.runs.reports.phase_table import (
+    MIN_REQUESTS_FOR_P99,
+    NUMERIC,
+    PhaseBlock,
+    phase_blocks,
+    phase_grid,
+    phase_legend,
+)
 from playground.runs.reports.report import RunReport
 from playground.runs.reports.results import Results
 from playground.runs.reports.sentences import idle_lines, tally
@@ -120,6 +127,7 @@ def _add_breakdown(document: Document, results: Results) -> None:
         document.heading("Appendix: requests by client and type", level=3)
         blocks = _blocks(results, verbose=True, services=affected)
         _add_phase_table(document, phase_grid(blocks, with_outages=False))  # Outages are not measured for each row.
+        document.paragraph(f"p99 needs at least {MIN_REQUESTS_FOR_P99} requests.")
 
 
 def _blocks(results: Results, *, verbose: bool, services: Collection[str] = ()) -> list[PhaseBlock]:

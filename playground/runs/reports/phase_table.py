@@ -146,13 +146,18 @@ def _line(group: str, stats: RequestStats, unavailable: str) -> PhaseLine:
 
 
 def _unavailable_text(row: PhaseRow, phase: Phase, overview: Overview, *, is_compact: bool) -> str:
+    # An outage of the service ends with the first success of any client, so one client's can be longer.
+    total = phase.row(row.service)
     outage = row.outage
     if outage is None:
-        if row.earlier_outage_until is None:
+        until = row.earlier_outage_until
+        if until is None:
             return ""
-        return "continues" if row.earlier_outage_until >= phase.until else f"until {instant(row.earlier_outage_until)}"
+        is_shared = bool(row.client) and total is not None and total.earlier_outage_until == until
+        return "continues" if until >= phase.until else f"until {AT_LEAST if is_shared else ''}{instant(until)}"
 
-    length = f"{AT_LEAST}{at_least(outage.length)}" if outage.is_open else lasting(outage.length)
+    is_shared = bool(row.client) and total is not None and total.outage == outage
+    length = f"{AT_LEAST}{at_least(outage.length)}" if outage.is_open or is_shared else lasting(outage.length)
     extent = [outage.only] if outage.only and not row.kind else []
     if outage.shards and is_compact:
         extent = ["partial"]

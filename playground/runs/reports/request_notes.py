@@ -14,6 +14,7 @@ from playground.figures.explain.request_causes import request_cause
 from playground.figures.measure.latencies import percentile
 from playground.figures.measure.requests import End, Kind, Request
 from playground.figures.measure.service_context import SEVERAL
+from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period
 from playground.figures.words.outages import instant
 from playground.figures.words.sentences import LONGEST_ERROR
@@ -28,6 +29,7 @@ MANY_TIMEOUTS = 0.1
 """The fraction of requests that must time out before they distort the median latency of a phase."""
 ANY_SERVER = "<server>"
 """Replaces the name of a server in errors that differ only in that name."""
+SEVERAL_SERVERS = "<servers>"
 
 
 def error_sentence(requests: Sequence[Request], servers: Collection[str]) -> str:
@@ -68,7 +70,7 @@ def success_sentence(requests: Sequence[Request], slow_threshold: int) -> str:
 
 
 def _grouped_errors(failed: Sequence[Request], servers: Collection[str]) -> Counter[str]:
-    """Count the errors. Those that differ only in the server that they name count as one."""
+    """Count the errors. Those that differ only in their servers or their number of attempts count as one."""
 
     def masked(word: re.Match[str]) -> str:
         return ANY_SERVER if word[0] in servers else word[0]
@@ -76,6 +78,8 @@ def _grouped_errors(failed: Sequence[Request], servers: Collection[str]) -> Coun
     by_pattern: dict[str, Counter[str]] = {}
     for error, count in Counter(request.error for request in failed).items():
         pattern = re.sub(r"[\w-]+", masked, error)
+        pattern = re.sub(f"{ANY_SERVER}(?:, {ANY_SERVER})+", SEVERAL_SERVERS, pattern)
+        pattern = re.sub(r" in \d+ tries", " in several tries", pattern)
         by_pattern.setdefault(pattern, Counter())[error] = count
 
     grouped: Counter[str] = Counter()
@@ -123,8 +127,32 @@ def _without_clients(cause: Cause, clients: Collection[str]) -> Cause:
     return replace(cause, missing=tuple(missing)) if missing else cause
 
 
+def with_their_outages(
+    by_step: Sequence[Sequence[Request]], outages: Sequence[Sequence[Period]], slow_threshold: int
+) -> list[list[Request]]:
+    """Move each slow or failed request to the latest step that has started an outage which the request met.
+
+    Both arguments have an item for each step. Otherwise a harmless step during an outage would get its failures.
+    """
+    moved: list[list[Request]] = [[] for _ in by_step]
+    for number, requests in enumerate(by_step):
+        candidates = [(step, outage) for step in range(number, -1, -1) for outage in outages[step]]
+        for request in requests:
+            step = number
+            if request.is_troubled(slow_threshold):
+                step = next((step for step, outage in candidates if _is_blocked_by(request, outage)), number)
+            moved[step].append(request)
+    return moved
+
+
 def _meets(request: Request, outage: Period) -> bool:
     return outage.client in ("", request.client) and request.began <= outage.until and outage.since <= request.ended
+
+
+def _is_blocked_by(request: Request, outage: Period) -> bool:
+    """Return whether the request met the outage, and needed what was unavailable."""
+    needs_shard = not outage.shards or any(shard in outage.shards for shard in request.shards)
+    return _meets(request, outage) and needs_shard and outage.only in ("", kind_of(request.is_read))
 
 
 def _predicate(troubled: Sequence[Request]) -> str:

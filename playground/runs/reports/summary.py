@@ -18,7 +18,7 @@ from playground.figures.end_state import UP, EndState
 from playground.figures.experience import Experience
 from playground.figures.measure.moves import expired_sessions
 from playground.figures.record import ServiceFigures
-from playground.figures.words.labels import measure_of, value_of
+from playground.figures.words.labels import adds_nothing, measure_of, numbers_of, value_of
 from playground.figures.words.outages import instant
 from playground.io.escaping import visible
 from playground.runs.playing.overview import Overview
@@ -175,7 +175,10 @@ def _availability(figures: ServiceFigures) -> SummaryValue:
     if 990 <= per_mille < 1000:  # Near 100%, rounding down to a whole percent would multiply the failure rate.
         percentage = f"{per_mille / 10:.1f}%"
     text = f"{percentage} of {figures.requests:,}"
-    return SummaryValue("availability", text, figures.served, tuple(details))
+    remarks = []
+    if not adds_nothing(numbers_of(figures), "served_in_time"):
+        remarks.append(f"{value_of(figures, 'served_in_time')} {measure_of('served_in_time').label}")
+    return SummaryValue("availability", text, figures.served, tuple(details), tuple(remarks))
 
 
 def _latency(figures: ServiceFigures) -> SummaryValue:
@@ -271,9 +274,13 @@ def _hint_remarks(end: EndState) -> tuple[str, ...]:
     stored = end.recovery.get("hints", 0)
     if not stored:
         return ()
+    stored_phrase = f"{counted(stored, 'hint')} stored"
+    if pending := end.recovery_pending.get("hints", 0):
+        return stored_phrase, f"{pending:,} undelivered at the end"
     cleared_at = end.recovery_finished_at.get("hints")
-    cleared = "none delivered" if cleared_at is None else f"last delivered or expired at {instant(cleared_at)}"
-    return f"{counted(stored, 'hint')} stored", cleared
+    if cleared_at is None:  # The servers that have them are down.
+        return stored_phrase, "none delivered"
+    return stored_phrase, f"last delivered or expired at {instant(cleared_at)}"
 
 
 def _log_replication(service: _Service) -> SummaryValue:

@@ -19,6 +19,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
+from playground.figures.experience import Experience
 from playground.figures.measure.requests import Request
 from playground.figures.record import Period
 from playground.figures.request_stats import is_slower
@@ -42,7 +43,7 @@ from playground.runs.reports.leader_notes import leader_note
 from playground.runs.reports.member_remarks import MemberRemark, member_remarks, place_of
 from playground.runs.reports.moments import asides, refusal
 from playground.runs.reports.phases import requests_by_step
-from playground.runs.reports.request_notes import cause_sentences, error_sentence, success_sentence
+from playground.runs.reports.request_notes import cause_sentences, error_sentence, success_sentence, with_their_outages
 from playground.runs.reports.step_labels import step_heading, still_active
 from playground.status.causes import Cause, Reason
 from playground.status.slow_threshold import CLIENT_IDLE_TIME, SLOW_THRESHOLD
@@ -263,6 +264,14 @@ def _aside_entries(moments: Sequence[Moment], covered: Collection[int], *, verbo
 # ---------------------------------------------------------------- wording a step
 
 
+def _attributed_requests(service: str, experience: Experience, steps: Sequence[Step]) -> list[list[Request]]:
+    """Return the requests that stand under each step. Unlike in a phase, those in an outage stand with that outage."""
+    outages = []
+    for step in steps:
+        outages.append([period for period in step.reactions[service].figures.periods if not period.is_earlier])
+    return with_their_outages(requests_by_step(service, experience, steps), outages, experience.slow_threshold)
+
+
 class _StepWriter:
     """Words steps in their order, and remembers enough to leave out what earlier entries have said."""
 
@@ -275,7 +284,7 @@ class _StepWriter:
             self._dated_losses[service] = sum(len(step.reactions[service].lost) for step in steps)
 
         self._steps = tuple(steps)
-        self._requests = {name: requests_by_step(name, own, steps) for name, own in overview.experiences.items()}
+        self._requests = {name: _attributed_requests(name, own, steps) for name, own in overview.experiences.items()}
         self._compares_modulo = verbose or all(map(_changes_members, overview.faults))
         """Whether moves are compared with hash mod n. That is a distraction unless the run is about rebalancing."""
 
@@ -573,7 +582,7 @@ def _minor_periods_sentence(periods: Sequence[Period]) -> str:
     # An outage of all clients has an empty `client`.
     clients = sorted({period.client for period in periods})
     whose = f" affecting {listed(clients)}" if all(clients) else ""
-    return f"{len(periods):,} more outages{whose} (up to {longest} each) occur between {since} and {until}; see -v."
+    return f"{len(periods):,} more outages{whose} (up to {longest} each) occur between {since} and {until}."
 
 
 def _election_sentences(reaction: Reaction) -> Iterator[str]:

@@ -218,6 +218,10 @@ class Inspection:
         """Return the kinds of `recovery` of which a server's turn finishes a piece that had to wait, such as a hint."""
         return ()
 
+    def recovery_pending(self, world: World, service: str) -> Mapping[str, int]:
+        """Count the pieces of each kind of `recovery` that are still waiting on running servers."""
+        return {}
+
     def removed_in(self, turn: Turn) -> Removed | None:
         """The nodes that the service has removed by itself, if a server has learnt of a change in this turn."""
         return None

@@ -72,7 +72,14 @@ from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.holders import RingHolders
 from playground.systems.ring.lookup import servers, store_of, value
 from playground.systems.ring.narration.event_log import RingLog
-from playground.systems.ring.narration.report import holdings, recovery_finished_in, recovery_in, removed_in, section_of
+from playground.systems.ring.narration.report import (
+    holdings,
+    recovery_finished_in,
+    recovery_in,
+    recovery_pending,
+    removed_in,
+    section_of,
+)
 from playground.systems.ring.narration.what_happened import RingNarrator
 from playground.systems.ring.production import CASSANDRA_TIMINGS, PRODUCTION
 from playground.systems.ring.recovery import RingSettling, backlog
@@ -263,6 +270,7 @@ class RingInspection(Inspection):
     recovery = ("hints", "copied-keys")
     recovery_in = staticmethod(recovery_in)
     recovery_finished_in = staticmethod(recovery_finished_in)
+    recovery_pending = staticmethod(recovery_pending)
     removed_in = staticmethod(removed_in)
     state = RingState
     narrator = RingNarrator

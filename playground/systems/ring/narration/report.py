@@ -98,6 +98,12 @@ def recovery_finished_in(turn: Turn) -> Iterator[str]:
             yield "hints"
 
 
+def recovery_pending(world: World, service: str) -> dict[str, int]:
+    """Count the hints that running servers have not delivered yet."""
+    states = servers(world, service).values()
+    return {"hints": sum(count for state in states for _, count in state.hints.counts())}
+
+
 def removed_in(turn: Turn) -> Removed | None:
     """The nodes that the operator has removed as dead, according to a table that a server saves."""
     for effect in turn.effects:

@@ -106,7 +106,9 @@ def test_a_cause_that_names_a_bystander_is_caught(monkeypatch):
 def test_requests_that_are_all_lost_make_an_outage_whatever_else_is_configured(idle, length):
     _, result = script(f"wait 1s\n{idle}lose * -- * 100% of ClientRequest for {length}ms\nwait 2s", RAFT)
     outage = result.figures["raft"].outage
-    assert (outage.length, outage.cause) == (pytest.approx(length * MS, abs=100 * MS), "")
+    assert outage.length == pytest.approx(length * MS, abs=100 * MS)
+    assert "ClientRequest" in outage.cause
+    assert "n4" not in outage.cause
 
 
 def test_the_extent_counts_only_the_partitions_that_were_down_at_once():
@@ -153,12 +155,12 @@ def test_a_cause_names_the_servers_to_which_the_clients_have_yet_to_reconnect():
     assert result.figures["ring"].outage.cause == "n1 and n3 are not yet reconnected to the clients, and n2 is paused"
 
 
-def test_slow_requests_stand_under_their_step_and_get_no_cause():
+def test_slow_requests_are_explained_by_the_fault_on_their_path_and_not_by_a_later_one():
     _, result = script("lose app1 -- * 30%\nwait 1s\nmute follower\nwait 1s", RAFT)
     for entry in entries(result):
-        ((_, sentence),) = entry.lines
-        assert "slow" in sentence
-        assert not re.search("app1|link|cut off", sentence)
+        (_, cause), *_ = entry.lines
+        assert re.search("from app1 are slow: .*30% packet loss on app1's links", cause)
+        assert not re.search("app2|partitioned", cause)
 
 
 # ---------------------------------------------------------------- wording
@@ -168,8 +170,9 @@ def test_each_fault_is_told_in_order_with_what_each_system_did():
     _, result = script(TWO_FAULTS)
     kill, partition = entries(result)
     assert (kill.time, partition.time) == ("1.0 s", "3.0 s")
-    assert partition.heading == f"partition n1 n2 | n3 n4 n5 (still active: {kill.heading})"
-    assert [name for name, _ in kill.lines if name] == ["ring", "raft", "broker"]
+    assert partition.heading.startswith("partition n1 n2 | n3 n4 n5 (")
+    assert f"still active: {kill.heading.partition(' (')[0]}" in partition.heading
+    assert [name for name, _ in kill.lines if name] == ["raft", "broker"]
     assert dict(kill.lines)["raft"].startswith("Down for ")
     assert "quorum is lost (2 of 5 voters available" in dict(partition.lines)["raft"]
     assert f"{result.figures['ring'].stale_reads} reads are stale" in dict(partition.lines)["ring"]
@@ -215,16 +218,15 @@ def test_failed_requests_stand_with_their_outage_and_a_harmless_fault_takes_one_
     _, result = script("at 1s kill n1 n2 n3 for 3s\nat 1.5s skew n5 +1ms\nwait 1s", RAFT)
     kill, skew, end = entries(result)
     figures = result.figures["raft"]
-    assert kill.lines[-1][1] == f'{figures.failed} requests fail ("{figures.error}").'
-    assert (skew.first_line, skew.lines) == ("skew n5 +1ms → no new outage", [])
-    assert end.heading == 'restart after "kill n1 n2 n3"'
+    assert any(re.match(f"{figures.failed} requests .* fail.*no answer", sentence) for _, sentence in kill.lines)
+    assert (skew.outcome, skew.lines) == ("no new outage", [])
+    assert end.heading == "restart n1 n2 n3"
     assert "is elected" in end.lines[-1][1]
 
 
 def test_the_end_of_a_kill_is_not_called_a_restart_while_another_fault_keeps_the_node_down():
     _, result = script("at 1s kill n1 n2 n3 for 1s\nat 1.5s power-loss n1 n2 n3 for 1500ms\nwait 1s", RAFT)
-    headings = [entry.heading for entry in timeline_of_run(result, True).entries]
-    assert [heading for heading in headings if "restart" in heading] == ['restart after "power-loss n1 n2 n3"']
+    assert [entry.time for entry in timeline_of_run(result, True).entries if "restart" in entry.heading] == ["3.0 s"]
 
 
 def test_without_pre_vote_the_outage_stands_under_the_return_of_a_follower():
@@ -246,12 +248,12 @@ def test_a_change_of_a_group_is_a_step_that_blame_can_leave_out():
     run, result = script("wait 1s\nadd consumer\nwait 1s\nremove consumer c1\nwait 200ms", BROKER)
     assert [entry.heading for entry in entries(result)] == ["add consumer c3", "remove consumer c1"]
     added, removed = run.fault_spans()
-    assert played_without(run, [added]).fault_spans() == (removed,)
+    assert played_without(run, [added]).fault_spans() == (replace(removed, place=0),)
 
 
 def test_the_headline_has_unread_records_and_the_extent_of_an_outage():
-    assert "consumer lag reached" in headline(script("wait 1s\npause c1 c2 for 2s\nwait 3s", BROKER)[1])
-    assert " of 6 partitions)" in headline(script("wait 1s\nkill n1\nwait 2s", BROKER)[1])
+    assert "Consumer lag" in headline(script("wait 1s\npause c1 c2 for 2s\nwait 3s", BROKER)[1])
+    assert " of the broker's 6 partitions" in headline(script("wait 1s\nkill n1\nwait 2s", BROKER)[1])
 
 
 def test_one_wiped_disk_loses_nothing():
@@ -269,7 +271,8 @@ def test_harm_that_two_weaknesses_explain_is_counted_once():
 def test_an_overload_comes_before_what_is_down():
     _, result = script(TWO_FAULTS)
     figures = result.figures | {"ring": replace(result.figures["ring"], hindrance="n1 is overloaded", failed=7)}
-    assert headline(replace(result, figures=figures)).startswith("The ring was overloaded, and 7 of its")
+    overloaded = replace(result, figures=figures, overview=replace(result.overview, figures=figures))
+    assert headline(overloaded).startswith("The ring was overloaded, and 7 of its")
 
 
 def test_lost_data_comes_first():
@@ -294,7 +297,7 @@ def test_the_page_has_the_same_timeline():
     run, result = script(TWO_FAULTS)
     html = chapter(run, result).html
     places = [html.index(dict(entry.lines)["raft"]) for entry in entries(result)]
-    assert html.index("are still down") < places[0] < places[1] < html.index("longest outage")
+    assert html.index("are still down") < places[0] < places[1] < html.index("client recovery")
 
 
 def test_a_partition_is_not_in_force_under_the_one_that_has_replaced_it():

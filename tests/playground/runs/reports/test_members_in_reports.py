@@ -172,11 +172,11 @@ def test_shown_holdings_add_a_line_and_no_second_table():
     assert "% of the mean size" in report(result, verbose=True)
 
 
-@pytest.mark.parametrize("cluster", [f"set {BROKER}\n", KAFKA])
-def test_that_kafka_moves_nothing_by_itself_is_said_once(cluster):
+@pytest.mark.parametrize(("cluster", "label"), [(f"set {BROKER}\n", "broker"), (KAFKA, "Kafka")])
+def test_that_kafka_moves_nothing_by_itself_is_said_once(cluster, label):
     _, result = script(f"{cluster}add node\nwait 2s\nadd node\nwait 2s\nremove node n1\nwait 2s")
-    assert sum("replicas move" in sentences(entry, "broker") for entry in entries(result)) > 1
-    assert flowing(result).count("Kafka does not ") == 1
+    assert sum("replicas move" in sentences(entry, label) for entry in entries(result)) > 1
+    assert flowing(result).count(f"{label} does not ") == 1
 
 
 def test_a_consumer_that_is_idle_from_the_start_is_named():

@@ -77,9 +77,9 @@ def test_many_requests_are_summed_up_unless_the_report_is_verbose():
 
 
 def test_an_expected_failure_is_called_so_once_above_the_closing_verdict():
-    *lines, verdict, _, _ = report(built_in("primary-backup-lost-write")).splitlines()
-    assert " ".join(lines).count("expect") == 1
-    assert verdict.endswith("data was lost.")
+    body, _, closing = report(built_in("primary-backup-lost-write")).rpartition("\n\n")
+    assert body.count("expect") == 1
+    assert "data was lost." in " ".join(closing.split())
 
 
 @pytest.mark.slow
@@ -107,7 +107,7 @@ def test_a_check_to_show_must_exist():
 
 def test_a_failed_start_stands_under_its_own_restart_and_not_under_the_next_of_that_instant():
     entries = timeline_of_run(built_in("raft-full-disks"), False).entries
-    failed, successful = (entry for entry in entries if entry.heading.startswith("restart"))
+    failed, successful = (entry for entry in entries if "restart" in entry.heading)
     assert "crashed" in failed.lines[0][1]
     assert not successful.lines
 

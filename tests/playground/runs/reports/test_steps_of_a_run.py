@@ -6,6 +6,7 @@ from helpers.measured import SECOND, script
 from helpers.tiers import cases
 
 from playground.runs.reports.incident import steps_of
+from playground.runs.reports.results import results_of
 from playground.runs.reports.timeline import timeline_of_run
 from playground.status.holdings import Held
 
@@ -36,7 +37,7 @@ def test_an_outage_keeps_its_whole_length_under_its_fault_and_the_repair_says_wh
     assert [period.longest for period in kill.reactions["raft"].figures.periods] == [outage.length]
     assert restart.reactions["raft"].back_at == outage.until
     assert entries(result)[-1].heading == "restart n1"
-    assert entries(result)[-1].outcome == f"service recovers after {round(outage.until / 1000) - 2000} ms"
+    assert results_of(result.overview).phases[-1].row("raft").earlier_outage_until == outage.until
 
 
 def test_leaders_that_move_back_stand_under_the_repair():

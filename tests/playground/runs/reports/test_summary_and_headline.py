@@ -163,7 +163,7 @@ def test_hints_are_reported_as_delivered_only_after_their_node_is_back():
         (row,) = (row for row in results_of(RING + steps).summary if row.label == "replication")
         return " ".join(row.values["ring"].remarks)
 
-    assert "none delivered" in remarks("at 1s kill n1\nwait 2s\n")
+    assert "undelivered at the end" in remarks("at 1s kill n1\nwait 2s\n")
     assert float(re.search(r"at ([\d.]+) s", remarks("at 1s kill n1 for 2s\nwait 2s\n"))[1]) >= 3
     assert remarks(QUIET) == ""
 

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from algorithms.units import SECOND
 from playground.runs.playing.run import played
 from playground.runs.reports.headline import headline
+from playground.runs.reports.results import results_of
 from playground.runs.scenarios.compared_designs import designs_of
 from playground.runs.scenarios.scenario import load
 from playground.runs.scenarios.what_if import edited
@@ -43,15 +44,15 @@ def stays_down(figures):
 def test_one_crash_stops_kafka_longer_than_raft_and_the_ring_not_at_all(seed):
     result = result_of("one-crash", seed)
     figures = result.figures
-    assert f"{lasting(figures['raft'].longest_outage)} in Raft and " in headline(result)
-    assert "the ring had none" in headline(result)
+    assert f"Raft was unavailable for {lasting(figures['raft'].longest_outage)}" in headline(result)
+    assert "The ring had no outage" in headline(result)
     assert 0 == figures["ring"].longest_outage < figures["raft"].longest_outage < figures["broker"].longest_outage
 
 
 def test_only_the_ring_serves_the_small_side(seed):
     result = result_of("network-partition", seed)
-    assert headline(result).startswith("app1 was served by the ring, but not by Raft")
-    assert "Raft had none" not in headline(result)
+    assert "Raft was unavailable to app1" in headline(result)
+    assert "The ring had no outage" in headline(result)
     figures = result.figures
     assert figures["ring"].client_outages["app1"] is None
     assert figures["ring"].stale_reads > 0
@@ -105,9 +106,9 @@ def test_a_paused_leader_harms_more_requests_than_a_dead_one(seed):
     dead = passing(replace(example, lines=example.lines[:-2]), seed).figures["raft"]
     assert (dead.outage_count, both.outage_count) == (1, 2)
     assert both.failed + both.slow > 2 * (dead.failed + dead.slow)
-    after_kill, after_pause = headline(result).split("; after ")
-    assert f" {dead.failed} request" in after_kill
-    assert f" {both.failed - dead.failed} request" in after_pause
+    failed = {phase.label.split()[0]: phase.row("raft").requests.failed for phase in results_of(result.overview).phases}
+    assert failed["kill"] == dead.failed
+    assert failed["pause"] > failed["kill"]
 
 
 def test_etcd_survives_the_loss_of_the_leaders_region_after_one_outage(seed):
