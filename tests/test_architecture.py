@@ -70,7 +70,7 @@ def test_a_script_takes_the_way_that_the_page_describes_and_needs_no_trio(tmp_pa
         ran = CliRunner().invoke(app, ["run", str(script)])
     assert ran.exit_code == 0, ran.output
     named = functions_named("The walk of a script")
-    assert "run_rows" in named
+    assert "report_of" in named
     assert first_not_called(named, called) is None
     assert "Host.conduct" not in called
 

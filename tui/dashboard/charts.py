@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from tui.dashboard.report_so_far import ReportSoFar
 
 NARROWEST = 36
-BESIDE = 112
-"""From so many columns on, the timeline stands beside the table."""
+BESIDE = 140
+"""From this width on, the summary stands beside the phase table and the timeline. With less, they would not fit."""
 TABLE = 64
 """The least columns that the table gets then."""
 GAP = 3

@@ -22,7 +22,7 @@ AT_ONCE = 300_000
 """A move that begins so soon after its step needs no time of its own."""
 REASSIGNMENT = "reassignment"
 """The topic of the assumption that says who moves Kafka's replicas."""
-_BROKER = "the broker"
+_GENERIC_NAME = "the broker"
 
 
 def move_sentences(
@@ -39,18 +39,18 @@ def move_sentences(
 
     `compares_modulo` adds how many replicas hash mod n would move. `names_product` calls the broker "Kafka".
     """
-    broker = "Kafka" if names_product else _BROKER
+    product = "Kafka" if names_product else _GENERIC_NAME
     for moves in by_holding(of_step):
         if moves[0].kind is Held.COPIES:
             yield from map(visible, _copies(moves, time, compares_modulo))
         elif moves[0].kind is Held.REPLICAS:
-            yield from map(visible, _replicas(moves, time, is_explained=not is_reassignment_known, broker=broker))
+            yield from map(visible, _replicas(moves, time, is_explained=not is_reassignment_known, product=product))
         elif words := _BY_KIND.get(moves[0].kind):
             yield from map(visible, words(moves, time))
         name = moves[-1].after.name
         if moves[-1] is next(move for move in reversed(figures.moves) if move.after.name == name):
             is_known = is_reassignment_known or has_reassignment(moves)
-            yield from map(visible, _left_uneven(moves[-1], figures, broker, is_reassignment_known=is_known))
+            yield from map(visible, _left_uneven(moves[-1], figures, product, is_reassignment_known=is_known))
     for period in figures.shortages:
         if period.copies and period.shrunk_at in time:
             yield _too_few_copies(period, *period.copies)
@@ -58,7 +58,7 @@ def move_sentences(
     of_nodes = (period for period in figures.shortages if period.nodes)
     periods = [period for period in of_nodes if (period.widened_at if period.is_open else period.since) in time]
     told = [period for period in periods if verbose or period.is_open or _has_ended_by_move(period, figures.moves)]
-    yield from (_format_under_replication(period, figures, broker) for period in told[-FEW:])
+    yield from (_format_under_replication(period, figures, product) for period in told[-FEW:])
 
 
 def has_reassignment(of_step: Sequence[Move]) -> bool:
@@ -76,7 +76,7 @@ def _one_of(names: Sequence[str]) -> str:
     return f"{', '.join(names[:-1])} or {names[-1]}" if len(names) > 1 else "".join(names)
 
 
-def _format_under_replication(period: UnderReplication, figures: ServiceFigures, broker: str = _BROKER) -> str:
+def _format_under_replication(period: UnderReplication, figures: ServiceFigures, product: str = _GENERIC_NAME) -> str:
     if period.copies and not period.nodes:
         return _too_few_copies(period, *period.copies)
     if period.copies:  # Its count is of all keys, and not of those that the nodes lack.
@@ -95,7 +95,7 @@ def _format_under_replication(period: UnderReplication, figures: ServiceFigures,
     if period.replaced_after:
         return f"{text}. A node is not replaced until {lasting(period.replaced_after)} after it is marked as down."
     if period.kind is Held.REPLICAS:
-        return f"{text}. {broker.capitalize()} does not replace replicas automatically."
+        return f"{text}. {product.capitalize()} does not replace replicas automatically."
     return f"{text}. Replicas are rebuilt elsewhere only if you remove the node."
 
 
@@ -174,12 +174,14 @@ def _copies(moves: Sequence[Move], time: range, compares_modulo: bool = True) ->
         yield f"{text} ({'; '.join(beside)})." if beside else f"{text}."
 
 
-def _replicas(moves: Sequence[Move], time: range, is_explained: bool = False, broker: str = _BROKER) -> Iterator[str]:
+def _replicas(
+    moves: Sequence[Move], time: range, is_explained: bool = False, product: str = _GENERIC_NAME
+) -> Iterator[str]:
     move = added_up(moves)
     if move.gained:
         text = _transfer(move, time)
         if is_explained and not move.is_open:
-            text += f" through an explicit reassignment ({broker} does not move replicas automatically)"
+            text += f" through an explicit reassignment ({product} does not move replicas automatically)"
         yield f"{text}."
     elif move.hand_overs and not move.is_open:
         yield f"A reassignment drops {counted(len(move.hand_overs), 'replica')}."
@@ -298,7 +300,7 @@ def _pauses(moves: Sequence[Move]) -> str:
     return f"{text}, and on {len(short):,} more for up to {lasting(max(short))}" if short else text
 
 
-def _left_uneven(last: Move, figures: ServiceFigures, broker: str, *, is_reassignment_known: bool) -> Iterator[str]:
+def _left_uneven(last: Move, figures: ServiceFigures, product: str, *, is_reassignment_known: bool) -> Iterator[str]:
     """What the last move of a holding has left undone. Missing replicas say already that leaders are amiss."""
     lacks_replicas = any(period.is_open for period in figures.shortages)
     shares = next((holding for holding in figures.holdings if holding.name == last.after.name), last.after)
@@ -308,7 +310,7 @@ def _left_uneven(last: Move, figures: ServiceFigures, broker: str, *, is_reassig
         idle = f"; {they(shares.idle, 'leads', 'lead')} no partitions" if shares.idle else ""
         yield f"{counted(shares.unpreferred, 'partition')} still {verb} a non-preferred leader{idle}."
     elif shares.kind is Held.REPLICAS and not last.is_open and unused:
-        why = "" if is_reassignment_known else f" because {broker} does not move them automatically"
+        why = "" if is_reassignment_known else f" because {product} does not move them automatically"
         yield f"{they(unused, 'receives', 'receive')} no replicas{why}."
     elif shares.kind is Held.PARTITIONS and shares.unheld and shares.counts:
         count = len(shares.unheld)

@@ -42,7 +42,7 @@ def impact_sentences(overview: Overview, phases: Sequence[Phase]) -> Iterator[st
 
 
 class _Impact:
-    """What the clients of one service experienced from the first step on, or in all of a run without steps."""
+    """What the clients of one service experienced from the first step on, or in all of a run without a baseline."""
 
     def __init__(self, overview: Overview, service: str, phases: Sequence[Phase]) -> None:
         self.title = overview.title_of(service)
@@ -51,7 +51,9 @@ class _Impact:
         self._log = overview.experiences[service].log
         self._run_end = overview.until
 
-        self._baseline = phases[0] if len(phases) > 1 and phases[0].is_baseline else None
+        # A cluster that is overloaded from the start has no baseline to compare with.
+        starts_overloaded = any(overload.since < phases[0].until for overload in self._figures.overloads)
+        self._baseline = phases[0] if len(phases) > 1 and phases[0].is_baseline and not starts_overloaded else None
         self._phases = phases[1:] if self._baseline else phases
         self._rows = [(phase, row) for phase in self._phases for row in phase.rows if row.service == service]
         self._totals = [(phase, row) for phase, row in self._rows if row.is_total]
