@@ -93,7 +93,7 @@ def stats_of(requests: Sequence[Request], slow_threshold: int) -> RequestStats:
 
 def _has_latency(request: Request, slow_threshold: int) -> bool:
     """Return whether the request's duration is a latency. The wait for a lock is not, and neither is a quick error."""
-    return request.kind is Kind.PLAIN and request.has_latency(slow_threshold)
+    return request.kind is Kind.PLAIN and (request.is_served or request.has_latency(slow_threshold))
 
 
 def differ(one: Sequence[Request], other: Sequence[Request], slow_threshold: int) -> bool:
