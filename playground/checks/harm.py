@@ -2,12 +2,26 @@
 
 from __future__ import annotations
 
-from msgspec import Struct
+from msgspec import Struct, field
 
 from algorithms.machine import Record, counted
 
 EXAMPLE_STAYS = 2_000_000
 """No stale read of the same kind replaces an example for so long, so that a person can read it (us)."""
+
+TRACED_KEY = "fruit"
+"""The key of the dashboard's client panel. Only its stale reads and lost writes are recorded one by one."""
+TRACED_PATH = f"/{TRACED_KEY}"
+"""The same key in a system that has paths."""
+
+
+class TracedLoss(Record, frozen=True):
+    """A checker's finding that an acknowledged write of `TRACED_KEY` is lost."""
+
+    at: int
+    """When the checker found the loss (us)."""
+    cause: str
+    """A clause."""
 
 
 class StaleRead(Record, frozen=True):
@@ -59,6 +73,10 @@ class Harm(Struct):
     """Whether some writes may be lost unnoticed, so that a count of 0 proves nothing."""
     examples: tuple[StaleRead, ...] = ()
     """If the watcher knows the values: a recent stale read that is plain, and one that is not."""
+    traced_losses: dict[str, TracedLoss] = field(default_factory=dict)
+    """The writes of `TRACED_KEY` that are currently lost, by value."""
+    traced_stale_reads: dict[tuple[str, int], str] = field(default_factory=dict)
+    """The stale reads of `TRACED_KEY`, by client and time of response: the value that each missed, or "" if unknown."""
 
     def lose(self, count: int, cause: str, *nodes: str) -> None:
         """So many more writes are lost."""
@@ -66,6 +84,21 @@ class Harm(Struct):
         self.lost = self.lost + count
         self.cause = cause
         self.nodes = nodes
+
+    def trace_loss(self, key: object, value: str, at: int) -> None:
+        """Record which write the latest call of `lose` was about, if its key is traced."""
+        if key in (TRACED_KEY, TRACED_PATH):
+            self.traced_losses[value] = TracedLoss(at, self.cause)
+
+    def trace_recovery(self, key: object, value: str) -> None:
+        """Record that a lost write is back, if its key is traced."""
+        if key in (TRACED_KEY, TRACED_PATH):
+            self.traced_losses.pop(value, None)
+
+    def trace_stale_read(self, key: object, client: str, at: int, missed: str = "") -> None:
+        """Record that the response which `client` received at the instant `at` was stale, if its key is traced."""
+        if key in (TRACED_KEY, TRACED_PATH):
+            self.traced_stale_reads[client, at] = missed
 
     def regain(self, count: int) -> None:
         """So many of the lost writes are back."""

@@ -16,7 +16,7 @@ microseconds.
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
@@ -57,6 +57,8 @@ READING = frozenset((*READS, "read", "exists", "stat", "ls", "poll"))
 """The names that read-only operations have in a history."""
 ENDS = {"ok": End.OK, "refused": End.REFUSED, "fail": End.FAILED, "info": End.UNKNOWN}
 """Maps an outcome in a history to an `End`. As in Jepsen, "info" means that the request may have taken effect."""
+STALE_KEYS = 100
+"""The number of stale reads whose keys are kept, which is more than one turn of a client ends."""
 
 _RequestKey = tuple[str, int]
 """A client's name and the id of one of its requests."""
@@ -114,6 +116,8 @@ class ServiceMeter:
         self.has_read = False
         """Whether any read has succeeded."""
         self.stale_reads = 0
+        self.stale_keys: deque[object] = deque(maxlen=STALE_KEYS)
+        """The keys of the latest stale reads, oldest first."""
         self._stale_detector = StaleReads()
         self._abandoned: dict[_RequestKey, Record] = {}
         """Commands that no longer count, but may still get a response. Their outcomes decide which reads are stale."""
@@ -279,8 +283,10 @@ class ServiceMeter:
         key = (turn.node, answer.request_id)
         result = answer.result
         if key in self._abandoned:  # A late response only matters for detecting stale reads.
-            outcome, value = self._history_reader.outcome(self._abandoned.pop(key), result)
-            self.stale_reads += self._stale_detector.end(key, outcome, value)
+            command = self._abandoned.pop(key)
+            outcome, value = self._history_reader.outcome(command, result)
+            if self._stale_detector.end(key, outcome, value):
+                self._count_stale_read(command)
 
         request = self.open.pop(key, None)
         if request is None:
@@ -292,7 +298,8 @@ class ServiceMeter:
             outcome = {Failed: "fail", Unknown: "info"}.get(type(result), "ok")
         else:
             outcome, value = self._history_reader.outcome(request.command, result)
-            self.stale_reads += self._stale_detector.end(key, outcome, value)
+            if self._stale_detector.end(key, outcome, value):
+                self._count_stale_read(request.command)
             self.has_read |= request.is_read and outcome == "ok"
 
         error = result.reason if type(result) is Failed or type(result) is Unknown else ""
@@ -300,6 +307,13 @@ class ServiceMeter:
         if outcome == "fail" and self._state_class.is_served(outcome, error):
             return self._end(request, turn.at, End.REFUSED)
         return self._end(request, turn.at, ENDS[outcome], error)
+
+    def _count_stale_read(self, command: Record) -> None:
+        call = self._history_reader.call(command)
+        assert call is not None, "Only an operation of the history can be a stale read."
+        _, data_key, _ = call
+        self.stale_reads += 1
+        self.stale_keys.append(data_key)
 
     def _abandon_if_stopped(self, observation: Observation) -> Sequence[Request]:
         """Abandon the pending requests of a node that the observation stops, and return those that count."""

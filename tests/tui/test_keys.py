@@ -12,14 +12,15 @@ from helpers.tiers import cases
 from textual import events
 
 from tui.dialogs.modal import Lines
-from tui.input.keys import FIRST_PAGE, KEYS, MAIN_KEYS, rebound
+from tui.input.keys import CLIENT_KEYS, FIRST_PAGE, KEYS, MAIN_KEYS, rebound
 from tui.input.layouts import in_latin
 
 EATEN = re.compile(r"f\d+|(ctrl|alt)\+.*")
 
 
-def test_no_key_does_two_things() -> None:
-    counted = Counter(each for key in KEYS for each in key.keys.split(","))
+@pytest.mark.parametrize("absent", [{"lesson_hint", "lesson_solution"}, {key.action for key in CLIENT_KEYS}])
+def test_no_key_does_two_things_on_the_dashboard_or_in_a_lesson(absent) -> None:
+    counted = Counter(each for key in KEYS if key.action not in absent for each in key.keys.split(","))
     assert [key for key, count in counted.items() if count > 1] == []
 
 

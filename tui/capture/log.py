@@ -16,7 +16,7 @@ from itertools import islice
 
 from msgspec.structs import replace
 
-from algorithms.machine import Record
+from algorithms.machine import Asked, Record
 from nodes.faults import Kill, Pause, PowerLoss
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from nodes.world import World
@@ -28,6 +28,7 @@ from playground.session.events.sentences import is_routine
 from playground.session.spec import ServiceSpec, Spec
 from tui.capture.changes import Changes
 from tui.capture.log_excerpt import LogExcerpt
+from tui.capture.sent_requests import SentRequests
 from tui.systems.registry import display_of
 
 MAX_LINES = 5_000
@@ -72,6 +73,8 @@ class ScreenLog(EventLog):
         """The observed world. Once the owner sets it, a fault that changes nothing gets no line and no mark."""
         self.changes = Changes(self.displays, busy)
         """The latest change in each service, for stepping forwards and backwards."""
+        self.sent = SentRequests(clients)
+        """The circumstances of the requests that commands have sent, for the client panel."""
 
         self._workload_rules = {name: self.services[name].routine_under_load for name in busy}
         """For each busy service, the log rules that describe its normal work under load."""
@@ -89,6 +92,8 @@ class ScreenLog(EventLog):
         if type(seen) is Turn:
             self.last_turns[seen.node, seen.service] = seen
             self._turn(seen)
+            if self.sent.pending or type(seen.event) is Asked:
+                self.sent.observe(seen, self.world)
             return
 
         is_fault_without_effect = type(seen) is Injected and self.world and changes_nothing(seen.fault, self.world)

@@ -13,6 +13,7 @@ from textual.screen import Screen
 
 from tui.config import Config
 from tui.control.breakpoints import BreakpointControl
+from tui.control.clients import ClientControl
 from tui.control.concluding import Concluding
 from tui.control.console import ConsoleControl
 from tui.control.faults import Faults
@@ -75,7 +76,9 @@ class Controls:
         self.travel.verbs["follow"] = self.following.follow
         self.concluding = Concluding(screen, playback, voice)
         self.presenting = Presenting(playback, self.travel, voice, self.key_names)
-        self.parts: list[object] = [self.following, self.presenting]
+        self.client = ClientControl(playback, voice, self.following)
+        console.readers.insert(0, self.client.read)
+        self.parts: list[object] = [self.following, self.client, self.presenting]
         """Controllers that come before the view, such as a lesson's."""
         self.shared: list[object] = [self.touring, playback, selection, console, growth, self.faults, partitions]
         """Controllers that come after the view."""

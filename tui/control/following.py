@@ -242,6 +242,24 @@ class FollowControl:
         self._voice.say("")
         self._playback.update_frame_timer()
 
+    def replay_request(self, number: int, sent_at: int) -> None:
+        """Go back to the session's request with this number, follow it, and then return to the present."""
+        run = self._playback.run
+        if not run.can_go_back:
+            raise CannotNow("This run cannot go back in time.")
+        service = list(run.session.answers.requests.values())[number].service or self._selection.service
+        present = self._way_back() or Present(run.branches.current, run.now, run.paused, self._selection.service)
+        run.stop_following()
+        self._travel.go_to_moment(max(0, sent_at - 1))
+        run = self._playback.run
+        run.run_to(max(0, sent_at - 1))
+        following = run.following = Following(run.session, number, monitor=run.monitor)
+        following.present = present
+        following.most_shown = 1
+        run.rush_to(sent_at)
+        following.most_shown = None
+        self._begin(following, service)
+
     def _replay_next(self, following: Following) -> None:
         assert following.follower is not None, "The walk that has ended had begun."
         was_paused = following.present is not None and following.present.was_paused

@@ -20,6 +20,7 @@ TILE = "tile"
 REQUEST = "request"
 OPENING = "opening"
 RESULT = "result"
+CLIENTS = "clients"
 
 BESIDE = 100
 """From so many columns on, a scenario's steps stand beside its description and its result."""

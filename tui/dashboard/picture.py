@@ -36,6 +36,7 @@ from playground.status.details import Detail
 from playground.status.values import Health, Line, Offer, Status
 from tui.capture.log_excerpt import LogExcerpt
 from tui.capture.tree import Path, Row
+from tui.dashboard.client_state import ClientPanel
 from tui.dashboard.layout import TILE
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
@@ -185,9 +186,9 @@ class Viewpoint(Struct):
     description: str = ""
     """The scenario's description, with an empty line between paragraphs."""
     telling: str = ""
-    """What is shown in place of the story: `request`, `opening` or `result`. Empty for the story itself."""
+    """What is shown in place of the story: `request`, `clients`, `opening` or `result`. Empty for the story."""
     telling_rows: int = 0
-    """The rows for the steps of a followed request, including the border; 0 unless `telling` is `request`."""
+    """The rows for a followed request or for the client panel, including the border; 0 for any other `telling`."""
     message: str = ""
     """The response to the latest key press."""
     is_refusal: bool = False
@@ -215,6 +216,7 @@ class Viewpoint(Struct):
     """The cell that the user has clicked since the last command, as the instant of its action and its service."""
     is_tile_chosen: bool = False
     """Whether the user has selected `service`, which is otherwise only the default."""
+    client_panel: ClientPanel = field(default_factory=ClientPanel)
 
     @property
     def watched(self) -> tuple[str, ...]:

@@ -12,6 +12,7 @@ from tui.dashboard.board import paint_part
 from tui.dashboard.cost_rows import MOST_ROWS
 from tui.dashboard.layout import (
     ABOUT,
+    CLIENTS,
     COSTS,
     COSTS_FRAME,
     EVENTS,
@@ -89,7 +90,7 @@ def paint_board(picture: Picture, size: Size, look: Look) -> Paper:
 
 def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
     """The region of each part that the user wants to see. No part moves between a scenario's start and its result."""
-    has_about = bool(view.description)
+    has_about = bool(view.description) and view.telling != CLIENTS
     rows = view.telling_rows
     if not rows and (has_about or view.telling == RESULT):  # A saved run has a result, and no steps.
         rows = _rows_of_scenario(height, view)
@@ -102,8 +103,9 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
 
 def _cost_rows(height: int, view: Viewpoint) -> CostRoom:
     """The rows of the table of costs, which stands wherever tiles do."""
-    is_out_of_place = view.zoom not in ("", TILE) or view.is_full or view.focus == NODE or view.telling == REQUEST
-    if is_out_of_place or height < LOWEST_WITH_COSTS or view.hidden & {"status", "captions"}:
+    is_out_of_place = view.zoom not in ("", TILE) or view.is_full or view.focus == NODE
+    is_replaced = view.telling in (REQUEST, CLIENTS)
+    if is_out_of_place or is_replaced or height < LOWEST_WITH_COSTS or view.hidden & {"status", "captions"}:
         return NO_COSTS
     if view.description or view.telling == RESULT:  # The steps tell of the earlier actions.
         rows = COSTS_FRAME + _by_height(height, low=1, usual=2, tall=4)

@@ -1,6 +1,7 @@
 """What the part below the tiles tells, and how much room it needs for that.
 
-It is the story, except while a request is followed, and at a scenario's beginning and end.
+It is the story, except while a request is followed, while the client panel is open, and at a scenario's beginning
+and end.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from algorithms.machine import counted
 from tui.dashboard import layout
 from tui.dashboard.about import draw_description, rows_of_description
 from tui.dashboard.followed import draw_followed
-from tui.dashboard.layout import OPENING, REQUEST, RESULT
+from tui.dashboard.layout import CLIENTS, OPENING, REQUEST, RESULT
 from tui.dashboard.picture import Picture, Viewpoint, draw_hint
 from tui.dashboard.result import draw_result, rows_of_result
 from tui.dashboard.start_cue import draw_start_cue, waits_to_start
@@ -29,15 +30,27 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
     view.actions = len(run.monitor.episode.actions)
     view.telling = ""
     view.telling_rows = 0
-    if view.focus == layout.STORY:
+    is_following = run.following is not None and run.following.shown
+    has_room_for_panel = view.zoom in ("", layout.TILE) and not view.is_full
+    if view.client_panel.is_open and has_room_for_panel and not is_following:
+        view.telling = CLIENTS
+        view.telling_rows = _panel_rows(height)
+    elif view.focus == layout.STORY:
         return
-    if run.following is not None and run.following.shown:
+    elif is_following:
         view.telling = REQUEST
         view.telling_rows = min(STEPS_ROWS, max(3, height // 4 + 1))
     elif waits_to_start(run) and view.description and not _is_bare_script(run):
         view.telling = OPENING
     elif run.is_at_the_end:
         view.telling = RESULT
+
+
+def _panel_rows(height: int) -> int:
+    """Return the rows of the client panel on a board of this height, including its border."""
+    if height < layout.LOW:
+        return 10
+    return 12 if height < layout.TWO_ROWS else 16
 
 
 def _is_bare_script(run: LiveRun) -> bool:
@@ -55,6 +68,10 @@ def draw_telling(canvas: Canvas, picture: Picture) -> None:
         return
     if telling == REQUEST and picture.followed is not None:
         draw_followed(canvas, picture, picture.followed)
+    elif telling == CLIENTS:
+        from tui.dashboard.client_panel import draw_client_panel  # The first screen needs nothing of the panel.
+
+        draw_client_panel(canvas, picture)
     elif telling == OPENING and canvas.height >= 3:
         rows = rows_of_description(picture.view.description, canvas.width)
         _draw_in_part(canvas, picture.view, rows, lambda box: draw_description(box, picture))

@@ -91,8 +91,17 @@ MAIN_KEYS: tuple[Key, ...] = (
 )  # fmt: skip
 """The twelve most important keys, which come first in every list of all keys."""
 
+CLIENT_KEYS: tuple[Key, ...] = (
+    Key("client_write", "i", "i", "Write", "Open the client panel, and write a value to all visible systems."),
+    Key("client_read", "g", "g", "Read", "Open the client panel, and read that value back on two clients."),
+    Key("client_switch", "X", "X", "Switch client", "Choose the client that writes, and so its side of a partition."),
+    Key("client_acks", "Y", "Y", "Acks", "Switch the client panel's broker writes between acks=all and acks=1."),
+)
+"""The keys of the client panel. A lesson has no such panel, and uses the same keys for other actions."""
+
 KEYS: tuple[Key, ...] = (
     *MAIN_KEYS,
+    *CLIENT_KEYS,
     # Inspecting the run
     Key("console", "colon,c", ":", "Console",
         "Type a command. Tab completes it; Up and Down browse the history.", opens=True),
@@ -237,6 +246,7 @@ FOOTER = (
     "calm",
     "grow",
     "add_consumer",
+    "client_write",
     "zoom",
     "repeat",
     "what_if",
@@ -266,6 +276,7 @@ OPTIONAL = (
     "grow",
     "repeat",
     "links",
+    "client_write",
     "partition",
 )
 """The actions that the footer drops, in this order, until the others fit into one row."""

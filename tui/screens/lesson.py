@@ -28,7 +28,7 @@ from playground.teaching.lessons.sheet import sheet
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.dialogs.finder import Entry, has_all
-from tui.input.keys import LESSON_KEYS, Key
+from tui.input.keys import CLIENT_KEYS, LESSON_KEYS, Key
 from tui.live.lesson import LessonRun
 from tui.screens.help import Help
 from tui.screens.lesson_footer import FOR_A_GOAL, GIVE_WAY
@@ -80,7 +80,11 @@ class LessonScreen(MainScreen):
         self.lesson = lesson = LessonControl(self.controls, self.view, run.taught, self._replace_with_lesson)
         # Actions are offered to these in order, and only then to the dashboard.
         self.controls.parts = [WalkControl(self.controls), *self.controls.parts, lesson, lesson.view]
-        self.controls.keys = (*map(_adapt_key, self.controls.keys), *ONLY_HERE)
+        # A lesson has no client panel, and gives its keys other meanings.
+        self.controls.parts.remove(self.controls.client)
+        panel_actions = {key.action for key in CLIENT_KEYS}
+        keys = (key for key in self.controls.keys if key.action not in panel_actions)
+        self.controls.keys = (*map(_adapt_key, keys), *ONLY_HERE)
         self._typing = CommandTyping(self, lesson)
 
         self.tools.irreplaceable = "the lesson needs this cluster"

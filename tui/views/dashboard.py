@@ -31,7 +31,7 @@ from tui.control.view import About
 from tui.dashboard import layout
 from tui.dashboard.about import description_of
 from tui.dashboard.board import PAINTERS, Board, paint_part, service_in
-from tui.dashboard.layout import CHARTS, EVENTS, NODE, OPENING, RESULT, STORY, TILE
+from tui.dashboard.layout import CHARTS, CLIENTS, EVENTS, NODE, OPENING, RESULT, STORY, TILE
 from tui.dashboard.narrative import lines_of
 from tui.dashboard.picture import Picture, Viewpoint, gateways_of
 from tui.dashboard.regions import regions
@@ -105,6 +105,7 @@ class DashboardView:
         self.viewpoint = Viewpoint(
             tiles=(), focus=TILES, title=controls.heading, description=description, keys=controls.key_names
         )
+        controls.client.view = self.viewpoint
         self.past: LiveRun | None = None
         """A run at an earlier moment, which is drawn instead of the current run if it is set."""
         self.place: Callable[[int, int, Viewpoint], dict[str, Region]] = regions
@@ -467,7 +468,10 @@ class DashboardView:
         view = self.viewpoint
         view.focus = focus
         view.scrolled = 0
-        view.line = next(lines_of(self._controls.run, view.watched), None) if focus == STORY else None
+        view.line = None
+        view.client_panel.selected = None
+        if focus == STORY and view.telling != CLIENTS:
+            view.line = next(lines_of(self._controls.run, view.watched), None)
         self.events.follow()
         if focus != NODE:
             self.inspector.release()
@@ -480,6 +484,8 @@ class DashboardView:
         view = self.viewpoint
         if view.focus == NODE:
             return self.inspector.press(key)
+        if view.telling == CLIENTS and self._controls.client.press(key, self.parts[STORY].size.height):
+            return True
         if key not in MOVES:
             return False
 
@@ -513,7 +519,7 @@ class DashboardView:
     def _move_story_selection(self, steps_back: int) -> None:
         """Select the sentence that is `steps_back` places older than the selected one, or newer if that is negative."""
         view = self.viewpoint
-        if view.focus != STORY:
+        if view.focus != STORY or view.telling == CLIENTS:
             raise SkipAction
 
         lines = list(lines_of(self._controls.run, view.watched))
@@ -619,6 +625,9 @@ class DashboardView:
         if target is not None and kind == "cell":
             action_time, _, cell_service = target.value.partition(" ")
             selection.pick_cell(int(action_time), cell_service)
+        elif target is not None and kind == "response":
+            view.focus = STORY
+            view.client_panel.selected = int(target.value)
         elif target is not None and not would_heal_twice:
             self._click_target(target, service, event.x)
 
@@ -668,7 +677,10 @@ class DashboardView:
 
     def _press_hinted_key(self, key_name: str) -> None:
         """Press the key that a clicked hint names."""
-        action_by_key = {name: action for action, name in self._controls.key_names.items()}
+        if key_name == "enter" and self._handle_part_key(key_name):
+            return
+        # Of two actions with the same key, the first is the dashboard's, and the second a lesson's.
+        action_by_key = {key.shown: key.action for key in reversed(self._controls.keys)}
         action = action_by_key.get(key_name) or action_by_key.get(key_name.lower())
         if action:
             self._controls.press(action)

@@ -17,6 +17,9 @@ MOVES = ("up", "down", "pageup", "pagedown", "home", "end")
 LETTERS = ("j", "k", "n", "l", "2", "d", "h", "colon")
 """These too, in the inspector."""
 
+PANEL_KEYS = ("left", "right", "enter")
+"""These too, in the client panel."""
+
 
 class Regions(Layout):
     """Puts each widget where a function of the size says, and hides those that it leaves out."""
@@ -40,7 +43,7 @@ class Parts(Widget):
     """Its `widgets` cover it. `move` gets each of those keys, and returns whether the key has done something."""
 
     BLANK = True
-    BINDINGS: ClassVar[list[BindingType]] = [(key, f"move('{key}')", "") for key in (*MOVES, *LETTERS)]
+    BINDINGS: ClassVar[list[BindingType]] = [(key, f"move('{key}')", "") for key in (*MOVES, *LETTERS, *PANEL_KEYS)]
 
     def __init__(
         self, widgets: Mapping[str, Widget], regions: Callable[[Size], dict[str, Region]], move: Callable[[str], bool]

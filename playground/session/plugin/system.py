@@ -88,6 +88,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
     """The module whose `FOLLOWING` describes one request step by step. Without it, the request's messages are shown."""
     replicas: str = ""
     """The module whose `KEY_OBSERVER` lets a lesson draw the replicas of one key."""
+    client_panel: str = ""
+    """The module whose `COLUMN` is the system's column in the client panel. A store with `put` and `get` needs none."""
     capacity: str = ""
     """The module whose `CAPACITY` defines the cost of the system's work. Without it, all work is free."""
     has_own_queues: bool = False

@@ -443,6 +443,7 @@ SYSTEM = System(
     fault_model=BrokerFaultModel(),
     capacity="playground.systems.broker.capacity",
     following="playground.systems.broker.narration.request_walkthrough",
+    client_panel="playground.systems.broker.narration.client_panel",
     typed_client="playground.systems.broker.typed_client",
     demo=Demo(
         workload=BrokerWorkload(keys=12, start=1_000_000),

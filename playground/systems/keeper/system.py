@@ -386,6 +386,7 @@ SYSTEM = System(
     checking=KeeperChecking(),
     fault_model=KeeperFaultModel(),
     following="playground.systems.keeper.narration.request_walkthrough",
+    client_panel="playground.systems.keeper.narration.client_panel",
     typed_client="playground.systems.keeper.typed_client",
     demo=Demo(
         workload=DEMO,

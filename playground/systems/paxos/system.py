@@ -257,6 +257,7 @@ SYSTEM = store_on_a_log(
     fault_model=PaxosFaultModel(),
     capacity="playground.systems.paxos.capacity",
     following="playground.systems.paxos.narration.request_walkthrough",
+    client_panel="playground.systems.paxos.narration.client_panel",
     demo=Demo(
         workload=DEMO,
         # How Paxos appears when no scenario is named. Services are listed in the order of `place`.

@@ -397,6 +397,7 @@ SYSTEM = store_on_a_log(
     production=PRODUCTION,
     capacity="playground.systems.raft.capacity",
     following="playground.systems.raft.narration.request_walkthrough",
+    client_panel="playground.systems.raft.narration.client_panel",
     replicas="playground.systems.raft.narration.one_key",
     typed_client="playground.systems.raft.typed_client",
     demo=Demo(

@@ -443,6 +443,7 @@ SYSTEM = System(
     production=PRODUCTION,
     capacity="playground.systems.ring.capacity",
     following="playground.systems.ring.narration.request_walkthrough",
+    client_panel="playground.systems.ring.narration.client_panel",
     replicas="playground.systems.ring.narration.one_key",
     typed_client="playground.systems.ring.typed_client",
     demo=Demo(workload=RingWorkload(keys=12, get=4, put=3, delete=0, start=500_000), showing=SHOWING),

@@ -144,9 +144,12 @@ class ServiceMonitor:
                 balance.take_request(request, seen)
         if type(seen) is Turn and type(seen.event) is Asked and not self.meter.is_request(seen.event.command):
             self._monitor.episode.note_action(seen.at)
-        if type(seen) is Turn and not self.harm.counts_reads:
-            for _ in range(self.meter.stale_reads - stale):
+        new_stale_reads = self.meter.stale_reads - stale
+        if new_stale_reads and type(seen) is Turn and not self.harm.counts_reads:
+            for _ in range(new_stale_reads):
                 self.harm.read_stale(seen.node)
+            for key in list(self.meter.stale_keys)[-new_stale_reads:]:
+                self.harm.trace_stale_read(key, seen.node, seen.at)
 
     def while_idle(self) -> Iterator[tuple[int, Health]]:
         """The health at the looks that a pause in the turns has left out. Only the clients' waits change in one."""

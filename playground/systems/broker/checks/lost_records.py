@@ -36,6 +36,7 @@ def acknowledged_by(command: Record, result: Record) -> Iterator[tuple[ProduceRe
 
 class _Receipt(NamedTuple):
     offset: int
+    key: str | None
     value: str | None
     topic_id: int
 
@@ -79,7 +80,7 @@ class LostRecords:
     def _acknowledge(self, record: ProduceRecord, place: Produced) -> None:
         if not place.is_unconfirmed:
             receipts = self._partitions.get(place.partition) or _Receipts()
-            receipts.new.append(_Receipt(place.offset, record.value, place.topic_id))
+            receipts.new.append(_Receipt(place.offset, record.key, record.value, place.topic_id))
             self._partitions[place.partition] = receipts
             self.has_news = True
         else:  # With acks=0 nobody learns the offset.
@@ -110,16 +111,22 @@ class LostRecords:
             receipts.missing = deque((receipt for receipt in receipts.missing if not _has(replica, receipt)), KEPT)
             receipts.found.extend(back)
             self._harm.regain(len(back))
-        lost = 0
+            for receipt in back:
+                self._harm.trace_recovery(receipt.key, receipt.value or "")
+        lost = []
         for receipt in asked:
-            is_lost = _has(replica, receipt) is False
-            (receipts.missing if is_lost else receipts.found).append(receipt)
-            lost += is_lost
+            if _has(replica, receipt) is False:
+                lost.append(receipt)
+            else:
+                receipts.found.append(receipt)
         if lost:
+            receipts.missing.extend(lost)
             topic = replica.partition.topic
             number = replica.partition.partition
-            cause = f"{replica.leader} took over {topic}/{number} without {'it' if lost == 1 else 'them'}"
-            self._harm.lose(lost, cause, replica.leader)
+            cause = f"{replica.leader} took over {topic}/{number} without {'it' if len(lost) == 1 else 'them'}"
+            self._harm.lose(len(lost), cause, replica.leader)
+            for receipt in lost:
+                self._harm.trace_loss(receipt.key, receipt.value or "", self._world.now)
 
 
 def _has(replica: Replica, receipt: _Receipt) -> bool | None:

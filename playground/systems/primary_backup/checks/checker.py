@@ -57,6 +57,7 @@ class Write(NamedTuple):
 
     words: str
     places: list[Place]
+    command: kv.Command | None = None
 
 
 class PrimaryBackupChecker:
@@ -150,7 +151,8 @@ class PrimaryBackupChecker:
         request = message.request
         if isinstance(request.command, kv.Get):
             return
-        write = self._writes.setdefault((request.client_id, request.sequence), Write(words(request.command), []))
+        identity = request.client_id, request.sequence
+        write = self._writes.setdefault(identity, Write(words(request.command), [], request.command))
         if not any(self._is_made_from(place, ancestor) for ancestor in write.places):
             write.places.append(place)
 
@@ -183,6 +185,8 @@ class PrimaryBackupChecker:
                 sentence = f"{server} acknowledged {client}'s `{write.words}`, but no server has that write any more"
                 self.findings.add(LOST_WRITE, sentence, (server,), cause)
                 self.harm.lose(1, f"no server has what {server} told {client} it had stored", server, client)
+                if isinstance(write.command, kv.Put):
+                    self.harm.trace_loss(write.command.key, kv.text_of(write.command.value), self._world.now)
 
     def _states(self) -> Iterator[tuple[str, StateUpdate]]:
         """The state of each server: in memory, or on disk if the server is down."""

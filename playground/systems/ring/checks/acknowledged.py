@@ -20,6 +20,7 @@ from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.replicas import time_to_converge
 from playground.systems.ring.checks.sentences import moment, names, version
+from playground.systems.ring.checks.translator import value_text
 
 ACKNOWLEDGED_WRITES = "acknowledged-writes"
 GUARANTEE = "Dynamo 4.5: R + W > N"
@@ -76,6 +77,7 @@ def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> 
                 kept = f"the write to {key} with the later timestamp"
                 cause = f"{node} kept only {kept}, whose writer had not seen the other"
             evidence.harm.lose(1, cause, node)
+            evidence.harm.trace_loss(key, value_text(written.version), evidence.world.now)
 
 
 def _wrong_clocks(winner: Written, loser: Written) -> dict[str, int]:

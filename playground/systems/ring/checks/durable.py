@@ -19,6 +19,7 @@ from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.holdings import key_of, versions_in
 from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.sentences import moment, more, version
+from playground.systems.ring.checks.translator import value_text
 
 DURABLE_COPIES = "durable-copies"
 
@@ -48,6 +49,8 @@ class DurableCopies:
         ):
             self._currently_lost -= back
             self.evidence.harm.regain(len(back))
+            for sibling in held.siblings:
+                self.evidence.harm.trace_recovery(key, value_text(sibling))
             for name in back & self._lost_by_forced_removal.keys():
                 self._lost_by_forced_removal.pop(name).dropped = ""
 
@@ -108,6 +111,7 @@ class DurableCopies:
         if not written.dropped:
             self._currently_lost.add((written.key, written.dot))
             self.evidence.harm.lose(1, f"no disk has the latest value of {written.key} any more", *concerned)
+            self.evidence.harm.trace_loss(written.key, value_text(written.version), self.evidence.world.now)
 
     def _was_deleted_and_collected(self, written: Written) -> bool:
         """A delete whose answer was lost leaves the write in the frontier, and takes effect all the same."""

@@ -136,7 +136,9 @@ class Reads:
         if all(self._may_miss(asking, versions, written) for written in missed):
             harm.allowed_stale += 1
         latest = max(missed, key=lambda written: written.acked_at or 0)
-        harm.add_example(self._build_example(asking, versions, latest))
+        example = self._build_example(asking, versions, latest)
+        harm.add_example(example)
+        harm.trace_stale_read(example.key, example.client, example.at, example.written or "")
 
     def _build_example(self, read: PendingRequest, versions: Versions, missed: Written) -> StaleRead:
         """Describe a stale read for the dashboard: what it returned, and the write that it missed."""

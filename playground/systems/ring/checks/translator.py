@@ -11,7 +11,7 @@ from algorithms import kv
 from algorithms.machine import Ok, Record
 from algorithms.ring.commands import Delete, FileFound, Found, GetFile, PutFile, Read, Write
 from algorithms.ring.messages import RingResponse
-from algorithms.ring.versions import Chunk, Manifest, Value
+from algorithms.ring.versions import Chunk, Manifest, Value, Version
 from playground.checks.histories import history
 
 
@@ -67,6 +67,11 @@ def told(values: tuple[Value, ...]) -> kv.Value:
     if len(values) <= 1:
         return plain(values[0]) if values else None
     return "|".join(kv.text_of(plain(value)) for value in values)
+
+
+def value_text(version: Version) -> str:
+    """Return the version's value as text, without quotes. A tombstone has an empty text."""
+    return kv.text_of(plain(version.value))
 
 
 def plain(value: Value) -> str | int | float | bool | None:

@@ -1,0 +1,126 @@
+"""The broker's column in the dashboard's client panel."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from algorithms.broker import replica as broker_replica
+from algorithms.broker.client.partitioner import partition_of_key
+from algorithms.broker.client_settings import BrokerClientSettings
+from algorithms.broker.commands import Polled, ProduceRecord, ReadPartition
+from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.machine import Record
+from nodes.world import World
+from playground.session.language.quoting import quote
+from playground.session.language.values import Ask
+from playground.session.plugin.client_panel import KEY, Acks, Operation, PanelColumn, Replica
+from playground.session.spec import ServiceSpec
+from playground.systems.broker import lookup
+
+_GUARANTEES = {
+    "acks=0": "the producer did not wait for any broker",
+    "acks=1": "only the partition's leader had to store it",
+    "acks=all": "all in-sync replicas stored it",
+}
+
+
+class BrokerColumn(PanelColumn):
+    """The key's values are records in one partition of the first topic.
+
+    A log has no read by key. A read therefore fetches from the offset of the key's latest committed record, as an
+    application would that keeps an index.
+    """
+
+    has_acks = True
+
+    def __init__(self, world: World, spec: ServiceSpec) -> None:
+        super().__init__(world, spec)
+        self._known_partition: TopicPartition | None = None
+
+    def write_command(self, value: str, acks: Acks) -> str:
+        partition = self._partition()
+        if partition is None:
+            return ""
+        return f"produce {quote(partition.topic)} {KEY} {value} --acks {acks}"
+
+    def read_command(self) -> str:
+        partition = self._partition()
+        if partition is None:
+            return ""
+        # The leader's log decides. While there is no leader, the most recent follower's does.
+        logs = self._logs().values()
+        newest = max(logs, key=lambda replica: (replica.leader_epoch, replica.high_watermark), default=None)
+        newest = lookup.leading_replica(self.world, self.spec.name, partition) or newest
+        offset = 0
+        if newest is not None:
+            committed = (offset for offset, _ in _records(newest) if offset < newest.high_watermark)
+            offset = next(committed, max(newest.log.start_offset, newest.high_watermark - 1))
+        return f"consume {partition.topic}/{partition.partition} --offset {offset}"
+
+    def operation(self, ask: Ask) -> Operation | None:
+        match ask.request:
+            case ProduceRecord(key=key, value=str(value), acks=acks) if key == KEY:
+                acks = acks or self._client_settings(ask.client or "").acks
+                return Operation(value, f"acks={acks}")
+            case ReadPartition(partition) if partition == self._partition():
+                return Operation()
+            case _:
+                return None
+
+    def values_read(self, outcome: Record) -> tuple[str, ...] | None:
+        if not isinstance(outcome, Polled):
+            return None
+        values = [record.value for record in outcome.records if record.key == KEY and record.value is not None]
+        return tuple(values[-1:])
+
+    def replicas(self) -> list[Replica]:
+        replicas = []
+        for name, replica in self._logs().items():
+            for offset, value in _records(replica):
+                if offset < replica.high_watermark:
+                    replicas.append(Replica(name, value))
+                    break
+                replicas.append(Replica(name, value, "uncommitted"))
+        return replicas
+
+    def timeout(self, client: str) -> int:
+        return self._client_settings(client).delivery_timeout
+
+    def why_acknowledged(self, operation: Operation) -> str:
+        return _GUARANTEES[operation.setting]
+
+    def why_empty(self) -> str:
+        return f"the broker that responded has no committed record of {KEY} at the requested offset"
+
+    def _client_settings(self, client: str) -> BrokerClientSettings:
+        settings = self.spec.client_settings(client)
+        assert isinstance(settings, BrokerClientSettings), "A broker's clients are set by BrokerClientSettings."
+        return settings
+
+    def _partition(self) -> TopicPartition | None:
+        """Return the key's partition, or None if there is no topic. While all brokers are down, it stays the same."""
+        image = lookup.newest_image(self.world, self.spec.name)
+        topic = next((name for name in image.topics if name not in INTERNAL), "") if image is not None else ""
+        if image is not None and topic and (count := len(image.of_topic(topic))):
+            self._known_partition = TopicPartition(topic, partition_of_key(KEY, count))
+        return self._known_partition
+
+    def _logs(self) -> dict[str, broker_replica.Replica]:
+        """Return the replica of the key's partition on each running broker that has one."""
+        partition = self._partition()
+        if partition is None:
+            return {}
+        states = lookup.brokers(self.world, self.spec.name)
+        return {name: state.replicas[partition] for name, state in states.items() if partition in state.replicas}
+
+
+def _records(replica: broker_replica.Replica) -> Iterator[tuple[int, str]]:
+    """Yield the offset and the value of each of the key's records, newest first."""
+    for batch in reversed(replica.log.batches):
+        records = list(zip(batch.offsets(), batch.records, strict=False))
+        for offset, record in reversed(records):
+            if record.key == KEY and record.value is not None:
+                yield offset, record.value
+
+
+COLUMN = BrokerColumn

@@ -1,0 +1,53 @@
+"""The keeper's column in the dashboard's client panel."""
+
+from __future__ import annotations
+
+from algorithms.keeper.commands import Create, GetData, SetData
+from algorithms.keeper.errors import Error
+from algorithms.machine import Failed, Record
+from playground.checks.harm import TRACED_PATH
+from playground.session.language.values import Ask
+from playground.session.plugin.client_panel import Acks, Operation, PanelColumn, Replica
+from playground.systems.keeper.lookup import servers
+
+
+class KeeperColumn(PanelColumn):
+    """The key is a znode. The first write creates it, and a read before that fails with NONODE."""
+
+    needs_majority = True
+
+    def write_command(self, value: str, acks: Acks) -> str:
+        verb = "set" if self.replicas() else "create"
+        return f"{verb} {TRACED_PATH} {value}"
+
+    def read_command(self) -> str:
+        return f"get {TRACED_PATH}"
+
+    def operation(self, ask: Ask) -> Operation | None:
+        match ask.request:
+            case Create(path, data) | SetData(path, data) if path == TRACED_PATH:
+                return Operation(data)
+            case GetData(path) if path == TRACED_PATH:
+                return Operation()
+            case _:
+                return None
+
+    def values_read(self, outcome: Record) -> tuple[str, ...] | None:
+        if isinstance(outcome, Failed) and outcome.reason.startswith(Error.NONODE.name):
+            return ()
+        return super().values_read(outcome)
+
+    def replicas(self) -> list[Replica]:
+        znodes = {name: state.tree.get(TRACED_PATH) for name, state in servers(self.world, self.spec.name).items()}
+        return [Replica(name, znode.data) for name, znode in znodes.items() if znode is not None]
+
+    def why_acknowledged(self, operation: Operation) -> str:
+        return "a majority of the servers stored it"
+
+    def why_stale(self) -> str:
+        return "each server serves reads from its own copy, without contacting the leader"
+
+    why_empty = why_stale
+
+
+COLUMN = KeeperColumn

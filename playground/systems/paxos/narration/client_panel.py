@@ -1,0 +1,22 @@
+"""Paxos's column in the dashboard's client panel."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from algorithms.machine import Record
+from algorithms.paxos.state import State
+from algorithms.replicated.server import Server
+from playground.systems.replicated.narration.client_panel import LogColumn
+
+
+class PaxosColumn(LogColumn):
+    """The uncommitted values are in the proposals that a server has accepted, but does not know to be chosen."""
+
+    def uncommitted(self, state: Server) -> Iterable[Record]:
+        if not isinstance(state, State):
+            return ()
+        return (proposal.value for slot, proposal in state.acceptor.accepted.items() if slot > state.commit_index)
+
+
+COLUMN = PaxosColumn

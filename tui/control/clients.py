@@ -1,0 +1,212 @@
+"""The keys of the client panel, with which the user writes a value to all visible systems and reads it back.
+
+The requests are ordinary commands, so they are recorded, rewound and saved like typed ones.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from textual.actions import SkipAction
+
+from playground.session.session import Session
+from tui.capture.sent_requests import reach_of
+from tui.control.following import FollowControl
+from tui.control.playback import Playback
+from tui.control.voice import Voice
+from tui.dashboard.layout import CLIENTS, STORY
+from tui.dashboard.picture import Viewpoint
+from tui.input.actions import consumers, idle_clients
+from tui.input.key_commands import CannotNow
+
+if TYPE_CHECKING:
+    from tui.live.responses import Response, Responses, Row
+
+
+def application_clients(session: Session) -> list[str]:
+    """Return the clients that the panel can use: those that are not consumers or gateways, or else the consumers."""
+    spec = session.spec
+    usable = [name for name in spec.clients if name not in (*spec.gateways, *idle_clients(session))]
+    consuming = {consumer.name for consumer in consumers(session)}
+    return [name for name in usable if name not in consuming] or usable
+
+
+class ClientControl:
+    """Sends the panel's requests, and moves its selection. Keys that belong to other parts are passed on."""
+
+    view: Viewpoint
+    """The dashboard's viewpoint, which has the panel's state. The view sets this."""
+
+    def __init__(self, playback: Playback, voice: Voice, following: FollowControl) -> None:
+        self._playback = playback
+        self._voice = voice
+        self._following = following
+
+    @property
+    def _responses(self) -> Responses:
+        return self.view.client_panel.responses(self._playback.run)
+
+    @property
+    def _services(self) -> list[str]:
+        """The visible services that have a column."""
+        return [service for service in self.view.cost_table_services if service in self._responses.columns]
+
+    # ------------------------------------------------------------ requests
+
+    def action_client_write(self) -> None:
+        """Write the next value to every visible system, from the current client."""
+        self._voice.attempt(self._write)
+
+    def _write(self) -> None:
+        from tui.dashboard.client_rows import next_value
+
+        self._open()
+        panel = self.view.client_panel
+        columns = self._responses.columns
+        value = next_value(self._responses.rows(tuple(columns)))
+        commands = {service: columns[service].write_command(value, panel.acks) for service in self._services}
+        self._send(commands, [panel.client])
+
+    def action_client_read(self) -> None:
+        """Read the value from every visible system, on the current client and on one other."""
+        self._voice.attempt(self._read)
+
+    def _read(self) -> None:
+        self._open()
+        commands = {service: self._responses.columns[service].read_command() for service in self._services}
+        self._send(commands, self._readers())
+
+    def _readers(self) -> list[str]:
+        """Return the current client and one other, from another side of a partition if there is one."""
+        session = self._playback.run.session
+        clients = application_clients(session)
+        current = self.view.client_panel.client
+        sides = {name: reach_of(session.world, name, session.spec.clients).servers for name in clients}
+        others = [name for name in clients if name != current and session.world.node(name).up]
+        others.sort(key=lambda name: sides[name] == sides[current])
+        return [name for name in clients if name in (current, *others[:1])]
+
+    def _send(self, commands: dict[str, str], clients: Sequence[str]) -> None:
+        """Send each service's command from each of the clients that is up. Raises CannotNow if nothing can be sent."""
+        run = self._playback.run
+        running = [client for client in clients if run.session.world.node(client).up]
+        if not running:
+            raise CannotNow(f"{clients[0]} is down. Press {self.view.keys['client_switch']} to use another client.")
+        if not any(commands.values()):
+            raise CannotNow("The visible systems cannot store a value now: the broker has no topic.")
+
+        with run.one_action():
+            for client in running:
+                for service, command in commands.items():
+                    if command:
+                        done = run.do(f"{service}: {command} on {client}", "key")
+                        run.awaited.pop(done.request_id or 0, None)  # The panel shows the response.
+        self.view.client_panel.selected = None
+        self._voice.say("")
+
+    def action_client_switch(self) -> None:
+        """Make the next client the one that writes."""
+        self._voice.attempt(self._switch_client)
+
+    def _switch_client(self) -> None:
+        self._open()
+        panel = self.view.client_panel
+        clients = application_clients(self._playback.run.session)
+        if len(clients) == 1:
+            raise CannotNow(f"{panel.client} is the only client of this cluster.")
+        panel.client = clients[(clients.index(panel.client) + 1) % len(clients)]
+        self._voice.say("")
+
+    def action_client_acks(self) -> None:
+        """Switch the broker's next writes between acks=all and acks=1."""
+        self._voice.attempt(self._switch_acks)
+
+    def _switch_acks(self) -> None:
+        self._open()
+        if not any(self._responses.columns[service].has_acks for service in self._services):
+            raise CannotNow("Only a broker has the setting acks, and none is visible.")
+        panel = self.view.client_panel
+        panel.acks = "1" if panel.acks == "all" else "all"
+        self._voice.say("")
+
+    def _open(self) -> None:
+        """Open the panel, with a valid client. Raises CannotNow if the cluster cannot use it."""
+        clients = application_clients(self._playback.run.session)
+        if not clients:
+            raise CannotNow("This cluster has no simulated clients.")
+        if not self._services:
+            raise CannotNow("None of the visible systems stores values by key.")
+        panel = self.view.client_panel
+        panel.is_open = True
+        if panel.client not in clients:
+            panel.client = clients[0]
+
+    # ------------------------------------------------------------ the selected response
+
+    def press(self, key: str, height: int) -> bool:
+        """Handle a key for the visible panel, which has `height` rows. Return whether the key was used.
+
+        Enter always replays the selected response. The arrows move the selection only while the panel has the focus.
+        """
+        if key != "enter" and self.view.focus != STORY:
+            return False
+        rows = self._responses.rows(self._services)
+        selected = self._selected(rows, height)
+        if selected is None:
+            return False
+        if key == "enter":
+            self._voice.attempt(lambda: self._following.replay_request(selected.number, selected.sent_at))
+            return True
+
+        target = _neighbour(rows, selected, key)
+        if target is not None:
+            self.view.client_panel.selected = target.number
+            self._voice.paint()
+        return target is not None
+
+    def _selected(self, rows: Sequence[Row], height: int) -> Response | None:
+        from tui.dashboard.client_panel import section_heights
+        from tui.dashboard.client_rows import selected_response, visible_rows
+
+        number = self.view.client_panel.selected
+        return selected_response(visible_rows(rows, section_heights(height).requests, number), number)
+
+    def action_out(self) -> None:
+        """Close the panel, unless Escape has to leave a zoom or the focus first."""
+        view = self.view
+        if view.telling != CLIENTS or view.zoom or view.focus == STORY:
+            raise SkipAction
+        view.client_panel.is_open = False
+        self._voice.paint()
+
+    def read(self, text: str) -> str | None:
+        """Respond to a bare `why` in the console, if the last command was a request for the panel's key.
+
+        Return None for any other line, so that the console handles it as usual.
+        """
+        session = self._playback.run.session
+        if text.strip() != "why" or not session.interventions or not session.interventions[-1].is_request:
+            return None
+        from tui.live.response_text import explanation
+
+        responses = self._responses
+        latest = responses.of(tuple(responses.columns))
+        if not latest or latest[-1].number != len(session.answers.requests) - 1:
+            return None
+        together = [response for response in latest if response.sent_at == latest[-1].sent_at]
+        return "\n".join(f"{response.service}: {explanation(responses, response)}" for response in together)
+
+
+def _neighbour(rows: Sequence[Row], selected: Response, key: str) -> Response | None:
+    """Return the response to which a key moves the selection, or None for a key that does not move it."""
+    row = next(row for row in rows if selected in row.responses.values())
+    in_row = list(row.responses.values())
+    in_column = [row.responses[selected.service] for row in rows if selected.service in row.responses]
+    far = len(in_column)
+    distances = {"left": -1, "right": 1, "up": -1, "down": 1, "home": -far, "end": far, "pageup": -4, "pagedown": 4}
+    if key not in distances:
+        return None
+    line = in_row if key in ("left", "right") else in_column
+    index = line.index(selected) + distances[key]
+    return line[max(0, min(len(line) - 1, index))]

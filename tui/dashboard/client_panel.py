@@ -1,0 +1,248 @@
+"""Draws the client panel: a row for each request, a column for each system, the replicas, and explanations.
+
+The panel takes the place of the impact table and the story. Its top border has the headings, and its bottom border
+the keys.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import pairwise
+from typing import NamedTuple
+
+from rich.cells import cell_len
+
+from playground.io.escaping import visible
+from playground.session.plugin.client_panel import KEY, PanelColumn
+from playground.status.words import in_tenths
+from tui.capture.sent_requests import reach_of
+from tui.dashboard.about import wrapped
+from tui.dashboard.client_rows import explained_responses, next_value, selected_response, visible_rows
+from tui.dashboard.layout import STORY
+from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
+from tui.drawing.canvas import Canvas
+from tui.drawing.paper import clip
+from tui.drawing.wrapping import first_fit
+from tui.live.response_text import TONES, cell_wordings, client_label, explanation
+from tui.live.responses import Response, Responses, Row
+
+_FEWEST_REQUESTS = 4
+"""Rows for a write and a read of two clients."""
+_GAP = 2
+"""Columns before each cell. One of them is for the mark of the selected cell."""
+_WIDE = 100
+"""From this width on, the panel has a full border."""
+
+_MEANINGS = {
+    "✓": "in the client panel: the write was acknowledged (acked), or the read succeeded",
+    "!": "in the client panel: the read was stale, found conflicting values, or found nothing",
+    "?": "in the client panel: the write was not acknowledged, but may still take effect",
+    "✕": "in the client panel: the request failed, or the acknowledged write was lost",
+}
+
+
+class _Heights(NamedTuple):
+    """The rows of the panel's three sections."""
+
+    requests: int
+    replicas: int
+    sentences: int
+
+
+def section_heights(panel_height: int) -> _Heights:
+    """Divide the rows between the borders. The requests get theirs first, and then the explanations."""
+    room = max(0, panel_height - 2)
+    requests = min(room, max(_FEWEST_REQUESTS, room // 2))
+    replicas = min((room - requests) // 2, 3)
+    return _Heights(requests, replicas, room - requests - replicas)
+
+
+def panel_services(responses: Responses, services: Sequence[str]) -> list[str]:
+    """Return those of the services that have a column."""
+    return [service for service in services if service in responses.columns]
+
+
+def draw_client_panel(canvas: Canvas, picture: Picture) -> None:
+    """Draw the panel for the services whose tiles are visible."""
+    panel = picture.view.client_panel
+    responses = panel.responses(picture.run)
+    services = panel_services(responses, picture.view.cost_table_services)
+    heights = section_heights(canvas.height)
+    all_rows = responses.rows(services)
+    rows = visible_rows(all_rows, heights.requests, panel.selected)
+    selected = selected_response(rows, panel.selected)
+
+    inner = _draw_frame(canvas, picture)
+    if not services:
+        inner.fitted(0, 1, "None of the visible systems stores values by key.", canvas.colors.text)
+        return
+    _draw_keys(canvas, picture, responses, services)
+
+    labels, edges = _lay_out(inner.width, picture, responses, rows, services)
+    hidden = len(all_rows) - len(rows)
+    _draw_headings(inner, picture, services, edges, hidden)
+    for y, (row, label) in enumerate(zip(rows, labels, strict=True), start=1):
+        inner.fitted(0, y, label, canvas.colors.text)
+        for service, cell in zip(services, _cells(inner, y, 1, edges), strict=True):
+            if service in row.responses:
+                _draw_response(cell, row.responses[service], selected, picture.run.now)
+
+    y = 1 + heights.requests
+    if heights.replicas:
+        inner.text(0, y, first_fit((f"{KEY} on the servers now", "on the servers"), edges[0]))
+        for service, cell in zip(services, _cells(inner, y, heights.replicas, edges), strict=True):
+            _draw_replicas(cell.part(_GAP, 0, cell.width, cell.height), responses.columns[service])
+    if selected is not None:
+        sentences = inner.part(0, y + heights.replicas, inner.width, heights.sentences)
+        _draw_explanations(sentences, picture, responses, explained_responses(rows, selected))
+
+
+def _draw_frame(canvas: Canvas, picture: Picture) -> Canvas:
+    """Draw the border, and return the canvas between its sides. A narrow panel needs those columns for its cells."""
+    if canvas.width >= _WIDE:
+        draw_box(canvas, "", is_selected=picture.view.focus == STORY)
+        return canvas.part(2, 0, canvas.width - 4, canvas.height)
+    for y in (0, canvas.height - 1):
+        canvas.text(0, y, "─" * canvas.width, canvas.colors.line)
+    return canvas
+
+
+def _draw_keys(canvas: Canvas, picture: Picture, responses: Responses, services: Sequence[str]) -> None:
+    """Draw the keys into the bottom border, with what each would do now."""
+    view = picture.view
+    keys = view.keys
+    if not keys:
+        return
+    panel = view.client_panel
+    session = picture.run.session
+    reach = reach_of(session.world, panel.client, session.spec.clients)
+    writer = client_label(responses, panel.client, reach, services)
+    is_wide = canvas.width >= _WIDE
+    write = f"put {next_value(responses.rows(tuple(responses.columns)))}"
+
+    hints = [f"{keys['client_write']}: {write} as {writer}", f"{keys['client_read']}: get"]
+    hints.append(f"{keys['client_switch']}: {'switch client' if is_wide else 'client'}")
+    if any(responses.columns[service].has_acks for service in services):
+        hints.append(f"{keys['client_acks']}: acks={panel.acks}")
+    if view.focus == STORY:
+        hints = ["arrows: select", "enter: replay", f"{keys['out']}: back", *hints]
+    else:
+        hints += [f"{keys['next_pane']}: select", f"{keys['out']}: close", "enter: replay"]
+    draw_hint(canvas, canvas.height - 1, *hints, after=0, color=canvas.colors.text)
+
+
+def _lay_out(
+    width: int, picture: Picture, responses: Responses, rows: Sequence[Row], services: Sequence[str]
+) -> tuple[list[str], list[int]]:
+    """Return the label of each row, and the edges of the services' columns.
+
+    The labels are the longest that leave every cell room for its shortest wording. The columns are equal if that is
+    enough for all of them, and otherwise as wide as their content.
+    """
+    needs = []
+    for service in services:
+        cells = [row.responses[service] for row in rows if service in row.responses]
+        texts = [picture.heading(service)[0], *(cell_wordings(cell, picture.run.now)[-1] for cell in cells)]
+        needs.append(_GAP + max(map(cell_len, texts)))
+
+    candidates = _label_wordings(responses, rows, services)
+    for labels in candidates:
+        first = max(map(cell_len, ("on the servers", *labels)))
+        if first + sum(needs) <= width:
+            break
+    if width >= _WIDE:  # Leave room for a side, so that the columns do not move when a partition starts.
+        first = max(first, min(cell_len(f"10.0 s app1 (majority) put {KEY}=apple"), width - sum(needs)))
+
+    room = width - first
+    if max(needs) * len(needs) <= room:
+        needs = [1] * len(needs)
+    edges = [first + room * sum(needs[:count]) // sum(needs) for count in range(len(needs) + 1)]
+    return [clip(label, first) for label in labels], edges
+
+
+def _label_wordings(responses: Responses, rows: Sequence[Row], services: Sequence[str]) -> list[list[str]]:
+    """Return the rows' labels in three lengths, such as `3.6 s app2 (minority) put fruit=apple`."""
+    times = [in_tenths(row.sent_at) for row in rows]
+    clients = []
+    for row in rows:
+        reach = next((response.reach for response in row.responses.values() if response.reach), None)
+        clients.append(client_label(responses, row.client, reach, services))
+    time_width = max(map(cell_len, times), default=0)
+    client_width = max(map(cell_len, clients), default=0)
+
+    with_time, with_key, shortest = [], [], []
+    for row, time, client in zip(rows, times, clients, strict=True):
+        padded = client.ljust(client_width)
+        request = f"get {KEY}" if row.written is None else visible(f"put {KEY}={row.written}")
+        with_time.append(f"{time.rjust(time_width)} {padded} {request}")
+        with_key.append(f"{padded} {request}")
+        shortest.append(f"{padded} get" if row.written is None else visible(f"{padded} put {row.written}"))
+    return [with_time, with_key, shortest]
+
+
+def _cells(inner: Canvas, y: int, height: int, edges: Sequence[int]) -> list[Canvas]:
+    """Return the canvas of each service's cell in the given rows."""
+    return [inner.part(left, y, right - left, height) for left, right in pairwise(edges)]
+
+
+def _draw_headings(inner: Canvas, picture: Picture, services: Sequence[str], edges: list[int], hidden: int) -> None:
+    colors = inner.colors
+    titles = ["your requests, oldest first", "your requests"]
+    if hidden:
+        titles = [f"your requests ({hidden} older not shown)", f"your requests ({hidden} more)", *titles[1:]]
+    inner.text(0, 0, f"{first_fit(titles, edges[0] - 1)} ", colors.bright, bold=True)
+    for service, cell in zip(services, _cells(inner, 0, 1, edges), strict=True):
+        title, _ = picture.heading(service)
+        cell.fitted(_GAP - 1, 0, f" {title} ", colors.bright, bold=True)
+
+
+def _draw_response(cell: Canvas, response: Response, selected: Response | None, now: int) -> None:
+    wordings = cell_wordings(response, now)
+    text = first_fit(wordings, cell.width - _GAP) or wordings[-1]
+    is_selected = response is selected
+    if is_selected:
+        pointer = cell.look.glyphs.pointer
+        cell.sign(_GAP - 1, 0, pointer, cell.colors.bright, "the selected response, which Enter replays")
+    color = tone_color(cell, TONES[response.verdict])
+    cell.fitted(_GAP, 0, text, color, bold=is_selected)
+    cell.target(0, 0, cell.width, "response", str(response.number))
+    if text[0] in _MEANINGS:
+        cell.explain(text[0], color, _MEANINGS[text[0]])
+
+
+def _draw_replicas(cell: Canvas, column: PanelColumn) -> None:
+    """Draw each value with the servers that have it, such as `apple: n1 n2`. Regular values come first."""
+    servers: dict[tuple[str, str], dict[str, None]] = {}
+    for replica in column.replicas():
+        servers.setdefault((replica.state, replica.value), {})[replica.server] = None
+
+    lines: list[str] = []
+    for (state, value), names in sorted(servers.items()):
+        in_state = f" ({state})" if state else ""
+        entry = visible(f"{value}: {' '.join(names)}{in_state}")
+        must_share = len(servers) > cell.height
+        if lines and must_share and cell_len(f"{lines[-1]}; {entry}") <= cell.width:
+            lines[-1] += f"; {entry}"
+        else:
+            lines.append(entry)
+    if len(lines) > cell.height:  # The joined line is too long, so it ends with an ellipsis.
+        lines[cell.height - 1] = "; ".join(lines[cell.height - 1 :])
+    for y, line in enumerate(lines[: cell.height] or ["no value"]):
+        cell.fitted(0, y, line, cell.colors.text if lines else "")
+
+
+def _draw_explanations(canvas: Canvas, picture: Picture, responses: Responses, explained: Sequence[Response]) -> None:
+    """Explain the first response, which is the selected one, and as many of the others as fit in full."""
+    y = 0
+    for response in explained:
+        is_selected = response is explained[0]
+        title, _ = picture.heading(response.service)
+        sentence = f"{title}: {explanation(responses, response)}"
+        lines = wrapped(sentence, canvas.width - 2, canvas.height if is_selected else canvas.height + 1)
+        if not is_selected and y + len(lines) > canvas.height:
+            return
+        if is_selected:
+            canvas.text(0, y, canvas.look.glyphs.pointer, canvas.colors.bright, bold=True)
+        for line in lines:
+            canvas.text(2, y, line, canvas.colors.bright if is_selected else canvas.colors.text)
+            y += 1

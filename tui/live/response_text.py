@@ -1,0 +1,165 @@
+"""The text for a response in the client panel: its cell, its client's label, and one sentence of explanation.
+
+Each verdict has one term, which every wording of its cell contains.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from playground.io.escaping import visible
+from playground.runs.commands.topology import voting
+from playground.session.plugin.followed import Tone
+from playground.status.words import in_tenths, lasting, listed
+from tui.capture.sent_requests import Reach
+from tui.live.responses import Response, Responses, Verdict
+
+TONES: dict[Verdict, Tone] = {
+    Verdict.OK: "good",
+    Verdict.CONCURRENT: "good",
+    Verdict.WAITING: "plain",
+    Verdict.EMPTY: "waiting",
+    Verdict.CONFLICT: "waiting",
+    Verdict.STALE: "waiting",
+    Verdict.FAILED: "bad",
+    Verdict.UNKNOWN: "bad",
+    Verdict.TIMED_OUT: "bad",
+    Verdict.LOST: "bad",
+}
+
+_SLOW = 500_000
+"""A successful request shows its latency only from this duration on (us)."""
+
+
+def cell_wordings(response: Response, now: int) -> tuple[str, ...]:
+    """Return the texts for the response's cell, from long to short. Each starts with a sign."""
+    return tuple(map(visible, _cell_wordings(response, now)))
+
+
+def _cell_wordings(response: Response, now: int) -> tuple[str, ...]:
+    values = "+".join(response.values) or "nothing"
+    setting = response.operation.setting
+    in_setting = f" ({setting})" if setting else ""
+    after = _after(response)
+    match response.verdict:
+        case Verdict.WAITING:
+            return f"… waiting for {in_tenths(now - response.sent_at)}", "… waiting"
+        case Verdict.FAILED:
+            return f"✕ failed{after}{in_setting}", f"✕ failed{in_setting}"
+        case Verdict.TIMED_OUT:
+            return f"? timed out{after}{in_setting}", f"? timed out{in_setting}"
+        case Verdict.UNKNOWN:
+            return f"? outcome unknown{in_setting}", f"? unknown{in_setting}"
+        case Verdict.LOST:
+            return f"✕ acked, then lost{in_setting}", f"✕ lost{in_setting}"
+        case Verdict.STALE:
+            return (f"! {values} (stale)",)
+        case Verdict.CONFLICT:
+            return (f"! {values} (conflict)",)
+        case Verdict.EMPTY:
+            return ("! nothing",)
+        case Verdict.CONCURRENT:
+            return f"✓ {values} (overlapped a write)", f"✓ {values} (overlap)"
+        case _:
+            result = values if response.is_read else "acked"
+            return f"✓ {result}{after}{in_setting}", f"✓ {result}{in_setting}"
+
+
+def _after(response: Response) -> str:
+    """Return ` after 2 s`, or "" for a normal latency."""
+    latency = (response.ended_at or 0) - response.sent_at
+    return f" after {lasting(latency)}" if latency >= _SLOW else ""
+
+
+def client_label(responses: Responses, client: str, reach: Reach | None, services: Sequence[str]) -> str:
+    """Return the client's name, with its side if it is in a network partition: `app2 (minority)`."""
+    if reach is None or not reach.is_partitioned:
+        return client
+    if not reach.servers:
+        return f"{client} (isolated)"
+    reached, total = voters_reached(responses, reach, services)
+    if 2 * reached == total:
+        return f"{client} (half)"
+    return f"{client} ({'majority' if 2 * reached > total else 'minority'})"
+
+
+def voters_reached(responses: Responses, reach: Reach, services: Sequence[str]) -> tuple[int, int]:
+    """Return how many voters were within reach, and how many there are, in the first service that has voters."""
+    state = voting(responses.run.session, services)
+    voters = state.voters or tuple(state.servers)
+    return len(set(voters) & set(reach.servers)), len(voters)
+
+
+def explanation(responses: Responses, response: Response) -> str:
+    """Return one sentence that states what the client got, and why."""
+    fact, reason = _fact_and_reason(responses, response)
+    return visible(f"{fact}: {reason}." if reason else f"{fact}.")
+
+
+def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str]:
+    client = response.client
+    column = responses.columns[response.service]
+    written = response.operation.written
+    request = f"{client}'s read" if response.is_read else f"{client}'s write of {written}"
+    read = f"{client} read {listed(response.values) if response.values else 'nothing'}"
+    match response.verdict:
+        case Verdict.WAITING:
+            return f"{request} has no response yet", _obstacle(responses, response)
+        case Verdict.FAILED:
+            return f"{request} failed", _obstacle(responses, response) or response.detail
+        case Verdict.TIMED_OUT | Verdict.UNKNOWN:
+            return _unconfirmed(responses, response), _obstacle(responses, response) or response.detail
+        case Verdict.LOST:
+            setting = response.operation.setting
+            with_setting = f" with {setting}" if setting else ""
+            return f"{request} was acknowledged{with_setting}, and then lost", response.detail
+        case Verdict.STALE:
+            missed = response.detail or "a newer value"
+            return f"{read} and missed {missed}, which was already acknowledged", column.why_stale()
+        case Verdict.CONFLICT:
+            return read, "no writer had read the other's value, so the store keeps them all (siblings)"
+        case Verdict.EMPTY:
+            return read, column.why_empty()
+        case Verdict.CONCURRENT:
+            return f"{read}, which is not stale", f"the read started before {response.detail} was acknowledged"
+        case _ if response.is_read:
+            return read, _origin(responses, response)
+        case _:
+            return f"{request} was acknowledged", column.why_acknowledged(response.operation)
+
+
+def _unconfirmed(responses: Responses, write: Response) -> str:
+    """Describe a write without an acknowledgement, and whether it took effect all the same."""
+    written = write.operation.written
+    ending = "timed out" if write.verdict is Verdict.TIMED_OUT else "has an unknown outcome"
+    replicas = responses.columns[write.service].replicas()
+    is_applied = any(replica.value == written and not replica.state for replica in replicas)
+    return f"{write.client}'s write of {written} {ending}{', but took effect' if is_applied else ''}"
+
+
+def _obstacle(responses: Responses, response: Response) -> str:
+    """Return a clause if the client could not reach enough servers when it started the request, and otherwise ""."""
+    reach = response.reach
+    if reach is None:
+        return ""
+    if not reach.servers:
+        return f"{response.client} could not reach any server"
+    reached, total = voters_reached(responses, reach, (response.service,))
+    if responses.columns[response.service].needs_majority and 2 * reached <= total:
+        return f"{response.client} could reach only {reached} of {total} servers, which is not a majority"
+    return ""
+
+
+def _origin(responses: Responses, read: Response) -> str:
+    """Return a clause on the write that a successful read shows, or "" if no write of the panel has its value."""
+    writes = [other for other in responses.of((read.service,)) if not other.is_read]
+    if not read.values:
+        has_write = any(write.was_acknowledged and write.number < read.number for write in writes)
+        return "" if has_write else "no write had been acknowledged yet"
+    write = next((write for write in reversed(writes) if write.operation.written in read.values), None)
+    if write is None:
+        return ""
+    origin = f"{write.client} wrote it at {in_tenths(write.sent_at)}"
+    if write.verdict in (Verdict.TIMED_OUT, Verdict.UNKNOWN):
+        return f"{origin}, and that write took effect without an acknowledgement"
+    return origin

@@ -1,0 +1,198 @@
+"""The reads and writes of the client panel's key, with each service's response and its verdict.
+
+They are derived from the run's history, so they include requests that were typed or came from a script. A *row* is one
+request of a client, which usually goes to several services at the same instant.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from enum import IntEnum
+from typing import NamedTuple
+
+from algorithms.machine import Failed, Record, Unknown
+from playground.checks.harm import Harm
+from playground.session.plugin.client_panel import Operation, PanelColumn, column_of
+from tui.capture.sent_requests import Reach
+from tui.live.live import LiveRun
+
+_TIMEOUT_TOLERANCE = 0.9
+"""The fraction of its timeout after which a request counts as timed out. The client's clock may run fast."""
+
+
+class Verdict(IntEnum):
+    """How a request ended. A higher value needs an explanation more urgently."""
+
+    OK = 0
+    CONCURRENT = 1
+    """A read that does not show a write which overlapped it. That is correct, but looks stale."""
+    WAITING = 2
+    EMPTY = 3
+    """A read that found nothing after an acknowledged write, and that no checker considers stale."""
+    FAILED = 4
+    UNKNOWN = 5
+    """A write that may have taken effect, and ended for another reason than a timeout."""
+    TIMED_OUT = 6
+    CONFLICT = 7
+    STALE = 8
+    LOST = 9
+
+
+class Response(NamedTuple):
+    """One request to one service, and what has become of it. Times are microseconds."""
+
+    number: int
+    """The request's position among all requests of the session."""
+    service: str
+    client: str
+    operation: Operation
+    sent_at: int
+    ended_at: int | None
+    """None if the request is pending, or if its client stopped before a response arrived."""
+    reach: Reach | None
+    """None until the client has started the request."""
+    verdict: Verdict
+    values: tuple[str, ...] = ()
+    """What a read returned."""
+    detail: str = ""
+    """The error of a failure, the cause of a loss, or the value that a stale or concurrent read does not show."""
+
+    @property
+    def is_read(self) -> bool:
+        return self.operation.written is None
+
+    @property
+    def was_acknowledged(self) -> bool:
+        """Whether this is a write whose client was told that it succeeded."""
+        return not self.is_read and self.verdict in (Verdict.OK, Verdict.LOST)
+
+
+class Row(NamedTuple):
+    """The responses to one request of a client, by service."""
+
+    client: str
+    written: str | None
+    sent_at: int
+    responses: dict[str, Response]
+
+
+class Responses:
+    """Reads the panel's requests from one run."""
+
+    def __init__(self, run: LiveRun) -> None:
+        self.run = run
+        session = run.session
+        columns = {spec.name: column_of(session.world, spec) for spec in session.spec.services}
+        self.columns: dict[str, PanelColumn] = {name: column for name, column in columns.items() if column is not None}
+        """The column of each service that has one."""
+        self._operations: dict[int, Operation] = {}
+        """The requests that were recognized, by id. A column may not recognize them again, as after a topic change."""
+        self._classified = 0
+
+    def rows(self, services: Sequence[str]) -> list[Row]:
+        """Return the requests to any of the services, in the order in which they were sent."""
+        rows: list[Row] = []
+        for response in self.of(services):
+            request = response.client, response.operation.written, response.sent_at
+            is_same_request = bool(rows) and rows[-1][:3] == request and response.service not in rows[-1].responses
+            if not is_same_request:
+                rows.append(Row(*request, responses={}))
+            rows[-1].responses[response.service] = response
+        return rows
+
+    def of(self, services: Sequence[str]) -> list[Response]:
+        """Return the responses of the services, in the order of their requests."""
+        unjudged = list(self._unjudged(services))
+        responses = []
+        for service in services:
+            own = [response for response in unjudged if response.service == service]
+            responses += _with_verdicts(own, self.run.monitor.services[service].harm)
+        return sorted(responses, key=lambda response: response.number)
+
+    def _unjudged(self, services: Sequence[str]) -> Iterator[Response]:
+        """Yield the responses as their clients saw them, without the checkers' verdicts."""
+        session = self.run.session
+        answers = session.answers
+        answers.copy_outcomes_from(session.world)
+        self._classify_new_requests()
+        places = {request_id: place for place, request_id in answers.ids_by_place().items()}
+        sent = self.run.log.sent
+
+        for number, (request_id, ask) in enumerate(answers.requests.items()):
+            if request_id not in self._operations or ask.service not in services:
+                continue
+            response = Response(
+                number=number,
+                service=ask.service,
+                client=ask.client or "",
+                operation=self._operations[request_id],
+                sent_at=session.interventions[places[request_id]].at,
+                ended_at=sent.ended_at.get(request_id),
+                reach=sent.reach.get(request_id),
+                verdict=Verdict.WAITING,
+            )
+            outcome = answers.outcome(request_id)
+            yield response if outcome is None else _with_outcome(response, outcome, self.columns[ask.service])
+
+    def _classify_new_requests(self) -> None:
+        requests = list(self.run.session.answers.requests.items())
+        for request_id, ask in requests[self._classified :]:
+            column = self.columns.get(ask.service or "")
+            if column is not None and (operation := column.operation(ask)) is not None:
+                self._operations[request_id] = operation
+        self._classified = len(requests)
+
+
+def _with_outcome(response: Response, outcome: Record, column: PanelColumn) -> Response:
+    """Complete a pending response with the outcome that its client received."""
+    values = column.values_read(outcome) if response.is_read else None
+    if values is not None:
+        return response._replace(verdict=Verdict.OK, values=values)
+    if not isinstance(outcome, Failed | Unknown):
+        return response._replace(verdict=Verdict.OK)
+    if response.is_read or isinstance(outcome, Failed):
+        return response._replace(verdict=Verdict.FAILED, detail=outcome.reason)
+
+    timeout = column.timeout(response.client)
+    waited = 0 if response.ended_at is None else response.ended_at - response.sent_at
+    has_timed_out = timeout is not None and waited >= _TIMEOUT_TOLERANCE * timeout
+    return response._replace(verdict=Verdict.TIMED_OUT if has_timed_out else Verdict.UNKNOWN, detail=outcome.reason)
+
+
+def _with_verdicts(responses: Sequence[Response], harm: Harm) -> list[Response]:
+    """Add the findings of one service's checkers to its responses."""
+    writes = [response for response in responses if response.was_acknowledged]
+    causes = {}
+    for value, loss in harm.traced_losses.items():
+        # A typed value can repeat. The finding is then about the last write of it before the loss.
+        candidates = [write for write in writes if write.operation.written == value and write.sent_at <= loss.at]
+        if candidates:
+            causes[candidates[-1].number] = loss.cause
+
+    judged = []
+    for response in responses:
+        if response.number in causes:
+            judged.append(response._replace(verdict=Verdict.LOST, detail=causes[response.number]))
+        elif response.is_read and response.verdict is Verdict.OK:
+            judged.append(_judge_read(response, writes, harm))
+        else:
+            judged.append(response)
+    return judged
+
+
+def _judge_read(read: Response, writes: Sequence[Response], harm: Harm) -> Response:
+    """Classify a successful read. `writes` are the service's acknowledged writes."""
+    ended_at = read.ended_at or read.sent_at
+    missed = harm.traced_stale_reads.get((read.client, ended_at))
+    if missed is not None:
+        return read._replace(verdict=Verdict.STALE, detail=missed)
+    if len(read.values) > 1:
+        return read._replace(verdict=Verdict.CONFLICT)
+
+    earlier = [write for write in writes if (write.ended_at or 0) < read.sent_at]
+    if earlier and not read.values:
+        return read._replace(verdict=Verdict.EMPTY)
+    overlapping = [write for write in writes if write.number < read.number and write not in earlier]
+    if overlapping and overlapping[-1].operation.written not in read.values:
+        return read._replace(verdict=Verdict.CONCURRENT, detail=overlapping[-1].operation.written or "")
+    return read
