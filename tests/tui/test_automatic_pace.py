@@ -66,6 +66,24 @@ def frames(run, seconds, frame=FRAME):
     return found
 
 
+@pytest.mark.slow
+def test_skipping_ahead_to_a_timer_takes_few_strides(dashboard):
+    """Each stride has a fixed cost, and short ones would take almost as much CPU time as the simulation."""
+    run = dashboard(("ring",), spec_of("ring", ()))
+    run.do("kill n3")
+    while run.monitor.status("ring").episode != "countdown":
+        frames(run, FRAME)
+    started_at, due = run.now, run.monitor.status("ring").due
+    strides = set()
+    while run.now < (started_at + due) // 2:
+        frames(run, FRAME)
+        strides.add(run._pacer.stride)
+    while run.monitor.status("ring").progress is None:
+        frames(run, FRAME)
+    frames(run, FRAME)
+    assert max(strides) >= 8 * run._pacer.stride
+
+
 def until_calm(run, most):
     """The frames up to the first one after which nothing is going on. That must take at most `most` seconds."""
     found = frames(run, 0.5)

@@ -13,6 +13,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from itertools import islice
+from math import inf
 from typing import NamedTuple
 
 from nodes.draws import typical
@@ -160,8 +161,8 @@ class Pacer:
         self._latency = max(1, typical(world.network.usual))
         self._slow = min(1.0, max(0.001, self._latency / 1e6 / CROSSING))
         self._calm = max(CALM, self._slow)
-        self.stride = self._latency
-        """During an episode it is so short that no message crosses a link unseen (us)."""
+        self._quiet_until: float = 0
+        """The instant before which no service is expected to send the messages of an episode."""
         self.tempo = Tempo(self._calm, speed_words(self._calm))
         self._attention = {name: ServicePace(monitor.title(name), self._slow, self._calm) for name in monitor.services}
         self._read = monitor.told
@@ -202,7 +203,7 @@ class Pacer:
         is_late = self._is_late(watched)
         wanted = {name: self._attention[name].wanted_tempo(statuses[name], now, is_late) for name in watched}
         tempos = {name: tempo for name, tempo in wanted.items() if tempo is not None}
-        self.stride = max(self._latency // 4 if tempos else 2 * self._latency, 100)
+        self._quiet_until = min((self._quiet_end(name, statuses[name]) for name in tempos), default=inf)
         if tempos:
             self._idled = 0.0
         else:
@@ -213,6 +214,22 @@ class Pacer:
             if tempo is self.tempo or self.tempo.speed >= DRAINING:
                 self._attention[name].spend(seconds, statuses[name])
         return self.tempo
+
+    def _quiet_end(self, service: str, status: Status) -> int:
+        """Return when the timer expires for which a service is only waiting, or 0 if it may act at any time."""
+        is_busy = self._attention[service].exchange or status.progress is not None
+        return 0 if is_busy else status.due
+
+    @property
+    def stride(self) -> int:
+        """The virtual time between two calls of `is_overtaken` (us).
+
+        During an episode it is so short that no message crosses a link unseen. Such strides take almost as much CPU
+        time as the simulation itself, so the wait for a timer uses long ones.
+        """
+        long_stride = 2 * self._latency
+        is_quiet = self._world.now + long_stride < self._quiet_until
+        return max(long_stride if is_quiet else self._latency // 4, 100)
 
     def is_in_motion(self, service: str) -> bool:
         """Whether messages in slow motion, or data, move through the service's picture."""
