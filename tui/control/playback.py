@@ -28,6 +28,7 @@ from tui.input.key_commands import CannotNow, left_after_healing
 from tui.live.driver import Driver
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace
+from tui.live.received_lines import ReceivedLines
 
 if TYPE_CHECKING:
     from playground.runs.narration.console import Answer
@@ -70,6 +71,7 @@ class Playback:
         self._config = config
         self._voice = voice
         self._keys = keys
+        self._received = ReceivedLines(run)
         self._timer: Timer | None = None
         self._driver: Driver | None = None
         """Runs the world between frames. This and `_timer` are None until `start`."""
@@ -133,6 +135,7 @@ class Playback:
         for listener in self.before_new_run:
             listener(run)
         self.run = run
+        self._received = ReceivedLines(run)
         self._driver = Driver(run, asyncio.get_running_loop())
         self.update_frame_timer()
 
@@ -178,7 +181,7 @@ class Playback:
             return answer_to(situation, command, lambda line: run.do(line, where), run.run_to)
 
     def report(self) -> None:
-        """Report the requests that have completed and any breakpoint that was hit, and clear them from the run.
+        """Report completed requests, received records and any breakpoint that was hit, each only once.
 
         If an exception has ended the run, raise it instead.
         """
@@ -191,6 +194,12 @@ class Playback:
 
             text, is_good = answer_line(run, request_id, outcome)
             self._voice.tell(text, good=is_good)
+
+        for text, is_from_command in self._received.pop_lines():
+            if is_from_command:
+                self._voice.tell(text, good=True)
+            else:
+                self._voice.log(text)
 
         if run.hit:
             self._voice.tell(f"paused at {run.now / 1e6:.2f} s by {run.hit}", good=False)

@@ -59,6 +59,10 @@ class Voice:
         self._transcript.tell(text, good)
         self.say("" if good and text.endswith(": ok") else text, "$text-success" if good else "$text-warning")
 
+    def log(self, text: str) -> None:
+        """Add a line to the console alone, for routine output that must not replace the status line's message."""
+        self._transcript.reply(text)
+
     def attempt(self, action: Callable[[], object]) -> None:
         """Call `action`, and paint. If it is impossible now, say why."""
         try:

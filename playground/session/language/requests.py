@@ -9,7 +9,7 @@ import json
 import sys
 from collections.abc import Callable
 from importlib import import_module
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
@@ -17,6 +17,9 @@ from algorithms import kv
 from algorithms.machine import Record, counted
 from playground.session.language.values import Ask, Command, Group, Named, OnNodes, PluginRequest, Several
 from playground.session.plugin.catalogue import all_forms, cached_per_language, command_packages
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
 
 
 def done(value: kv.Value) -> kv.Value:
@@ -27,6 +30,17 @@ def done(value: kv.Value) -> kv.Value:
 def its_value(value: kv.Value) -> kv.Value:
     """`answer()` for a request that returns a value; None if nothing was found."""
     return value
+
+
+class Received(NamedTuple):
+    """The data that a subscription, such as `consume`, has received since an earlier point."""
+
+    total: int
+    """The number of items since the subscription started."""
+    text: str
+    """The new items, as in `2 records: ...`."""
+    is_from_command: bool = False
+    """Whether a command, and not only a workload, wrote any of the new items."""
 
 
 class Request(NamedTuple):
@@ -62,6 +76,17 @@ class Request(NamedTuple):
     """(request, outcome, session), for a request that reads a file back: whether its SHA-256 is the stored one."""
     check_count: Callable[[int, Any, Any], None] | None = None
     """(count, `ServiceSpec`, `Resolution`): raises BadInput if the request cannot be given so many times now."""
+    received: Callable[[Any, int, int], Received] | None = None
+    """(service's ledger, request id, items to skip), for a subscription: what it has received so far."""
+
+
+def received_by(session: Session, request_id: int, skipped: int = 0) -> Received | None:
+    """Return what a subscription has received after its first `skipped` items; None for any other request."""
+    ask = session.answers.requests[request_id]
+    form = request_of(type(ask.request))
+    if form is None or form.received is None:
+        return None
+    return form.received(session.ledgers[ask.service or ""], request_id, skipped)
 
 
 _SAID = Request("", lambda request: " ".join((request.verb, *map(_written, request.arguments))), answer=its_value)

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from algorithms.broker import messages as kafka
-from algorithms.broker.commands import Consumed, OffsetsCommitted, Polled, Produced, ProducedEach, Transacted
+from algorithms.broker.commands import OffsetsCommitted, Polled, Produced, ProducedEach, Transacted
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import MetadataQuorum, Request, Response
 from algorithms.broker.messages.consumer_group import JOINING, partitions_of
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record, counted
 from playground.systems.broker.narration.messages.data import record_count
+from playground.systems.broker.narration.received import format_record
 from tui.systems.broker.messages import KINDS, broker_kind, refusal
 from tui.systems.display import Label
 from tui.systems.raft.messages import raft_words
@@ -175,7 +176,7 @@ def outcome_words(outcome: Record) -> str:
             return "no records"
         case Polled(records=records):
             more = f" and {len(records) - MAX_RECORDS} more" if len(records) > MAX_RECORDS else ""
-            return f"{counted(len(records), 'record')}: " + ", ".join(map(_consumed, records[:MAX_RECORDS])) + more
+            return f"{counted(len(records), 'record')}: " + ", ".join(map(format_record, records[:MAX_RECORDS])) + more
         case OffsetsCommitted(_, offsets):
             where = " ".join(f"{place(position.partition)}:{position.offset}" for position in offsets)
             return f"committed {where}" if offsets else "nothing to commit"
@@ -186,8 +187,3 @@ def outcome_words(outcome: Record) -> str:
 def _produced(produced: Produced) -> str:
     at = f"at offset {produced.offset}" if produced.offset >= 0 else "offset unknown (acks 0)"
     return f"{place(produced.partition)} {at}"
-
-
-def _consumed(record: Consumed) -> str:
-    key = f"{record.key} = " if record.key is not None else ""
-    return f"{place(record.partition)}:{record.offset} {key}{record.value if record.value is not None else 'null'}"

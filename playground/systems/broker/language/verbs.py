@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from lark import Token
@@ -15,12 +15,15 @@ from playground.io.amounts import whole_in, write_duration, write_size
 from playground.io.escaping import brief
 from playground.io.ranges import CLIENTS, COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_of
 from playground.session.language.quoting import quote, write_key, write_place
-from playground.session.language.requests import Request
+from playground.session.language.requests import Received, Request
 from playground.session.language.values import Ask, Group, Several
 from playground.session.language.words import GrammarError, Words, only_flags
 from playground.session.language.write import write_group
 from playground.systems.broker.language import consumers
 from playground.systems.broker.settings import PARTITIONS, RANGES
+
+if TYPE_CHECKING:
+    from playground.systems.broker.narration.ledger import BrokerLedger
 
 CONFIG = {
     "min-isr": "min_insync_replicas",
@@ -356,6 +359,10 @@ def _value(flag: str, value: object) -> str:
             return str(value)
 
 
+def _received(ledger: BrokerLedger, request_id: int, skipped: int) -> Received:
+    return ledger.received.describe(request_id, skipped)
+
+
 REQUESTS: dict[type[Record], Request] = {
     commands.CreateTopic: Request("topic create", _create),
     commands.DeleteTopic: Request("topic delete", lambda command: f"topic delete {write_key(command.topic)}"),
@@ -368,8 +375,11 @@ REQUESTS: dict[type[Record], Request] = {
         with_client=lambda command, client: (
             f"group {write_key(command.group)} add {client}" if not command.topics else ""
         ),
+        received=_received,
     ),
-    commands.ConsumeWithoutAutoStore: Request("consume", lambda command: f"{_consume(command)} --auto-store false"),
+    commands.ConsumeWithoutAutoStore: Request(
+        "consume", lambda command: f"{_consume(command)} --auto-store false", received=_received
+    ),
     commands.ReadPartition: Request(
         "consume", lambda command: f"consume {_partition(command.partition)}{_offset(command.offset)}"
     ),

@@ -30,6 +30,7 @@ from nodes.world import World
 from playground.io.packed_list import PackedList
 from playground.systems.broker.checks.lost_records import acknowledged_by
 from playground.systems.broker.lookup import cleanup_policies, client_of, leading_replicas, newest_image
+from playground.systems.broker.narration.received import ReceivedRecords
 
 Place = tuple[str, TopicPartition]
 """A group's name and a partition."""
@@ -123,6 +124,7 @@ class BrokerLedger:
         self._sent: PackedList[tuple[str, str, int]] = PackedList()
         """A (topic, value, 1) for each produced record. An entry with -1 cancels one that was only a retry."""
         self.acknowledged: PackedList[AcknowledgedRecord] = PackedList()
+        self.received = ReceivedRecords()
         self._idle_since: dict[str, int] = {}
         """By client that has lost all its partitions in a rebalance: when it lost them."""
         self._group_of: dict[str, str] = {}
@@ -170,6 +172,7 @@ class BrokerLedger:
                 self._record_request(turn.node, effect.request_id, effect.command)
             elif type(effect) is Answer:
                 self._record_result(turn, effect.request_id, effect.result)
+        self.received.observe(turn)
         self._track_idle_time(turn)
 
     def _record_request(self, client: str, request_id: int, command: Record) -> None:
