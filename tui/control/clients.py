@@ -6,30 +6,19 @@ The requests are ordinary commands, so they are recorded, rewound and saved like
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from textual.actions import SkipAction
 
-from playground.session.session import Session
-from tui.capture.sent_requests import reach_of
 from tui.control.following import FollowControl
 from tui.control.playback import Playback
 from tui.control.voice import Voice
+from tui.dashboard.client_requests import application_clients, read_commands, readers, send, write_commands
+from tui.dashboard.client_rows import selected_response, visible_rows
 from tui.dashboard.layout import CLIENTS, STORY
 from tui.dashboard.picture import Viewpoint
-from tui.input.actions import consumers, idle_clients
 from tui.input.key_commands import CannotNow
-
-if TYPE_CHECKING:
-    from tui.live.responses import Response, Responses, Row
-
-
-def application_clients(session: Session) -> list[str]:
-    """Return the clients that the panel can use: those that are not consumers or gateways, or else the consumers."""
-    spec = session.spec
-    usable = [name for name in spec.clients if name not in (*spec.gateways, *idle_clients(session))]
-    consuming = {consumer.name for consumer in consumers(session)}
-    return [name for name in usable if name not in consuming] or usable
+from tui.live.response_text import explanation
+from tui.live.responses import Response, Responses, Row
 
 
 class ClientControl:
@@ -59,14 +48,9 @@ class ClientControl:
         self._voice.attempt(self._write)
 
     def _write(self) -> None:
-        from tui.dashboard.client_rows import next_value
-
         self._open()
         panel = self.view.client_panel
-        columns = self._responses.columns
-        value = next_value(self._responses.rows(tuple(columns)))
-        commands = {service: columns[service].write_command(value, panel.acks) for service in self._services}
-        self._send(commands, [panel.client])
+        self._send(write_commands(self._responses, self._services, panel.acks), [panel.client])
 
     def action_client_read(self) -> None:
         """Read the value from every visible system, on the current client and on one other."""
@@ -74,18 +58,8 @@ class ClientControl:
 
     def _read(self) -> None:
         self._open()
-        commands = {service: self._responses.columns[service].read_command() for service in self._services}
-        self._send(commands, self._readers())
-
-    def _readers(self) -> list[str]:
-        """Return the current client and one other, from another side of a partition if there is one."""
-        session = self._playback.run.session
-        clients = application_clients(session)
-        current = self.view.client_panel.client
-        sides = {name: reach_of(session.world, name, session.spec.clients).servers for name in clients}
-        others = [name for name in clients if name != current and session.world.node(name).up]
-        others.sort(key=lambda name: sides[name] == sides[current])
-        return [name for name in clients if name in (current, *others[:1])]
+        clients = readers(self._playback.run.session, self.view.client_panel.client)
+        self._send(read_commands(self._responses, self._services), clients)
 
     def _send(self, commands: dict[str, str], clients: Sequence[str]) -> None:
         """Send each service's command from each of the clients that is up. Raises CannotNow if nothing can be sent."""
@@ -93,15 +67,10 @@ class ClientControl:
         running = [client for client in clients if run.session.world.node(client).up]
         if not running:
             raise CannotNow(f"{clients[0]} is down. Press {self.view.keys['client_switch']} to use another client.")
-        if not any(commands.values()):
+        if not commands:
             raise CannotNow("The visible systems cannot store a value now: the broker has no topic.")
 
-        with run.one_action():
-            for client in running:
-                for service, command in commands.items():
-                    if command:
-                        done = run.do(f"{service}: {command} on {client}", "key")
-                        run.awaited.pop(done.request_id or 0, None)  # The panel shows the response.
+        send(run, commands, running)
         self.view.client_panel.selected = None
         self._voice.say("")
 
@@ -167,7 +136,6 @@ class ClientControl:
 
     def _selected(self, rows: Sequence[Row], height: int) -> Response | None:
         from tui.dashboard.client_panel import section_heights
-        from tui.dashboard.client_rows import selected_response, visible_rows
 
         number = self.view.client_panel.selected
         return selected_response(visible_rows(rows, section_heights(height).requests, number), number)
@@ -188,7 +156,6 @@ class ClientControl:
         session = self._playback.run.session
         if text.strip() != "why" or not session.interventions or not session.interventions[-1].is_request:
             return None
-        from tui.live.response_text import explanation
 
         responses = self._responses
         latest = responses.of(tuple(responses.columns))

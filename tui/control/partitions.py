@@ -32,10 +32,10 @@ class Partitions:
         self._faults = faults
 
     def action_partition(self) -> None:
-        """Open the choice of a partition. In the tour, the leader already stands in the minority."""
+        """Open the choice of a partition. In the tour, a minority is already selected."""
         from playground.runs.commands.topology import side_label, voting
         from tui.dashboard.picture import machines_of, topology_on_screen
-        from tui.dashboard.sides import Sides, classic_choices, groups_of, leader_minority
+        from tui.dashboard.sides import Sides, classic_choices, groups_of
         from tui.dialogs.partition import PartitionWindow
 
         session = self._playback.run.session
@@ -56,8 +56,9 @@ class Partitions:
             sides.clear()
         if topology.cuts or len(groups_of(topology)) > 3:
             sides.warning = "Some cut links are not shown. Press h to heal them."
-        if self._touring.opened("partition") and sides.present is None:
-            sides.across = leader_minority(session, leader or servers[0])
+        tour = self._touring.tour
+        if tour is not None and tour.opened("partition") and sides.present is None:
+            sides.across = tour.minority(self._playback.run, leader or servers[0])
         cut = partial(sides.command, session)
         self._screen.app.push_screen(PartitionWindow(sides, machines, self._glyphs, cut, self._picked))
 

@@ -14,8 +14,9 @@ from playground.io.folders import data_folder
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
+from tui.dashboard.client_state import ClientPanel
 from tui.dashboard.picture import Spotlight, Viewpoint
-from tui.dashboard.tour import ELECTING, Tour
+from tui.dashboard.tour import ELECTING, TOUR_ACKS, Tour
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
 from tui.widgets.keybar import CoachLine
@@ -53,6 +54,8 @@ class Touring:
         """The commands that it has seen, with their instants. They happen again when the user replays the past."""
         self._subject = self._tile = ""
         """The node and the service that the tour has selected last."""
+        self._writer = ""
+        """The client that the tour has chosen last in the client panel; "" if it has not set up the panel."""
         self._holds_time = False
         """Whether time stands because the tour has stopped it. The user's next command then lets it run."""
         self._was_covered = False
@@ -89,6 +92,7 @@ class Touring:
         if (tour := self.tour) is not None:
             self._left = None if tour.is_at_last_step else tour
             self._end()
+            self._playback.run.allows_slow_motion = False  # The user no longer wants to watch the step's reaction.
             again = "take it again" if tour.is_at_last_step else "resume it"
             self._voice.say(f"You have left the tour. Press {self._keys['tutor']} to {again}.")
 
@@ -103,11 +107,23 @@ class Touring:
             return
         self._is_aiming = True
         view.spotlight = tour.spotlight(run)
+        self._set_up_panel(tour, view.client_panel)
         service = tour.service(run)
         # A zoom stays where the user has put it, and the console keeps the service to which its requests go.
         if service != self._tile and not (view.zoom or run.following or self._screen.has_class("typing")):
             self._tile = service
             self._selection.select_service(service)
+
+    def _set_up_panel(self, tour: Tour, panel: ClientPanel) -> None:
+        """Choose the client for the write that the tour suggests, and close the panel after the partition steps."""
+        writer = tour.writer(self._playback.run)
+        if writer and writer != self._writer:
+            self._writer = panel.client = writer
+            panel.acks = TOUR_ACKS
+        elif self._writer and not tour.is_in_partition_steps:
+            self._writer = ""
+            panel.acks = "all"
+            panel.is_open = False
 
     def action_tutor(self) -> None:
         """Leave the tour, or start or resume it."""

@@ -12,8 +12,9 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
+from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.session.plugin.client_panel import KEY, PanelColumn
+from playground.session.plugin.client_panel import KEY, PanelColumn, Replica
 from playground.status.words import in_tenths
 from tui.capture.sent_requests import reach_of
 from tui.dashboard.about import wrapped
@@ -30,6 +31,8 @@ _FEWEST_REQUESTS = 4
 """Rows for a write and a read of two clients."""
 _GAP = 2
 """Columns before each cell. One of them is for the mark of the selected cell."""
+_USUAL_CELL = len("apple: n1 n2 n3")
+"""Columns for a value with three replicas."""
 _WIDE = 100
 """From this width on, the panel has a full border."""
 
@@ -128,7 +131,9 @@ def _draw_keys(canvas: Canvas, picture: Picture, responses: Responses, services:
         hints = ["arrows: select", "enter: replay", f"{keys['out']}: back", *hints]
     else:
         hints += [f"{keys['next_pane']}: select", f"{keys['out']}: close", "enter: replay"]
-    draw_hint(canvas, canvas.height - 1, *hints, after=0, color=canvas.colors.text)
+    draw_hint(
+        canvas, canvas.height - 1, *hints, after=len(view.message) + 2 if view.message else 0, color=canvas.colors.text
+    )
 
 
 def _lay_out(
@@ -136,28 +141,42 @@ def _lay_out(
 ) -> tuple[list[str], list[int]]:
     """Return the label of each row, and the edges of the services' columns.
 
-    The labels are the longest that leave every cell room for its shortest wording. The columns are equal if that is
-    enough for all of them, and otherwise as wide as their content.
+    The labels are the longest that leave the cells enough room. The columns are equal if that is enough for all of
+    them, and otherwise each gets the room for its shortest wordings first.
     """
-    needs = []
+    needs, wishes = [], []
     for service in services:
-        cells = [row.responses[service] for row in rows if service in row.responses]
-        texts = [picture.heading(service)[0], *(cell_wordings(cell, picture.run.now)[-1] for cell in cells)]
-        needs.append(_GAP + max(map(cell_len, texts)))
+        cells = [cell_wordings(row.responses[service], picture.run.now) for row in rows if service in row.responses]
+        need = max(map(cell_len, [picture.heading(service)[0], *(wordings[-1] for wordings in cells)]))
+        needs.append(_GAP + need)
+        wishes.append(_GAP + max(need, _USUAL_CELL, *(cell_len(wordings[0]) for wordings in cells)))
 
-    candidates = _label_wordings(responses, rows, services)
-    for labels in candidates:
+    is_wide = width >= _WIDE
+    for labels in _label_wordings(responses, rows, services):
         first = max(map(cell_len, ("on the servers", *labels)))
-        if first + sum(needs) <= width:
+        if first + sum(needs if is_wide else wishes) <= width:
             break
-    if width >= _WIDE:  # Leave room for a side, so that the columns do not move when a partition starts.
+    if is_wide:  # Leave room for a side, so that the columns do not move when a partition starts.
         first = max(first, min(cell_len(f"10.0 s app1 (majority) put {KEY}=apple"), width - sum(needs)))
 
     room = width - first
-    if max(needs) * len(needs) <= room:
-        needs = [1] * len(needs)
-    edges = [first + room * sum(needs[:count]) // sum(needs) for count in range(len(needs) + 1)]
+    if max(needs if is_wide else wishes) * len(needs) <= room:
+        weights = [1] * len(needs)
+    else:
+        weights = _widened(needs, wishes, room)
+    edges = [first + room * sum(weights[:count]) // sum(weights) for count in range(len(weights) + 1)]
     return [clip(label, first) for label in labels], edges
+
+
+def _widened(needs: Sequence[int], wishes: Sequence[int], room: int) -> list[int]:
+    """Return widths from `needs` up to `wishes` that fit into `room`. The narrowest column grows first."""
+    widths = list(needs)
+    while sum(widths) < room:
+        growing = [index for index, width in enumerate(widths) if width < wishes[index]]
+        if not growing:
+            break
+        widths[min(growing, key=widths.__getitem__)] += 1
+    return widths
 
 
 def _label_wordings(responses: Responses, rows: Sequence[Row], services: Sequence[str]) -> list[list[str]]:
@@ -211,24 +230,29 @@ def _draw_response(cell: Canvas, response: Response, selected: Response | None, 
 
 
 def _draw_replicas(cell: Canvas, column: PanelColumn) -> None:
-    """Draw each value with the servers that have it, such as `apple: n1 n2`. Regular values come first."""
-    servers: dict[tuple[str, str], dict[str, None]] = {}
-    for replica in column.replicas():
-        servers.setdefault((replica.state, replica.value), {})[replica.server] = None
-
-    lines: list[str] = []
-    for (state, value), names in sorted(servers.items()):
-        in_state = f" ({state})" if state else ""
-        entry = visible(f"{value}: {' '.join(names)}{in_state}")
-        must_share = len(servers) > cell.height
-        if lines and must_share and cell_len(f"{lines[-1]}; {entry}") <= cell.width:
-            lines[-1] += f"; {entry}"
-        else:
-            lines.append(entry)
-    if len(lines) > cell.height:  # The joined line is too long, so it ends with an ellipsis.
-        lines[cell.height - 1] = "; ".join(lines[cell.height - 1 :])
-    for y, line in enumerate(lines[: cell.height] or ["no value"]):
+    """Draw a line for each value, with the servers that have it. Without enough rows, the oldest share a line."""
+    replicas = column.replicas()
+    values = sorted({replica.value for replica in replicas})
+    lines = [_replica_line(value, replicas, cell.width) for value in values]
+    while len(lines) > cell.height:
+        lines[:2] = ["  ".join(lines[:2])]
+    for y, line in enumerate(lines or ["no value"]):
         cell.fitted(0, y, line, cell.colors.text if lines else "")
+
+
+def _replica_line(value: str, replicas: Sequence[Replica], width: int) -> str:
+    """Return a line such as `apple: n1 n2, n5 (hint)`, or a shorter form that fits into `width`."""
+    own = [replica for replica in replicas if replica.value == value]
+    groups = {}
+    for state in sorted({replica.state for replica in own}):
+        groups[state] = " ".join(dict.fromkeys(replica.server for replica in own if replica.state == state))
+
+    long = ", ".join(f"{names} ({state})" if state else names for state, names in groups.items())
+    short = ", ".join(f"{names} {state}".rstrip() for state, names in groups.items())
+    count = counted(len({replica.server for replica in own}), "node")
+    wordings = [visible(f"{value}: {servers}") for servers in (long, short, " ".join(groups.values()))]
+    wordings.append(visible(f"{value}: {count}"))
+    return first_fit(wordings, width) or wordings[-1]
 
 
 def _draw_explanations(canvas: Canvas, picture: Picture, responses: Responses, explained: Sequence[Response]) -> None:

@@ -46,14 +46,14 @@ def visible_rows(rows: Sequence[Row], room: int, selected: int | None) -> list[R
 def by_urgency(rows: Sequence[Row]) -> list[Response]:
     """Return the responses in the order in which they need an explanation.
 
-    The responses to the latest key press come first if anything is unusual about them, and so do lost writes. Within
-    each group, the order is that of `Verdict`.
+    The responses to the latest key press come first if anything is unusual about them. Within each group, the order is
+    that of `Verdict`.
     """
     latest = rows[-1].sent_at if rows else 0
 
     def urgency(response: Response) -> tuple[bool, Verdict, int]:
         is_news = response.sent_at == latest and response.verdict is not Verdict.OK
-        return is_news or response.verdict is Verdict.LOST, response.verdict, response.sent_at
+        return is_news, response.verdict, response.sent_at
 
     responses = (response for row in rows for response in row.responses.values())
     return sorted(responses, key=urgency, reverse=True)

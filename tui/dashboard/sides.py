@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate, combinations, product
 
@@ -145,16 +145,17 @@ def _led_by(session: Session, leader: str) -> ServiceState:
     return voting(session, sorted(session.timelines, key=lambda name: session.timelines[name].leader != leader))
 
 
-def leader_minority(session: Session, leader: str) -> set[str]:
+def leader_minority(session: Session, leader: str, preferred: Sequence[str] = ()) -> set[str]:
     """The leader with as many servers as still leave a working majority without it, and with one client of several.
 
-    Servers that are down go with the leader first, since the majority has no use for them.
+    Servers that are down go with the leader first, since the majority has no use for them. The `preferred` ones are
+    next.
     """
     state = _led_by(session, leader)
     servers = state.servers.names
     across = {leader}
-    last_first = servers[::-1]
-    for name in sorted(last_first, key=state.servers.runs):
+    candidates = dict.fromkeys((*preferred, *reversed(servers)))
+    for name in sorted(candidates, key=state.servers.runs):
         rest = [server for server in servers if server not in across and server != name]
         if 2 * (len(across) + 1) < len(servers) and (not state.voters or state.has_quorum(rest)):
             across.add(name)

@@ -10,10 +10,10 @@ from typing import NamedTuple
 
 from playground.checks.harm import StaleRead
 from playground.figures.measure.load import FULL, PresentLoad
-from playground.io.escaping import visible
 from playground.status.state import ServiceState
 from playground.status.values import Health
 from playground.status.words import listed, they
+from tui.live.responses import Responses
 
 NOTICED = 400_000
 """Faults begin silently. After so long, a service that has nothing to work out counts as unaffected (us)."""
@@ -22,7 +22,7 @@ FELT = 1_000_000
 """A fault of the network must last so long for each tile to show what it does to the clients (us)."""
 
 READ = 6_000_000
-"""So long a partition is watched for a read of an old value. None may come, as with all clients on one side (us)."""
+"""How long the tour waits for a leader in the minority to step down. Without CheckQuorum it never does (us)."""
 
 QUEUED = 2_000_000
 """So long a higher load is watched at least, for the table to show what it costs (us)."""
@@ -41,11 +41,17 @@ class Situation(NamedTuple):
     waited: int
     """Since the action (us)."""
     stale_read: StaleRead | None = None
-    """The one that the ring's tile shows, if it has come since the action."""
+    """Unused. It keeps the positions of the released fields."""
     has_shards_down: bool = False
     """Whether the tile still counts some shards as down."""
     loads: Mapping[str, PresentLoad] = {}
     """Of this service and those beside it, by their titles."""
+    has_waiting_clients: bool = False
+    """Whether the service's tile reports an outage that its clients have not recovered from."""
+    responses: Responses | None = None
+    """The requests of the client panel."""
+    titles: Mapping[str, str] = {}
+    """The title of each service on the screen, by its name."""
 
 
 class Sight(NamedTuple):
@@ -66,9 +72,10 @@ def election(now: Situation) -> Sight | None:
     if not leader:
         return None
     if leader != now.old_leader:
-        return Sight(
-            f"{leader} has won votes from a majority (a quorum) and is the new {now.title} leader.", is_final=True
-        )
+        sentence = f"{leader} has won votes from a majority (a quorum) and is the new {now.title} leader."
+        if now.has_waiting_clients:
+            sentence += " The clients have not reached it yet."
+        return Sight(sentence, is_final=True)
     return Sight(f"{leader} still leads {now.title}, so no election is needed.", is_final=now.waited >= NOTICED)
 
 
@@ -86,7 +93,7 @@ def fail_over(now: Situation) -> Sight | None:
     if state.has_stuck_shards or not all(state.shard_leaders.values()):
         return None
     sentence = f"The broker continues without {dead}. Other nodes lead all partitions (failover), and clients retry."
-    return Sight(sentence, is_final=not now.has_shards_down)
+    return Sight(sentence, is_final=not (now.has_shards_down or now.has_waiting_clients))
 
 
 def moving_keys(now: Situation) -> Sight | None:
@@ -139,20 +146,11 @@ def partition(now: Situation) -> Sight | None:
         return None
     apart = _apart(state)
     if _are_behind(state, apart) and now.waited >= FELT:
-        if now.stale_read is not None and not any(state.members[name].leads for name in apart):
-            return _trade_off(now, now.stale_read)
         lags = they(apart, "is falling", "are falling", 3)
         sentence = f"In {now.title}, only the majority side commits writes. {lags} behind."
-        return Sight(sentence, is_final=now.waited >= READ)
+        has_old_leader = any(state.members[name].leads for name in apart)
+        return Sight(sentence, is_final=not has_old_leader or now.waited >= READ)
     return Sight(f"{leader} leads {now.title} on the majority side. Watch the logs on both sides.")
-
-
-def _trade_off(now: Situation, read: StaleRead) -> Sight:
-    """The two ways to meet a partition: refuse, or answer with what one has."""
-    how = "returns old data" if read.is_plain else "responds but misses a write"
-    example = visible(f"{read.client} read {read.key} and got {read.answer}, {read.instead}")
-    sentence = f"{now.title}'s minority rejects requests. The ring {how} (a stale read): {example}."
-    return Sight(sentence, is_final=read.is_plain or now.waited >= READ)
 
 
 def full_leader(now: Situation) -> Sight | None:

@@ -20,14 +20,24 @@ from typing import NamedTuple
 from playground.figures.measure.load import PresentLoad
 from playground.runs.commands.topology import topology_of
 from playground.session.load import load_of
-from tui.dashboard import sights
+from playground.session.plugin.client_panel import Acks
+from tui.capture.sent_requests import reach_of
+from tui.dashboard import client_sights, sights
+from tui.dashboard.client_requests import application_clients
+from tui.dashboard.client_state import ClientPanel
 from tui.dashboard.picture import Spotlight
+from tui.dashboard.sides import leader_minority
 from tui.dashboard.sights import NOTICED, Sight, Situation
 from tui.input.actions import LOADS
 from tui.live.live import LiveRun
+from tui.live.response_text import side_of
+from tui.live.responses import Row
 
 RESULT_TIMEOUT = 8_000_000
 """How long the tour waits for a result, which other faults can delay indefinitely (virtual microseconds)."""
+
+TOUR_ACKS: Acks = "1"
+"""The setting for the tour's writes to the broker. With acks=all, its minority would time out just as Raft's does."""
 
 # The values of `Step.part`. They identify a service by what it can do, and not by its name.
 ELECTING = "elect"
@@ -66,6 +76,10 @@ class Step(NamedTuple):
     """Whether the tiles of the other services are dimmed during the description."""
     is_repair: bool = False
     """Whether the step undoes a fault. A repair can be skipped, and is watched until the services have recovered."""
+    side: str = ""
+    """For a write: the side of the partition from which to send it, "minority" or "majority"."""
+    needs_write: bool = False
+    """Whether the step is omitted unless the user has written a value with the client panel."""
 
 
 STEPS = (
@@ -86,6 +100,7 @@ STEPS = (
         does="cut one of {node}'s links",
         ask="The network can fail too. What if just two nodes cannot reach each other?",
         sight=sights.cut_link,
+        dims=True,
     ),
     Step(number=4, action="heal", does="heal the link", is_repair=True),
     Step(
@@ -95,7 +110,12 @@ STEPS = (
         ask="A network partition splits the nodes into groups that cannot reach each other.",
         sight=sights.partition,
     ),
+    Step(5, "client_write", "write a value from the minority side", sight=client_sights.written, side="minority"),
+    Step(5, "client_write", "write another value from the majority side", sight=client_sights.written, side="majority"),
+    Step(5, "client_read", "read it on both sides", sight=client_sights.read_in_partition, needs_write=True),
     Step(number=5, action="heal", does="heal the network", is_repair=True),
+    Step(5, "client_read", "read it again", sight=client_sights.read_after_heal, needs_write=True),
+    Step(number=5, action="pause", does="close the panel and continue", needs_write=True),
     Step(
         number=6,
         action="what_if",
@@ -155,7 +175,8 @@ class Tour:
     - `acted`: a command that performs an upcoming step's action starts WATCHING that step.
     - `advance_on_result`: once the watched step has its result, or after `RESULT_TIMEOUT`, the tour is ASKING at the
       next step.
-    - `go_on`: a step without an `ask` text shows the previous result (`is_at_result`) until this starts WATCHING it.
+    - `go_on`: a step without an `ask` text shows the previous result (`is_at_result`) until this starts WATCHING it,
+      or completes it if it has no `sight`.
     - `opened` and `closed`: opening an upcoming step's window moves to that step. Closing the window completes the
       step if it has no `sight`.
 
@@ -184,6 +205,13 @@ class Tour:
         self._killed: list[str] = []
         """The nodes that the user has killed during the tour."""
 
+        self._panel = ClientPanel()
+        """Reads the client panel's requests from the run."""
+        self._seen_requests: set[tuple[int, str | None]] = set()
+        """The instant and the written value of each of those requests that `acted` has seen."""
+        self._shown_index = 0
+        """The index of the step that was watched last."""
+
     @property
     def step(self) -> Step:
         """The current step."""
@@ -201,8 +229,8 @@ class Tour:
 
     @property
     def _described_step(self) -> Step:
-        """The step that the text is about: the previous one while its result is shown, or else the current one."""
-        return self._steps[self._index - 1] if self.is_at_result else self.step
+        """The step that the text is about: the last watched one while its result is shown, or else the current one."""
+        return self._steps[self._shown_index] if self.is_at_result else self.step
 
     def _upcoming_index(self, action: str) -> int | None:
         """Return the index of the step that `action` starts, or None if no such step may come next.
@@ -230,6 +258,14 @@ class Tour:
         if action == "kill":
             self._killed += arguments
 
+        if verb.endswith(":") and (row := self._request_at(run, at)) is not None:
+            # One key press sends a command to each service, and a read comes from two clients.
+            if (at, row.written) in self._seen_requests:
+                return
+            self._seen_requests.add((at, row.written))
+            if self._has_written(run):
+                action = "client_read" if row.written is None else "client_write"
+
         index = self._upcoming_index(action)
         if index is None:
             self._is_off_script = True
@@ -243,7 +279,10 @@ class Tour:
 
     def go_on(self, run: LiveRun) -> None:
         """Start watching the current step, because the user has read a result and resumed the run."""
-        self._start_watching(self._index, run.now)
+        if self.step.sight is None and not self.step.is_repair:
+            self._go_to_step(self._index + 1, Phase.ASKING)
+        else:
+            self._start_watching(self._index, run.now)
 
     def opened(self, action: str) -> bool:
         """Move to the upcoming step whose window the user has opened, and return whether `action` has such a step."""
@@ -266,6 +305,7 @@ class Tour:
 
     def _start_watching(self, index: int, since: int) -> None:
         self._go_to_step(index, Phase.WATCHING)
+        self._shown_index = index
         self._watching_since = since
 
     def _go_to_step(self, index: int, phase: Phase) -> None:
@@ -275,7 +315,7 @@ class Tour:
         self._window_action = ""
 
     def _skip_if_done(self, run: LiveRun) -> None:
-        """Skip the current prompt if the user has already made the repair, or reached the highest load, another way."""
+        """Skip the prompts that no longer apply, such as a repair that the user has already made another way."""
         if self.phase is not Phase.ASKING:
             return
 
@@ -284,8 +324,17 @@ class Tour:
         if self.step.action == "more_load" and load >= highest_load:
             self._last_load = load
             self._start_watching(self._index, run.now)
-        elif self.step.is_repair and self._is_repaired(run, load):
+        elif self._is_unnecessary(run, load):
             self._go_to_step(self._index + 1, Phase.ASKING)
+            self._skip_if_done(run)
+
+    def _is_unnecessary(self, run: LiveRun, load: float) -> bool:
+        """Return whether the current step has nothing to act on."""
+        if self.step.side:
+            return not self._client_on(run, self.step.side)
+        if self.step.needs_write:
+            return not self._has_written(run)
+        return self.step.is_repair and self._is_repaired(run, load)
 
     def _is_repaired(self, run: LiveRun, load: float) -> bool:
         """Return whether the current step, which is a repair, has nothing left to repair."""
@@ -297,6 +346,51 @@ class Tour:
         session = run.session
         servers = tuple(session.state(self._service).servers)
         return topology_of(session.world, servers, session.spec.clients).is_whole
+
+    # ------------------------------------------------------------ the client panel
+
+    def _requests(self, run: LiveRun) -> list[Row]:
+        responses = self._panel.responses(run)
+        return responses.rows(tuple(responses.columns))
+
+    def _request_at(self, run: LiveRun, at: int) -> Row | None:
+        """Return the last of the panel's requests that was sent at the instant `at`, if there is one."""
+        return next((row for row in reversed(self._requests(run)) if row.sent_at == at), None)
+
+    def _has_written(self, run: LiveRun) -> bool:
+        return any(row.written is not None for row in self._requests(run))
+
+    def _client_on(self, run: LiveRun, side: str) -> str:
+        """Return a running client on that side of a network partition, or "" if there is none."""
+        session = run.session
+        for client in application_clients(session):
+            reach = reach_of(session.world, client, session.spec.clients)
+            if session.world.node(client).up and side_of(self._panel.responses(run), reach, (self._service,)) == side:
+                return client
+        return ""
+
+    def minority(self, run: LiveRun, leader: str) -> set[str]:
+        """Return the nodes to suggest as the minority of a partition. `leader` is the Raft leader.
+
+        To show a lost write, the minority needs the broker that leads the partition of the panel's key, and none of its
+        followers. It has the Raft leader too, unless that is such a follower.
+        """
+        columns = self._panel.responses(run).columns.values()
+        replicas = next(filter(None, (column.replica_set() for column in columns)), ())
+        if not replicas:
+            return leader_minority(run.session, leader)
+        servers = (leader, *reversed(run.session.state(self._service).voters))
+        return leader_minority(run.session, replicas[0], preferred=[name for name in servers if name not in replicas])
+
+    def writer(self, run: LiveRun) -> str:
+        """Return the client from which the user's next write should come, or "" if no write is upcoming."""
+        index = self._upcoming_index("client_write")
+        return "" if index is None else self._client_on(run, self._steps[index].side)
+
+    @property
+    def is_in_partition_steps(self) -> bool:
+        """Whether the tour is at the steps that use the client panel."""
+        return any(step.side and step.number == self.step.number for step in self._steps)
 
     # ------------------------------------------------------------ waiting for results
 
@@ -323,8 +417,12 @@ class Tour:
         if step.sight is None:
             is_reacting = any(run.monitor.status(name).episode for name in run.watched)
             has_load_trouble = any(load.troubled for load in _loads_by_title(run).values())
+            is_panel_shown = self.is_in_partition_steps and self._has_written(run)
+            below = "The table shows the impact of each action."
+            if is_panel_shown:
+                below = "The panel shows the value on each server."
             return Sight(
-                "The tiles show the systems recovering. The table shows the impact of each action.",
+                f"The tiles show the systems recovering. {below}",
                 is_final=waited >= NOTICED and not (is_reacting or has_load_trouble),
             )
 
@@ -341,15 +439,17 @@ class Tour:
     def _situation(self, run: LiveRun, service: str, waited: int) -> Situation:
         """Collect the facts from which a step's `sight` describes `service`, `waited` microseconds after the action."""
         title = run.monitor.title(service)
-        stale_reads = (monitor.harm.example_since(self._watching_since) for monitor in run.monitor.services.values())
+        monitor = run.monitor.services[service]
         return Situation(
             state=run.session.state(service),
             title=title,
             old_leader=self._old_leader,
             waited=waited,
-            stale_read=next(filter(None, stale_reads), None),  # The first that any service has.
-            has_shards_down=bool(run.monitor.services[service].shards_down()),
+            has_shards_down=bool(monitor.shards_down()),
             loads=_loads_by_title(run),
+            has_waiting_clients=monitor.outcome().is_unserved,
+            responses=self._panel.responses(run),
+            titles={name: run.monitor.title(name) for name in run.watched},
         )
 
     # ------------------------------------------------------------ what the tour shows

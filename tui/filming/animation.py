@@ -17,11 +17,12 @@ from playground.io.svg import Svg, element, picture
 from playground.runs.narration.following.follower import sample
 from playground.session.default_cluster import showcase
 from tui.dashboard.board import Board
+from tui.dashboard.client_requests import read_commands, readers, send, write_commands
 from tui.dashboard.layout import TILE
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import paint_board
-from tui.dashboard.sides import leader_minority, partition_command
-from tui.dashboard.tour import ON_LOAD, Phase, Tour
+from tui.dashboard.sides import partition_command
+from tui.dashboard.tour import ON_LOAD, TOUR_ACKS, Phase, Tour
 from tui.drawing.paper import Paper, Row
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix
@@ -85,17 +86,18 @@ def pictures() -> Iterator[Paper]:
         view.pace = run.pace_words()
         view.spotlight = tour.spotlight(run)
         view.service = tour.service(run)
+        view.client_panel.is_open &= tour.is_in_partition_steps
         taken = board.take(run, view, FRAME)
         if tour.is_at_result:
             yield from [_page(paint_board(taken, BOARD, LOOK), _caption(run, tour, view.node))] * READING
-            _go_on(run, tour, service, view.node)
+            _go_on(run, tour, service, view)
             continue
         if frames % KEPT == 0:
             yield _page(paint_board(taken, BOARD, LOOK), _caption(run, tour, view.node))
         frames = frames + 1
         waited = waited + 1 if tour.phase is Phase.ASKING else 0
         if waited > READING * KEPT:
-            _go_on(run, tour, service, view.node)
+            _go_on(run, tour, service, view)
         run.play(FRAME)
         tour.advance_on_result(run)
 
@@ -132,15 +134,19 @@ def _followed_write(run: Replay, board: Board, view: Viewpoint) -> Iterator[Pape
     view.zoom = ""
 
 
-def _go_on(run: Replay, tour: Tour, service: str, node: str) -> None:
+def _go_on(run: Replay, tour: Tour, service: str, view: Viewpoint) -> None:
     """Press the key that the tour waits for."""
     action = tour.step.action
+    node = view.node
     state = run.session.state(service)
     if action == "pause":
         tour.go_on(run)
         return
+    if action in ("client_write", "client_read"):
+        _use_panel(run, tour, view)
+        return
     if action == "partition":
-        command = partition_command(run.session, leader_minority(run.session, state.leader))
+        command = partition_command(run.session, tour.minority(run, state.leader))
     elif action == "links":
         command = f"cut {node} -- {next(name for name in state.voters if name != node)}"
     elif action == "heal":
@@ -150,6 +156,20 @@ def _go_on(run: Replay, tour: Tour, service: str, node: str) -> None:
     else:
         command = f"{action} {node}"
     tour.acted(run.do(command).text, run, run.now)
+
+
+def _use_panel(run: Replay, tour: Tour, view: Viewpoint) -> None:
+    """Send the write or the read of the client panel that the tour waits for."""
+    panel = view.client_panel
+    panel.is_open = True
+    panel.acks = TOUR_ACKS
+    responses = panel.responses(run)
+    if tour.step.action == "client_write":
+        panel.client = tour.writer(run)
+        send(run, write_commands(responses, run.watched, panel.acks), [panel.client])
+    else:
+        send(run, read_commands(responses, run.watched), readers(run.session, panel.client))
+    tour.acted(run.session.interventions[-1].text, run, run.now)
 
 
 def _name(color: Color | None) -> str:

@@ -57,7 +57,7 @@ class Replay(LiveRun):
 
     def tempo(self, seconds: float) -> Tempo:
         """What the automatic pace chooses for a frame of this length."""
-        return self._pacer.decide(seconds, self.watched, awaits_step=False)
+        return self._pacer.decide(seconds, self.watched, awaits_step=False, awaits_timeout=self._awaits_timeout())
 
     @property
     def stride(self) -> int:

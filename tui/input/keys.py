@@ -94,10 +94,11 @@ MAIN_KEYS: tuple[Key, ...] = (
 CLIENT_KEYS: tuple[Key, ...] = (
     Key("client_write", "i", "i", "Write", "Open the client panel, and write a value to all visible systems."),
     Key("client_read", "g", "g", "Read", "Open the client panel, and read that value back on two clients."),
-    Key("client_switch", "X", "X", "Switch client", "Choose the client that writes, and so its side of a partition."),
-    Key("client_acks", "Y", "Y", "Acks", "Switch the client panel's broker writes between acks=all and acks=1."),
-)
-"""The keys of the client panel. A lesson has no such panel, and uses the same keys for other actions."""
+    Key("client_switch", "at", "@", "Switch client", "Choose the client that writes, and so its side of a partition."),
+    Key("client_acks", "number_sign", "#", "Acks",
+        "Switch the client panel's broker writes between acks=all and acks=1."),
+)  # fmt: skip
+"""The keys of the client panel. A lesson has no such panel, and uses its letters for other actions."""
 
 KEYS: tuple[Key, ...] = (
     *MAIN_KEYS,
@@ -209,6 +210,7 @@ FIRST_PAGE = {
         "add_consumer": "Add a consumer",
     },
     "Understand": {
+        "client_write": "Write a value as a client",
         "diagram": "Sequence diagram",
         "why": "Why did that happen?",
         "repeat": "Replay it step by step",
@@ -275,8 +277,8 @@ OPTIONAL = (
     "forth",
     "grow",
     "repeat",
-    "links",
     "client_write",
+    "links",
     "partition",
 )
 """The actions that the footer drops, in this order, until the others fit into one row."""

@@ -65,6 +65,9 @@ UNNOTICED_DELAY = 1.0
 BLANK_STEPS = 1_000
 """A step skips at most this many agenda items without a visible effect, such as timers that were reset."""
 
+BLOCKED = range(100_000, 30_000_000)
+"""The ages at which a pending request of the client panel is fast-forwarded. Some clients never time out."""
+
 TIME_PER_KEYFRAME = 7
 """The least real time between two keyframes, as a multiple of the time that it took to save the earlier one."""
 QUICK_REPLAY = 0.11
@@ -192,6 +195,8 @@ class LiveRun:
         """Set if the run presents a scenario, and so stops at its end to show the result."""
         self.awaited: dict[int, str] = {}
         """The text of each user request whose response has not been shown yet, by request id."""
+        self.panel_requests: dict[int, int] = {}
+        """When each request of the client panel was sent, by request id, until it has a response."""
 
     def _init_time_travel(self, session: Session) -> None:
         """Start with one branch, and with no keyframe to go back to."""
@@ -220,6 +225,8 @@ class LiveRun:
     def _init_pacing(self, session: Session, pace: Pace) -> None:
         """Start at the world's present instant, with no frame in progress."""
         self.pace = pace
+        self.allows_slow_motion = True
+        """Whether the automatic pace slows down for a reaction. Each command sets this again."""
         self.real_speed = 0.0
         """Virtual seconds per real second, over the last frame."""
         self._slowdown = SlowdownDetector()
@@ -474,11 +481,22 @@ class LiveRun:
     def _apply_automatic_pace(self, seconds: float) -> int:
         """Adopt the speed that the pacer chooses, and return the goal for a frame of `seconds`."""
         story_has_more_steps = self.story is not None and self.story.due() is not None
-        speed = self._pacer.decide(seconds, self.watched, story_has_more_steps).speed
+        speed = self._pacer.decide(seconds, self._paced_services, story_has_more_steps, self._awaits_timeout()).speed
         self._hurrying = True
         if speed and speed != self.pace.speed:
             self.pace = replace(self.pace, speed=speed)  # So + and - continue from what the user sees.
         return self.horizon + round(seconds * speed * 1e6)
+
+    def _awaits_timeout(self) -> bool:
+        """Return whether a request of the client panel is blocked, and forget those that have a response."""
+        outcome = self.session.outcome
+        self.panel_requests = {request: at for request, at in self.panel_requests.items() if outcome(request) is None}
+        return any(self.now - sent_at in BLOCKED for sent_at in self.panel_requests.values())
+
+    @property
+    def _paced_services(self) -> tuple[str, ...]:
+        """The services for which the automatic pace slows down."""
+        return self.watched if self.allows_slow_motion else ()
 
     def pace_words(self) -> str:
         """Describe the pace for the header, such as "paused", "1/4 speed" or "slowed down for Raft's election"."""
@@ -510,7 +528,7 @@ class LiveRun:
     def _should_slow_down(self) -> bool:
         """Return whether something has started that calls for a slower pace than this frame's."""
         if self.pace.automatic:
-            return self._pacer.is_overtaken(self.watched)
+            return self._pacer.is_overtaken(self._paced_services)
         return not self.waiting
 
     @property
@@ -759,6 +777,7 @@ class LiveRun:
         self.settle()
 
         self._pacer.skip()
+        self.allows_slow_motion = True
         if self.following is not None:
             self.following.show_all()
         self.rushing_to = None

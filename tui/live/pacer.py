@@ -186,8 +186,12 @@ class Pacer:
         for attention in self._attention.values():
             attention.refresh()
 
-    def decide(self, seconds: float, watched: Sequence[str], awaits_step: bool) -> Tempo:
-        """The tempo of a frame of `seconds`. With `awaits_step`, a scenario has more to come."""
+    def decide(self, seconds: float, watched: Sequence[str], awaits_step: bool, awaits_timeout: bool = False) -> Tempo:
+        """Choose the tempo of a frame of `seconds`.
+
+        With `awaits_step`, a scenario has more to come. With `awaits_timeout`, the user is waiting for a request that
+        is blocked, so all idle time is skipped.
+        """
         self._holding -= seconds
         self._lingered += seconds
         self._take_news(watched)
@@ -200,7 +204,7 @@ class Pacer:
         statuses = {name: self._status(name) for name in watched}
         self._listen([name for name in watched if statuses[name].episode], len(watched) == 1)
         now = self._world.now
-        is_late = self._is_late(watched)
+        is_late = awaits_timeout or self._is_late(watched)
         wanted = {name: self._attention[name].wanted_tempo(statuses[name], now, is_late) for name in watched}
         tempos = {name: tempo for name, tempo in wanted.items() if tempo is not None}
         self._quiet_until = min((self._quiet_end(name, statuses[name]) for name in tempos), default=inf)
@@ -209,7 +213,8 @@ class Pacer:
         else:
             self._idled += seconds
             self._lingered = 0.0
-        self.tempo = min(tempos.values(), default=self._idle(awaits_step))
+        idle = Tempo(FASTEST, "fast-forward to the response") if awaits_timeout else self._idle(awaits_step)
+        self.tempo = min(tempos.values(), default=idle)
         for name, tempo in tempos.items():
             if tempo is self.tempo or self.tempo.speed >= DRAINING:
                 self._attention[name].spend(seconds, statuses[name])

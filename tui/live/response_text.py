@@ -55,7 +55,7 @@ def _cell_wordings(response: Response, now: int) -> tuple[str, ...]:
         case Verdict.STALE:
             return (f"! {values} (stale)",)
         case Verdict.CONFLICT:
-            return (f"! {values} (conflict)",)
+            return f"! {values} (conflict)", f"! {len(response.values)} values (conflict)", "! (conflict)"
         case Verdict.EMPTY:
             return ("! nothing",)
         case Verdict.CONCURRENT:
@@ -73,14 +73,20 @@ def _after(response: Response) -> str:
 
 def client_label(responses: Responses, client: str, reach: Reach | None, services: Sequence[str]) -> str:
     """Return the client's name, with its side if it is in a network partition: `app2 (minority)`."""
+    side = side_of(responses, reach, services)
+    return f"{client} ({side})" if side else client
+
+
+def side_of(responses: Responses, reach: Reach | None, services: Sequence[str]) -> str:
+    """Return "majority", "minority", "half" or "isolated" for a client in a network partition, and otherwise ""."""
     if reach is None or not reach.is_partitioned:
-        return client
+        return ""
     if not reach.servers:
-        return f"{client} (isolated)"
+        return "isolated"
     reached, total = voters_reached(responses, reach, services)
     if 2 * reached == total:
-        return f"{client} (half)"
-    return f"{client} ({'majority' if 2 * reached > total else 'minority'})"
+        return "half"
+    return "majority" if 2 * reached > total else "minority"
 
 
 def voters_reached(responses: Responses, reach: Reach, services: Sequence[str]) -> tuple[int, int]:
@@ -114,8 +120,7 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
             with_setting = f" with {setting}" if setting else ""
             return f"{request} was acknowledged{with_setting}, and then lost", response.detail
         case Verdict.STALE:
-            missed = response.detail or "a newer value"
-            return f"{read} and missed {missed}, which was already acknowledged", column.why_stale()
+            return f"{read} and missed {_missed_write(responses, response)}", column.why_stale()
         case Verdict.CONFLICT:
             return read, "no writer had read the other's value, so the store keeps them all (siblings)"
         case Verdict.EMPTY:
@@ -126,6 +131,14 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
             return read, _origin(responses, response)
         case _:
             return f"{request} was acknowledged", column.why_acknowledged(response.operation)
+
+
+def _missed_write(responses: Responses, read: Response) -> str:
+    """Name the acknowledged write that a stale read does not show, such as `app1's berry`."""
+    if not read.detail:
+        return "an acknowledged write"
+    writers = [write.client for write in responses.of((read.service,)) if write.operation.written == read.detail]
+    return f"{writers[-1]}'s {read.detail}" if writers else read.detail
 
 
 def _unconfirmed(responses: Responses, write: Response) -> str:
@@ -144,10 +157,18 @@ def _obstacle(responses: Responses, response: Response) -> str:
         return ""
     if not reach.servers:
         return f"{response.client} could not reach any server"
+    if not lacked_majority(responses, response):
+        return ""
     reached, total = voters_reached(responses, reach, (response.service,))
-    if responses.columns[response.service].needs_majority and 2 * reached <= total:
-        return f"{response.client} could reach only {reached} of {total} servers, which is not a majority"
-    return ""
+    return f"{response.client} could reach only {reached} of {total} servers, which is not a majority"
+
+
+def lacked_majority(responses: Responses, response: Response) -> bool:
+    """Return whether the service needs a majority, and the client could not reach one when it started the request."""
+    if response.reach is None or not responses.columns[response.service].needs_majority:
+        return False
+    reached, total = voters_reached(responses, response.reach, (response.service,))
+    return 2 * reached <= total
 
 
 def _origin(responses: Responses, read: Response) -> str:

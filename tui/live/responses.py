@@ -102,14 +102,14 @@ class Responses:
 
     def of(self, services: Sequence[str]) -> list[Response]:
         """Return the responses of the services, in the order of their requests."""
-        unjudged = list(self._unjudged(services))
+        received = list(self._as_received(services))
         responses = []
         for service in services:
-            own = [response for response in unjudged if response.service == service]
+            own = [response for response in received if response.service == service]
             responses += _with_verdicts(own, self.run.monitor.services[service].harm)
         return sorted(responses, key=lambda response: response.number)
 
-    def _unjudged(self, services: Sequence[str]) -> Iterator[Response]:
+    def _as_received(self, services: Sequence[str]) -> Iterator[Response]:
         """Yield the responses as their clients saw them, without the checkers' verdicts."""
         session = self.run.session
         answers = session.answers
@@ -119,7 +119,7 @@ class Responses:
         sent = self.run.log.sent
 
         for number, (request_id, ask) in enumerate(answers.requests.items()):
-            if request_id not in self._operations or ask.service not in services:
+            if request_id not in self._operations or ask.service is None or ask.service not in services:
                 continue
             response = Response(
                 number=number,
@@ -169,18 +169,18 @@ def _with_verdicts(responses: Sequence[Response], harm: Harm) -> list[Response]:
         if candidates:
             causes[candidates[-1].number] = loss.cause
 
-    judged = []
+    checked = []
     for response in responses:
         if response.number in causes:
-            judged.append(response._replace(verdict=Verdict.LOST, detail=causes[response.number]))
+            checked.append(response._replace(verdict=Verdict.LOST, detail=causes[response.number]))
         elif response.is_read and response.verdict is Verdict.OK:
-            judged.append(_judge_read(response, writes, harm))
+            checked.append(_classify_read(response, writes, harm))
         else:
-            judged.append(response)
-    return judged
+            checked.append(response)
+    return checked
 
 
-def _judge_read(read: Response, writes: Sequence[Response], harm: Harm) -> Response:
+def _classify_read(read: Response, writes: Sequence[Response], harm: Harm) -> Response:
     """Classify a successful read. `writes` are the service's acknowledged writes."""
     ended_at = read.ended_at or read.sent_at
     missed = harm.traced_stale_reads.get((read.client, ended_at))
@@ -193,6 +193,10 @@ def _judge_read(read: Response, writes: Sequence[Response], harm: Harm) -> Respo
     if earlier and not read.values:
         return read._replace(verdict=Verdict.EMPTY)
     overlapping = [write for write in writes if write.number < read.number and write not in earlier]
-    if overlapping and overlapping[-1].operation.written not in read.values:
-        return read._replace(verdict=Verdict.CONCURRENT, detail=overlapping[-1].operation.written or "")
+    shown = [write for write in writes if write.operation.written in read.values]
+    for write in reversed(overlapping):
+        # A write that the returned value has replaced is not missing.
+        is_replaced = any((write.ended_at or 0) <= (other.ended_at or 0) for other in shown)
+        if not is_replaced:
+            return read._replace(verdict=Verdict.CONCURRENT, detail=write.operation.written or "")
     return read

@@ -32,7 +32,7 @@ from textual.widget import Widget
 from tui.config import Config
 from tui.control.controls import Controls, deliver
 from tui.control.touring import is_newcomer
-from tui.dashboard.layout import NODE, TILE
+from tui.dashboard.layout import CLIENTS, NODE, TILE
 from tui.dashboard.start_cue import waits_to_start
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
@@ -235,6 +235,9 @@ class MainScreen(SteadyScreen[None]):
         # A crowded footer drops buttons in this order. The rank 0 means never.
         drop_order = {action: rank for rank, action in enumerate(OPTIONAL, start=1)}
         drop_order["slower"] = drop_order["faster"]  # Neither is shown without the other.
+        tour = self.controls.touring.tour
+        suggested = tour.step.action if tour is not None else ""
+        drop_order.pop(suggested, None)
 
         buttons: dict[str, Button] = {}
         for action in FOOTER:
@@ -252,7 +255,7 @@ class MainScreen(SteadyScreen[None]):
             )
 
         if "diagram" in key_names and "heal" in buttons:
-            is_offered = "heal" in idle_actions and "diagram" not in idle_actions
+            is_offered = "heal" in idle_actions and "diagram" not in idle_actions and suggested != "links"
             _share_with_diagram(buttons, key_names["diagram"], self.app.size.width, is_offered)
         return tuple(buttons.values())
 
@@ -307,6 +310,8 @@ class MainScreen(SteadyScreen[None]):
         view = self.view.viewpoint
         if view.line:  # A sentence of the story is selected, and the key goes to its moment.
             return "Go"
+        if view.telling == CLIENTS:  # The key replays the selected response.
+            return "Play"
         if view.focus == NODE:  # The inspector has the focus.
             return "Open"
         return "Out" if view.is_full else "Zoom"

@@ -89,6 +89,10 @@ class PanelColumn:
         values = {name: inspection.value(self.world, self.spec.name, KEY, name) for name in running}
         return [Replica(name, kv.text_of(value)) for name, value in values.items() if value is not None]
 
+    def replica_set(self) -> tuple[str, ...]:
+        """Return the servers of the key's shard, starting with its leader; none if the service has no such shards."""
+        return ()
+
     def timeout(self, client: str) -> int | None:
         """Return the time after which the client abandons a write (us), or None if there is no such limit."""
         return getattr(self.spec.client_settings(client), "request_timeout", None)

@@ -8,8 +8,9 @@ from helpers.screen.started import at_work
 from helpers.tiers import cases
 
 from playground.session.default_cluster import showcase
+from tui.dashboard.client_requests import read_commands, readers, send, write_commands
 from tui.dashboard.sides import leader_minority, partition_command
-from tui.dashboard.tour import Phase, Tour
+from tui.dashboard.tour import TOUR_ACKS, Phase, Tour
 from tui.input.actions import add_machine
 from tui.input.keys import KEYS
 
@@ -36,6 +37,19 @@ class Toured(Watched):
             self.do(then=40 * MS)
             self.tour.look(self.run)
         return self.said
+
+    def use_panel(self, key):
+        """Do what the client panel's key does, which the tour must be asking for, and return the result's text."""
+        assert self.way_on.startswith(f"{key}: ")
+        responses = self.view.client_panel.responses(self.run)
+        known = len(self.session.interventions)
+        if key == "i":
+            send(self.run, write_commands(responses, self.view.tiles, TOUR_ACKS), [self.tour.writer(self.run)])
+        else:
+            send(self.run, read_commands(responses, self.view.tiles), readers(self.session, "app1"))
+        for command in self.session.interventions[known:]:
+            self.tour.acted(command.text, self.run, command.at)
+        return self.result()
 
     @property
     def said(self):
@@ -79,6 +93,7 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
 
         said = board.result(while_electing)
         assert f"{board.leading} {'still leads' if victim else 'has won'}" in said
+        assert ("not reached it yet" in said) == board.run.monitor.services["raft"].outcome().is_unserved
         assert "d: sequence diagram" in board.tour.way_on(board.run, dead)
 
         def while_failing_over(said):
@@ -119,21 +134,35 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
         board.user("heal")
         board.result()
 
-        across = leader_minority(board.session, board.leading)
+        across = board.tour.minority(board.run, board.leading)
         minority = across & {*board.session.spec.nodes}
         board.user(partition_command(board.session, across))
         began = board.run.now
-        said = board.result()
-        read = board.run.monitor.services["ring"].harm.example_since(began)
-        assert "Raft's minority rejects requests. The ring" in said
-        assert ("returns old data" in said) == read.is_plain
-        assert all(f"{read.client} read {read.key}" in text for text in (said, board.text("ring")))
+        assert "only the majority side commits" in board.result()
         assert all(board.raft(name).role != "leader" for name in minority)
         assert board.leading not in minority
         assert all(board.raft(name).commit_index < board.raft(board.leading).commit_index for name in minority)
         assert board.run.now - began >= SECOND
+
+        assert board.tour.writer(board.run) in across
+        said = board.use_panel("i")
+        assert "The ring and the broker acknowledged" in said
+        assert "Raft did not, because it needs a majority" in said
+        assert board.tour.writer(board.run) not in across
+        assert "The ring, Raft and the broker acknowledged" in board.use_panel("i")
+        said = board.use_panel("g")
+        assert "The ring stayed available" in said
+        assert "In Raft" in said
+        assert "read failed instead" in said
         board.user("heal")
         board.result()
+        said = board.use_panel("g")
+        assert "The ring kept both values" in said
+        assert "The broker lost apple" in said
+        assert "Raft lost no" in said
+        assert board.run.monitor.services["broker"].harm.lost == 1
+        board.tour.go_on(board.run)
+        assert not board.tour.is_in_partition_steps
         assert board.tour.opened("what_if")
         board.tour.closed(board.run)
 
@@ -157,10 +186,17 @@ def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim, o
 
 @pytest.mark.slow
 @only("raft")
-def test_without_a_stale_read_the_tour_speaks_of_none_and_goes_on(board):
+def test_without_a_client_on_each_side_the_tour_omits_the_client_panel(board):
     board.user("kill n5", "restart n5", "cut n1 -- n2", "heal", "partition n1 n2 | rest")
     assert "only the majority side commits" in board.result()
     assert board.way_on.startswith("H: heal")
+
+
+@pytest.mark.slow
+def test_a_user_who_heals_without_writing_skips_the_client_panel(board):
+    board.user("kill n5", "restart n5", "cut n1 -- n2", "heal", "partition n4 n5 app2 | *", "heal")
+    board.result()
+    assert board.tour.step.action == "what_if"
 
 
 def test_all_tiles_are_lit_until_the_user_has_acted(board):

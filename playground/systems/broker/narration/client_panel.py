@@ -83,6 +83,12 @@ class BrokerColumn(PanelColumn):
                 replicas.append(Replica(name, value, "uncommitted"))
         return replicas
 
+    def replica_set(self) -> tuple[str, ...]:
+        partition = self._partition()
+        leading = partition and lookup.leading_replica(self.world, self.spec.name, partition)
+        logs = self._logs()
+        return tuple(sorted(logs, key=lambda name: logs[name] is not leading)) if leading else ()
+
     def timeout(self, client: str) -> int:
         return self._client_settings(client).delivery_timeout
 
@@ -119,7 +125,7 @@ def _records(replica: broker_replica.Replica) -> Iterator[tuple[int, str]]:
     for batch in reversed(replica.log.batches):
         records = list(zip(batch.offsets(), batch.records, strict=False))
         for offset, record in reversed(records):
-            if record.key == KEY and record.value is not None:
+            if record.key == KEY and isinstance(record.value, str):
                 yield offset, record.value
 
 

@@ -1,0 +1,257 @@
+"""The client panel writes and reads with ordinary commands, and its verdicts are those of the checkers."""
+
+import random
+from collections import Counter
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from helpers.screen.boards import Watched
+from helpers.screen.piloting import answer, click_on, let_pass, newcomer, press, shown, texts, without_frames
+from helpers.screen.started import at_work
+from helpers.tiers import cases
+from msgspec.structs import replace
+
+from playground.checks.harm import Harm
+from playground.debug.travel.as_script import as_script
+from playground.runs.playing.run import Run, played
+from playground.runs.scenarios.scenario import load
+from playground.session.default_cluster import showcase, unlimited_showcase
+from playground.session.session import Session
+from playground.systems.broker import lookup
+from tui.dashboard.client_requests import read_commands, send, write_commands
+from tui.dashboard.client_rows import next_value, visible_rows
+from tui.live.pacer import FASTEST
+from tui.live.response_text import cell_wordings, explanation
+from tui.live.responses import Response, Row, Verdict
+
+MS, SECOND = 1_000, 1_000_000
+SPLIT = "partition n4 n5 app2 | *"
+"""In the default cluster, n5 leads the partition of the panel's key, and n4 has no replica of it."""
+
+
+class Panel(Watched):
+    """A dashboard with an open client panel. Its cluster has no workload, so every request is the panel's."""
+
+    def __init__(self, seed=1):
+        super().__init__(run=at_work(replace(unlimited_showcase(), workload=None), seed, then=SECOND))
+        self.view.client_panel.is_open = True
+        self.view.client_panel.client = "app1"
+        self.responses = self.view.client_panel.responses(self.run)
+        self.services = tuple(self.responses.columns)
+
+    def write(self, client, acks="all", then=3 * SECOND):
+        send(self.run, write_commands(self.responses, self.services, acks), [client])
+        self.do(then=then)
+
+    def read(self, *clients, then=4 * SECOND):
+        send(self.run, read_commands(self.responses, self.services), clients)
+        self.do(then=then)
+
+    def column(self, service):
+        return self.responses.of((service,))
+
+    def verdicts(self, service):
+        return [response.verdict for response in self.column(service)]
+
+
+@pytest.fixture(scope="module")
+def healed():
+    """Each side of a partition has written and read, and one client has read again after the heal."""
+    with closing(Panel()) as panel:
+        panel.do(SPLIT)
+        panel.write("app2", acks="1")
+        panel.write("app1")
+        panel.read("app2")
+        panel.do("heal", then=3 * SECOND)
+        panel.read("app1", then=SECOND)
+    return panel
+
+
+@pytest.mark.slow
+def test_an_available_store_accepts_both_writes_and_keeps_them_as_siblings(healed):
+    assert healed.verdicts("ring") == [Verdict.OK, Verdict.OK, Verdict.STALE, Verdict.CONFLICT]
+    assert [sorted(response.values) for response in healed.column("ring")[2:]] == [["apple"], ["apple", "berry"]]
+
+
+@pytest.mark.slow
+def test_consensus_serves_only_the_majority(healed):
+    for service in ("raft", "paxos", "keeper"):
+        minority_write, majority_write, _, last_read = healed.column(service)
+        assert not minority_write.was_acknowledged
+        assert "not a majority" in explanation(healed.responses, minority_write)
+        assert majority_write.was_acknowledged
+        assert last_read.values == ("berry",)
+    assert healed.verdicts("raft")[2] is Verdict.FAILED
+
+
+@pytest.mark.slow
+def test_a_write_that_only_the_old_leader_stored_is_lost_and_shows_its_setting(healed):
+    lost, kept, _, last_read = healed.column("broker")
+    assert (lost.verdict, kept.verdict, last_read.values) == (Verdict.LOST, Verdict.OK, ("berry",))
+    assert all("acks=1" in text for text in (*cell_wordings(lost, 0), explanation(healed.responses, lost)))
+    assert all("acks=all" in text for text in cell_wordings(kept, 0))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [(80, 22), (120, 34), (200, 58)])
+def test_every_screen_size_shows_the_sides_and_the_same_terms(healed, size):
+    screen = healed.whole(size)
+    for text in ("app2 (minority)", "app1 (majority)", "timed out", "lost (acks=1)", "(stale)", "(conflict)"):
+        assert text in screen
+
+
+def drawn_run(seed):
+    """Run a drawn sequence of faults and requests, end all faults, and let the cluster recover."""
+    draw = random.Random(seed)
+    with closing(Panel(seed)) as panel:
+        servers = panel.run.session.spec.nodes
+        for _ in range(4):
+            minority = " ".join([*draw.sample(servers, 2), draw.choice(["app1", "app2"])])
+            faults = [SPLIT, f"partition {minority} | *", f"kill {draw.choice(servers)}"]
+            panel.do("calm", then=draw.choice([0, 2 * SECOND]))
+            panel.do(draw.choice(faults), then=draw.choice([0, SECOND]))
+            for _ in range(3):
+                client = draw.choice(["app1", "app2"])
+                pause = draw.choice([0, 20 * MS, 400 * MS, SECOND])
+                if draw.random() < 0.6:
+                    panel.write(client, draw.choice(["1", "all"]), then=pause)
+                else:
+                    panel.read("app1", "app2", then=pause)
+        panel.do("calm", then=10 * SECOND)
+    return panel
+
+
+def assert_verdicts_match_the_checkers(panel):
+    for service in panel.services:
+        harm = panel.run.monitor.services[service].harm
+        counts = Counter(panel.verdicts(service))
+        assert (counts[Verdict.LOST], counts[Verdict.STALE]) == (harm.lost - harm.regained, harm.stale), service
+
+
+@pytest.mark.parametrize("seed", cases(slow=range(1, 4), long=range(4, 20)))
+def test_verdicts_match_the_checkers_on_drawn_faults_and_requests(seed):
+    panel = drawn_run(seed)
+    assert_verdicts_match_the_checkers(panel)
+    for service in ("raft", "paxos"):  # They are linearizable.
+        assert not {Verdict.LOST, Verdict.STALE, Verdict.CONFLICT, Verdict.EMPTY} & {*panel.verdicts(service)}
+
+    # An acknowledged record is lost if, and only if, the final leader's log does not have it.
+    logs = lookup.leading_replicas(panel.run.session.world, "broker", "orders").values()
+    kept = {record.value for replica in logs for batch in replica.log.batches for record in batch.records}
+    for write in panel.column("broker"):
+        if write.was_acknowledged:
+            assert (write.verdict is Verdict.LOST) == (write.operation.written not in kept)
+
+    for service in panel.services:
+        responses = panel.column(service)
+        for read in (response for response in responses if response.verdict is Verdict.STALE):
+            earlier = [write for write in responses if write.was_acknowledged and write.ended_at <= read.ended_at]
+            assert any(write.operation.written not in read.values for write in earlier)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("method", ["trace_loss", "trace_stale_read"])
+def test_the_comparison_notices_a_finding_that_does_not_reach_the_panel(monkeypatch, method):
+    monkeypatch.setattr(Harm, method, lambda *arguments: None)
+    with closing(Panel()) as panel:
+        panel.do(SPLIT)
+        panel.write("app2", acks="1", then=2 * SECOND)
+        panel.read("app1", then=SECOND)
+    with pytest.raises(AssertionError):
+        assert_verdicts_match_the_checkers(panel)
+
+
+@pytest.mark.slow
+def test_a_read_that_overlaps_a_write_is_not_stale():
+    with closing(Panel()) as panel:
+        panel.write("app1", then=SECOND)
+        panel.do(f"slow app1 -- {' '.join(panel.run.session.spec.nodes)} 100ms")
+        panel.write("app1", then=0)
+        panel.read("app2", then=SECOND)
+    read = panel.column("raft")[-1]
+    assert (read.values, read.verdict) == (("apple",), Verdict.CONCURRENT)
+
+
+def test_values_are_never_reused():
+    rows = []
+    for _ in range(25):
+        rows.append(Row("app1", next_value(rows), 0, {}))
+    assert len({row.written for row in rows}) == 25
+
+
+def test_newer_requests_do_not_hide_a_lost_write():
+    def row(number, verdict):
+        response = Response(number, "broker", "app1", None, number, None, None, verdict)
+        return Row("app1", f"v{number}", number, {"broker": response})
+
+    rows = [row(0, Verdict.LOST), *(row(number, Verdict.OK) for number in range(1, 9))]
+    assert visible_rows(rows, 4, None) == [rows[0], *rows[-3:]]
+
+
+@pytest.mark.slow
+def test_the_automatic_pace_fast_forwards_only_while_a_request_is_blocked():
+    with closing(Panel()) as panel:
+        run = panel.run
+        panel.do("isolate app2", then=SECOND)
+        run.paused = False
+        panel.write("app2", then=500 * MS)
+        run.advance(0.01)
+        assert run.pace.speed == FASTEST
+        panel.do(then=11 * SECOND)
+        run.advance(0.01)
+        assert run.pace.speed < 1
+
+
+@pytest.mark.slow
+async def test_the_keys_send_commands_that_are_explained_replayed_and_rewound():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape")
+        assert "your requests" not in shown(app)
+        await let_pass(app, pilot, 100 * MS)
+        await press(pilot, "at", "number_sign", "i")
+        assert [text.split(":")[0] for text in texts(app)] == ["ring", "raft", "broker"]
+        assert all(text.endswith("on app2") for text in texts(app))
+        await let_pass(app, pilot, 200 * MS)
+        assert "acked (acks=1)" in shown(app)
+        assert "app2's write of apple was acknowledged" in answer(app, "why")
+
+        await press(pilot, "g")
+        await let_pass(app, pilot, 200 * MS)
+        assert shown(app).count("✓ apple") == 6
+        await click_on(pilot, "acked (acks=1)")
+        assert "▸ Broker: app2's write" in shown(app)
+        await press(pilot, "left")
+        assert "▸ Raft: app2's write" in shown(app)
+
+        await press(pilot, "escape", "escape")
+        assert "your requests" not in shown(app)
+        answer(app, "go -300ms")
+        await press(pilot, "at")
+        assert "put fruit=apple" in shown(app)
+        assert "get fruit" not in shown(app)
+
+
+@pytest.mark.slow
+async def test_the_panel_changes_the_run_only_by_its_requests_and_a_saved_script_repeats_them():
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "escape", "at", "number_sign")
+        await let_pass(app, pilot, 100 * MS)
+        session = app.main.run.session
+        assert "your requests" in shown(app)
+        untouched = Session(showcase(), 1)
+        untouched.run_until(session.world.now)
+        assert (session.world.turns, texts(app)) == (untouched.world.turns, [])
+
+        await press(pilot, "i")
+        await let_pass(app, pilot, 100 * MS)
+        await press(pilot, "g")
+        await let_pass(app, pilot, 100 * MS)
+        recording = session.recording()
+
+    Path("panel.chaos").write_text(as_script(recording))
+    repeated = Run.of(load("panel.chaos"))
+    repeated.play_to(recording.until)
+    assert repeated.digest == played(recording).digest
