@@ -144,35 +144,35 @@ def _lay_out(
     The labels are the longest that leave the cells enough room. The columns are equal if that is enough for all of
     them, and otherwise each gets the room for its shortest wordings first.
     """
-    needs, wishes = [], []
+    needs, preferred = [], []
     for service in services:
         cells = [cell_wordings(row.responses[service], picture.run.now) for row in rows if service in row.responses]
         need = max(map(cell_len, [picture.heading(service)[0], *(wordings[-1] for wordings in cells)]))
         needs.append(_GAP + need)
-        wishes.append(_GAP + max(need, _USUAL_CELL, *(cell_len(wordings[0]) for wordings in cells)))
+        preferred.append(_GAP + max(need, _USUAL_CELL, *(cell_len(wordings[0]) for wordings in cells)))
 
     is_wide = width >= _WIDE
     for labels in _label_wordings(responses, rows, services):
         first = max(map(cell_len, ("on the servers", *labels)))
-        if first + sum(needs if is_wide else wishes) <= width:
+        if first + sum(needs if is_wide else preferred) <= width:
             break
     if is_wide:  # Leave room for a side, so that the columns do not move when a partition starts.
         first = max(first, min(cell_len(f"10.0 s app1 (majority) put {KEY}=apple"), width - sum(needs)))
 
     room = width - first
-    if max(needs if is_wide else wishes) * len(needs) <= room:
+    if max(needs if is_wide else preferred) * len(needs) <= room:
         weights = [1] * len(needs)
     else:
-        weights = _widened(needs, wishes, room)
+        weights = _widened(needs, preferred, room)
     edges = [first + room * sum(weights[:count]) // sum(weights) for count in range(len(weights) + 1)]
     return [clip(label, first) for label in labels], edges
 
 
-def _widened(needs: Sequence[int], wishes: Sequence[int], room: int) -> list[int]:
-    """Return widths from `needs` up to `wishes` that fit into `room`. The narrowest column grows first."""
+def _widened(needs: Sequence[int], preferred: Sequence[int], room: int) -> list[int]:
+    """Return widths from `needs` up to `preferred` that fit into `room`. The narrowest column grows first."""
     widths = list(needs)
     while sum(widths) < room:
-        growing = [index for index, width in enumerate(widths) if width < wishes[index]]
+        growing = [index for index, width in enumerate(widths) if width < preferred[index]]
         if not growing:
             break
         widths[min(growing, key=widths.__getitem__)] += 1
