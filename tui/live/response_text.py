@@ -28,7 +28,7 @@ TONES: dict[Verdict, Tone] = {
 }
 
 _SLOW = 500_000
-"""A successful request shows its latency only from this duration on (us)."""
+"""A request shows its latency only from this duration on (us)."""
 
 
 def cell_wordings(response: Response, now: int) -> tuple[str, ...]:
@@ -42,6 +42,8 @@ def _cell_wordings(response: Response, now: int) -> tuple[str, ...]:
     in_setting = f" ({setting})" if setting else ""
     after = _after(response)
     match response.verdict:
+        case Verdict.WAITING if now - response.sent_at < _SLOW:
+            return ("… waiting",)
         case Verdict.WAITING:
             return f"… waiting for {in_tenths(now - response.sent_at)}", "… waiting"
         case Verdict.FAILED:
@@ -110,7 +112,8 @@ def _fact_and_reason(responses: Responses, response: Response) -> tuple[str, str
     read = f"{client} read {listed(response.values) if response.values else 'nothing'}"
     match response.verdict:
         case Verdict.WAITING:
-            return f"{request} has no response yet", _obstacle(responses, response)
+            pause = "the run is paused" if responses.run.paused else ""
+            return f"{request} has no response yet", _obstacle(responses, response) or pause
         case Verdict.FAILED:
             return f"{request} failed", _obstacle(responses, response) or response.detail
         case Verdict.TIMED_OUT | Verdict.UNKNOWN:
