@@ -38,6 +38,8 @@ class RecentRequests:
         self.last_outage = 0
         """How long the outage was that it ended; 0 if there was none, or if the clients had stopped asking."""
         self._served_at = 0
+        self._last_began = 0
+        """When the newest request began that has ended."""
         self.last_failed = 0
         """When the newest request began that has ended without a proper answer."""
         self._failed: dict[str, int] = {}
@@ -52,6 +54,7 @@ class RecentRequests:
         if request.kind is not Kind.PLAIN:
             self._count(at, OK if request.is_served else FAILED)
             return
+        self._last_began = max(self._last_began, request.began)
         is_slow = request.took >= self._slow_threshold
         if is_slow:
             self._waits.append((request.began, at))
@@ -90,7 +93,9 @@ class RecentRequests:
             request.took >= LONG_WAIT_FACTOR * self._slow_threshold for request in self._meter.overdue(now)
         ):
             return True
-        recently = now - CLIENT_IDLE_TIME
+        # Clients that have stopped sending, as at the end of a workload, are not affected for as long.
+        is_idle = not self._meter.open and self._last_began < now - CLIENT_IDLE_TIME
+        recently = now - (GRUDGE if is_idle else CLIENT_IDLE_TIME)
         quiet_since = max((outage.until for outage in outages.all(now, recently)), default=recently)
         return any(at > quiet_since for at in self._failed.values())
 
@@ -107,6 +112,11 @@ class RecentRequests:
                 break
             found.setdefault(request.client, now - request.began)
         return found
+
+    def count_overdue(self, now: int) -> int:
+        """Count the pending requests that are already slow."""
+        oldest_first = self._meter.open.values()
+        return sum(1 for _ in takewhile(lambda request: now - request.began >= self._slow_threshold, oldest_first))
 
     def failing(self, now: int) -> list[str]:
         """The clients that have just had a request fail."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from playground.status.causes import Reason
 from playground.status.elections import ASKING, ELECTED, ElectionState
-from playground.status.response import Response, done, stuck, working
+from playground.status.response import Response, degraded, done, stuck, working
 from playground.status.words import listed, they
 
 LED = "leader elected"
@@ -44,8 +44,9 @@ def _led(state: ElectionState) -> Response:
     reached = state.reached(leader)
     if missing := [name for name in state.voters if name not in reached]:
         without = f"{leads}, without {listed(missing, FEW)}"
-        counted = f"{leads}, with {len(state.voters) - len(missing)} of {len(state.voters)}"
-        return done(without, counted, leads, LED, offer=state.vote_offer())
+        count = f"with {len(state.voters) - len(missing)} of {len(state.voters)}"
+        wordings = without, f"{leads}, {count}", f"{leader} leads, {count}", LED
+        return degraded(*wordings, offer=state.vote_offer())
     if outsiders := state.outsiders:
         without_vote = f"{leads}; {they(outsiders, 'has', 'have', FEW)} no vote"
         return done(without_vote, leads, LED, offer=state.vote_offer())

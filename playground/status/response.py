@@ -29,10 +29,17 @@ class Response(Record, frozen=True):
     wordings: tuple[str, ...]
     """Phrases that say it, from long to short. The last has at most `SHORTEST` characters."""
     offer: Offer | None = None
+    is_degraded: bool = False
+    """Whether a replica, a voter or a link is missing, or consumers are lagging, although the stage is `DONE`."""
 
 
 def done(*wordings: str, offer: Offer | None = None) -> Response:
     return Response(Stage.DONE, _needed(wordings), offer)
+
+
+def degraded(*wordings: str, offer: Offer | None = None) -> Response:
+    """Return the response of a service that has nothing left to do, but is not fully healthy."""
+    return Response(Stage.DONE, _needed(wordings), offer, is_degraded=True)
 
 
 def working(*wordings: str) -> Response:

@@ -38,6 +38,9 @@ _GAP = 2
 _PROGRESS_WIDTH = len(" 10 of 20 ")
 """The columns reserved for a lesson's progress, so that the items beside it do not move."""
 
+_MIN_TITLE_WIDTH = 16
+"""The fewest columns to which a title is clipped."""
+
 _REMEDY_PERCENT = 40
 """The percentage of the row that a remedy may take."""
 _OFFER_PERCENT = 60
@@ -99,15 +102,21 @@ def _draw_title_and_news(row: Canvas, x: int, picture: Picture, news: _News | No
     The news has priority: the title is shortened or omitted to make room for it.
     """
     news_text = news.text if news else ""
-    title = picture.view.title or "cluster playground"
-    short_title = WHAT_IF if title.startswith(f"{WHAT_IF} ") else "playground"
-    for candidate in (title, short_title):
-        if x + len(candidate) + len(news_text) + 2 * _GAP <= row.width:
-            x = row.text(x, 0, candidate, row.colors.bright, bold=True) + _GAP
-            break
+    title = _fit_title(picture.view.title, row.width - x - len(news_text) - 2 * _GAP)
+    if title:
+        x = row.text(x, 0, title, row.colors.bright, bold=True) + _GAP
     if news and news_text:
         x = row.fitted(x, 0, f"{news.sign} {news_text}", news.color, bold=True) + _GAP
     return x
+
+
+def _fit_title(title: str, width: int) -> str:
+    """Shorten the run's title to `width` columns, or return "" if too little would be left to recognize it."""
+    if not title:
+        return first_fit(("cluster playground", "playground"), width)
+    if cell_len(title) <= width or width >= _MIN_TITLE_WIDTH:
+        return clip(title, width)
+    return first_fit((WHAT_IF,), width) if title.startswith(f"{WHAT_IF} ") else ""
 
 
 def _latest_news(canvas: Canvas, picture: Picture, conclusion: Conclusion | None) -> _News | None:

@@ -15,6 +15,7 @@ from playground.figures.measure.history import Quality, RequestHistory, Spans
 from playground.runs.narration.story.outcome import Outcome
 from playground.status.response import done
 from tui.dashboard.narrative import given_at
+from tui.dashboard.request_strip import ACTION
 from tui.input.keys import KEYS
 
 WIDE = (60, 24)
@@ -48,8 +49,9 @@ def test_the_line_forgets_an_outage_that_is_over(board):
     board.do(f"kill {board.run.session.leader('raft')}", then=900 * MS)
     board.do("calm", then=SECOND)
     assert re.fullmatch(rf"✓ {board.run.session.leader('raft')} leads term \d", said(board))
-    assert "_" in board.text("raft", WIDE).splitlines()[-1]
-    assert board.text("raft", WIDE).splitlines()[-1].count("▸") == 2
+    strip = board.text("raft", WIDE).splitlines()[-1].split()[2]
+    assert "⊠" in strip
+    assert strip.count(ACTION) == 2
 
 
 def test_the_released_names_for_the_latest_action_still_answer(board):
@@ -121,6 +123,21 @@ def test_no_key_is_advised_while_a_system_recovers_by_itself(service, fault):
         for _ in range(100):
             assert not board.run.monitor.services[service].outcome().cannot_recover
             board.do(then=50 * MS)
+
+
+@pytest.mark.parametrize("width", [60, 80, 120])
+def test_a_title_that_does_not_fit_is_clipped_and_not_replaced(board, width):
+    board.view.title = "Which balancing policy copes with a slow worker? " * 3
+    assert board.view.title[:15] in header(board, width)
+
+
+@pytest.mark.parametrize("service", SYSTEMS)
+def test_a_service_is_degraded_while_a_server_is_missing(service):
+    with alone(service) as board:
+        watched = board.run.monitor.services[service]
+        assert not watched.outcome().response.is_degraded
+        board.do("kill n2", then=2 * SECOND)
+        assert watched.outcome().response.is_degraded
 
 
 def test_a_page_without_keys_names_none(board):

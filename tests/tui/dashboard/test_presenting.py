@@ -10,6 +10,7 @@ from playground.session.default_cluster import working
 from playground.session.spec import Spec
 from tui.app import STEADY, PlaygroundApp
 from tui.dashboard.request_strip import ACTION
+from tui.drawing.glyphs import UNICODE
 from tui.live.pace import AUTOMATIC, UNLIMITED, Pace
 from tui.live.runs import scenario_run_for_viewer
 from tui.screens.main import MainScreen
@@ -100,8 +101,8 @@ async def test_going_back_leaves_the_future_in_the_strip():
         before = tile.plain.splitlines()[-1]
         answer(app, "go -600ms")
         after = tile.plain.splitlines()[-1]
-        assert "_" in after
-        changed = [new for old, new in zip(before, after, strict=True) if old not in (new, ACTION)]
-        assert len(changed) == 1, "It marks the moment shown."
+        assert "⊠" in after
+        assert (before.count(UNICODE.head), after.count(UNICODE.head)) == (0, 1), "It marks the moment shown."
+        assert all(old in (new, ACTION) or new == UNICODE.head for old, new in zip(before, after, strict=True))
         await press(pilot, "z")
-        assert "_" not in tile.plain.splitlines()[-1], "Another branch has another future."
+        assert "⊠" not in tile.plain.splitlines()[-1], "Another branch has another future."

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.machine import counted
-from playground.status.response import Response, Stage, done, response_of, stuck, working
+from playground.status.response import Response, Stage, degraded, done, response_of, stuck, working
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.broker.state.groups import GroupState
@@ -151,7 +151,7 @@ def _replicas_missing(state: BrokerState, status: Status) -> Response | None:
     if not thin:
         return None
     is_catching_up = status.episode and any(name not in state.gone for name in state.out_of_sync(thin))
-    respond = working if is_catching_up else done
+    respond = working if is_catching_up else degraded
     wordings = _share(state, len(thin), "is under-replicated", "are under-replicated")
     return respond(*wordings, f"{len(thin)} under-replicated")
 
@@ -159,7 +159,7 @@ def _replicas_missing(state: BrokerState, status: Status) -> Response | None:
 def _working(state: BrokerState, status: Status) -> Response:
     if state.behind:
         lag = counted(state.groups[state.behind[0]].lag, "record")
-        return done(f"the group is {lag} behind", "consumers lagging")
+        return degraded(f"the group is {lag} behind", "consumers lagging")
     is_harmless = status.episode or state.gone or state.absent_controllers
     if status.health is not Health.OK and not is_harmless:
         return _headline(status)

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from algorithms.machine import Save, counted
 from algorithms.ring.storage import PREFIX
-from playground.status.response import Response, Stage, done, stuck, working
+from playground.status.response import Response, Stage, degraded, stuck, working
 from playground.status.values import Health, Status
 from playground.status.words import listed, they
 from playground.systems.ring.lookup import live_keys, store_of
@@ -164,7 +164,7 @@ def _short_of_copies(state: RingState, census: KeysByReplicaCount) -> Response:
     wordings = longest, fact, f"{counted(count, 'key')}: {left} {noun}", "keys under-replicated"
     if state.ring.coming or (not state.missing and (state.settings.anti_entropy or state.deliverable_hints)):
         return working(*wordings)
-    return done(*wordings) if state.missing else stuck(*wordings)
+    return degraded(*wordings) if state.missing else stuck(*wordings)
 
 
 def _moving(state: RingState) -> Response:
@@ -178,10 +178,10 @@ def _moving(state: RingState) -> Response:
 def _at_rest(state: RingState, status: Status, census: KeysByReplicaCount | None) -> Response:
     """No key is known to lack a copy, and none moves."""
     if state.missing:
-        return done(state.servers.absence(state.missing), status.headline)
+        return degraded(state.servers.absence(state.missing), status.headline)
     if state.servers.cuts(state.present):
         link = state.servers.broken_link(state.present)
-        return done(f"{link}, but the store is available", f"available, although {link}", "up despite a cut link")
+        return degraded(f"{link}, but the store is available", f"available, although {link}", "up despite a cut link")
     if state.deliverable_hints:
         targets = state.targets(state.deliverable_hints)
         return working(
