@@ -153,7 +153,7 @@ SCENES = [
     ("transactions", "Again the bank freezes", ["Bob pays COMMIT Kim pays", "offset 0 +open", "spare"]),
     ("transactions", "The spare has signed in", ["Kim pays Eve buys ABORT", "aborted +offset 3"]),
     ("consumer-protocol", "like one pack of cards", ["orders p1 .*c2", "refunds p0 +nobody"]),
-    ("consumer-protocol", "Now nobody reads p2", ["p2 +meant for c3 +nobody", "p5 +─+▸ +c3"]),
+    ("consumer-protocol", "Now nobody reads p2", ["p2 +meant for c3 +nobody", "p5 +─+→ +c3"]),
     ("one-cut-five-reactions", "The fifth system", ["no replica", "♛n2", "leader.*╳ +out of sync"]),
     ("keeper-tree", "ask again and again", ['got "c1"', "lives with c1", "c2 watches"]),
     ("zab", "miss their leader", ["Vote: n1 has 1_2"]),

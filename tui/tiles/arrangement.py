@@ -38,7 +38,7 @@ _TALL_CARD_ROWS = 3
 _SHORT_CARD_ROWS = 2
 _MIN_WIDTH_FOR_TALL_CARDS = 40
 """The minimum width of the whole graph for cards of three rows."""
-_MIN_HEIGHT_FOR_CLIENT_GAP = 16
+_MIN_HEIGHT_FOR_CLIENT_GAP = 14
 """The height of the graph from which a blank row separates the clients from the servers."""
 _MAX_COLUMNS_PER_ROW = 4
 """The largest ratio of an ellipse's width to its height. A flatter one would hide its lines behind the captions."""

@@ -254,13 +254,21 @@ def _draw_in_textures(canvas: Canvas, cell: Cell, areas: Sequence[tuple[int, Arc
         canvas.text(cell.x, cell.y, char, arc.color)
 
 
+def _is_set_apart(labels: Labels, columns: range, y: int) -> bool:
+    """Return whether a word in these columns of the row `y` would touch no other label, in any direction."""
+    return all(labels.is_free(columns.start, row, len(columns)) for row in (y - 1, y, y + 1))
+
+
 def draw_clockwise(labels: Labels, oval: Oval, text: str = "→") -> None:
     """Put an arrow below the top of the ring."""
     canvas = labels.canvas
+    is_word = len(text) > 3
     for distance, shift in product((1.0, 2.0, 3.0, 5.0), (0, 1, 2, 3)):
         x, y = map(int, oval.inside(0.0, distance))
-        left = x + shift - (len(text) // 2 if len(text) > 3 else 0)  # A short text begins at the top.
+        left = x + shift - (len(text) // 2 if is_word else 0)  # A short text begins at the top.
         columns = range(left, left + len(text))
+        if is_word and not _is_set_apart(labels, columns, y):
+            continue
         if all(labels.is_blank(column, y) for column in columns):
             labels.taken.update((column, y) for column in columns)
             canvas.text(left, y, text, canvas.colors.text)

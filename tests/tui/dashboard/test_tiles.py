@@ -65,6 +65,17 @@ def test_keys_that_are_written_after_a_join_do_not_count_as_moved(board):
     assert "17% of the copies moved" in " ".join(" ".join(line[31:-1] for line in text.splitlines()).split())
 
 
+@pytest.mark.slow
+@only("ring")
+@pytest.mark.parametrize("action", ["cut n1 n2", "pause n2"])
+def test_the_result_of_a_rebalance_gives_way_to_the_next_action(board, action):
+    sizes = (40, 20), (67, 40), (120, 24)
+    board.do(*add_machine(board.run.session).commands, then=3_000 * MS)
+    assert all("moved" in board.text("ring", size) for size in sizes)
+    board.do(action, then=10 * MS)
+    assert not any(re.search("moved|joined", board.text("ring", size)) for size in sizes)
+
+
 def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_from_the_next(board):
     films = Board()
     old = films.take(board.run, board.view)

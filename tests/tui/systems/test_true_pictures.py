@@ -332,6 +332,8 @@ def test_a_log_that_is_only_shorter_is_behind_even_if_its_end_is_uncommitted():
 
 @pytest.mark.slow
 def test_keys_that_were_deleted_after_a_move_are_said_to_be_of_that_time():
-    with played("ring-double-view") as board:
-        board.do(then=15_000 * MS)
+    with alone("ring") as board:
+        board.do("add node", then=3_000 * MS)
+        assert "of that time" not in text_of(board, "ring", ZOOM)
+        board.do(*(f"delete k{number}" for number in range(200, 220)), then=4_000 * MS)
         assert re.search(r"\d+ of \d+ copies of that time", text_of(board, "ring", ZOOM))

@@ -125,7 +125,7 @@ class TopicPicture:
         for y in range(rows[0], rows[-1] + 1):
             if y in rows:
                 corner = "─" if len(rows) == 1 else {rows[0]: "╭", rows[-1]: "╰"}.get(y, "├")
-                canvas.text(x, y, f"{corner}─{canvas.look.glyphs.pointer}", canvas.colors.faint)
+                canvas.text(x, y, f"{corner}─{canvas.look.glyphs.arrow}", canvas.colors.faint)
             else:
                 canvas.text(x, y, "┤" if y == middle else "│", canvas.colors.faint)
         canvas.text(0, middle, "─" * x, canvas.colors.faint)
@@ -194,7 +194,7 @@ class TopicPicture:
         if not readers:
             lane.text(x, 0, "nobody" if self._group.name else "")
             return
-        wire = "─" * (x - start - 2) + lane.look.glyphs.pointer
+        wire = "─" * (x - start - 2) + lane.look.glyphs.arrow
         if not lane.is_up(readers[0]) or lane.is_paused(readers[0]):
             wire = "╌" * len(wire)
             color = colors.vermilion

@@ -103,7 +103,9 @@ class Row:
         if heir := self._group.heir_of(partition.key):
             owner = self._group.owner_of(partition.key)
             name = owner.name if owner else "free"
-            yield News((f"{name} → {heir.name}", f"{name}→{heir.name}", f"→{heir.name}"), "gold", "→", PROMISED)
+            pair = f"{name} → {heir.name}"
+            wordings = f"{pair} pending", f"{pair}…", f"{name}→{heir.name}…", f"→{heir.name}…"
+            yield News(wordings, "gold", "→", PROMISED)
         elif self.reader and (former := former_reader(self._scene, self._group, partition.key, self.reader)):
             yield _hand_over("owner", former, self.reader)
         if takers := [name for name in partition.record.adding if name not in partition.record.in_sync_replicas]:
@@ -147,7 +149,7 @@ class Row:
             x = draw_follower(line.part(0, 0, end, 1), x, 0, partition, name) + 1
         if lacks_room:
             self._draw_wire(wire, columns)
-            _draw_below(below, columns, self._news[0])
+            _draw_news(_continuation(below, columns), self._news[0])
         elif self._news:
             _draw_news(wire, self._news[0])
             self._draw_second_line(below, columns)
@@ -159,9 +161,9 @@ class Row:
         if not line.height:
             return
         if len(self._news) > 1:
-            _draw_below(line, columns, self._news[1])
+            _draw_news(_continuation(line, columns), self._news[1])
         elif self._has_backlog and "lag" not in columns.figures:
-            self._draw_wire(line.part(columns.wire, 0, columns.wire_end - columns.wire, 1), columns)
+            self._draw_wire(_continuation(line, columns), columns)
 
     def _draw_label(self, line: Canvas, label: str, is_chosen: bool) -> None:
         partition = self.partition
@@ -246,26 +248,25 @@ class Row:
 
 
 def _hand_over(role: str, former: str, present: str) -> News:
-    pair = f"{former} ▸ {present}"
-    return News((f"{role} {pair}", pair, f"{former}▸{present}", f"{former}▸"), "sky", "▸", HANDED_OVER)
+    pair = f"{former} → {present}"
+    return News((f"{role} {pair}", pair, f"{former}→{present}", f"{former}→"), "sky", "→", HANDED_OVER)
 
 
 def _draw_news(room: Canvas, news: News) -> None:
     color: str = getattr(room.colors, news.color)
-    pointer = room.look.glyphs.pointer
     words = first_fit(news.wordings, room.width if news.progress is None else room.width - LEAST_BAR - 1)
-    x = room.text(0, 0, words.replace("▸", pointer), color, bold=True)
+    x = room.text(0, 0, words, color, bold=True)
     if news.progress is not None:
         x += bool(words)
         room.bar(x, 0, min(room.width - x, LONGEST_BAR), news.progress, color)
     if news.sign and words:
-        room.explain(news.sign.replace("▸", pointer), color, news.meaning)
+        room.explain(news.sign, color, news.meaning)
 
 
-def _draw_below(line: Canvas, columns: Columns, news: News) -> None:
-    """Below the wire, or further left if the fullest wording needs that."""
-    start = min(columns.wire, max(columns.leader, line.width - len(news.wordings[0])))
-    _draw_news(line.part(start, 0, line.width, 1), news)
+def _continuation(line: Canvas, columns: Columns) -> Canvas:
+    """Connect a row's second line to the partition's name above it, and return the room for its content."""
+    line.text(0, 0, "└".ljust(columns.leader - 1, "─"))
+    return line.part(columns.leader, 0, line.width, 1)
 
 
 def _draw_over_followers(line: Canvas, columns: Columns, end: int, news: News) -> None:

@@ -121,7 +121,7 @@ class Table:
         end = reader - 1 if has_readers else width
         wanted = self._figures(has_readers) if width >= ROOMY or not has_readers else []
         if wanted and has_readers:
-            end = min(end, width - len(" consumer"))
+            end = min(end, width - len("  consumer"))
         while wanted and end - sum(map(_width_of_figure, wanted)) - wire < READABLE_WIRE:
             wanted.pop()
         figures: dict[str, int] = {}
@@ -161,7 +161,7 @@ def _width_of_figure(name: str) -> int:
 
 
 def _draw_heading(canvas: Canvas, columns: Columns) -> None:
-    end = canvas.text(max(0, min(columns.leader, columns.followers - len("leader "))), 0, "leader")
+    end = canvas.text(max(0, min(columns.leader, columns.followers - len("leader  "))), 0, "leader")
     if columns.followers < columns.wire:
         end = canvas.text(max(end + 1, columns.followers), 0, "followers")
     for name, right in columns.figures.items():

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import islice, takewhile
 from typing import NamedTuple
 
+from playground.runs.narration.captions.commands import is_operation
+from playground.session.session import Session
 from playground.status.servers import CUT_OFF
 from playground.systems.ring.narration.event_log import RingLog
 from playground.systems.ring.narration.eviction import Countdown
@@ -16,7 +19,7 @@ LANDING, MARKING, TRAVELLING, DONE = range(1, 5)
 """The beats of a rebalance: the nodes learn of the new tokens, all know them, copies arrive, and it has ended."""
 
 AFTERWARDS = 15_000_000
-"""For so long the picture still shows a rebalance that has ended (us)."""
+"""For so long the picture still shows a rebalance that has ended, unless an action follows it (us)."""
 
 
 class Move(NamedTuple):
@@ -87,7 +90,18 @@ def _is_recent(scene: Scene, spread: Spread) -> bool:
         return True
     if rebalance is None:
         return False
-    return rebalance.ended is None or scene.world.now <= rebalance.ended + AFTERWARDS
+    if rebalance.ended is None:
+        return True
+    return scene.world.now <= rebalance.ended + AFTERWARDS and not _has_action_after(scene.session, rebalance.ended)
+
+
+def _has_action_after(session: Session, at: int) -> bool:
+    """Return whether a command other than a client's read or write was given after the instant `at`."""
+    later = list(takewhile(lambda command: command.at > at, reversed(session.interventions)))
+    if not all(command.is_request for command in later):
+        return True
+    later_requests = islice(reversed(session.answers.requests.values()), len(later))
+    return any(map(is_operation, later_requests))
 
 
 def _waiting(spread: Spread) -> Iterator[str]:

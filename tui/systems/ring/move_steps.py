@@ -63,7 +63,7 @@ def _versions(
     if not is_done and spread.settings.placement == "ring":
         now = [_Line(texts[move.beat - 1], present)]
         every = [_Line(text, colors.dim, "✓") for text in texts[: move.beat - 1]]
-        every.append(_Line(texts[move.beat - 1], present, canvas.look.glyphs.pointer))
+        every.append(_Line(texts[move.beat - 1], present, canvas.look.glyphs.ellipsis))
         every += [_Line(text, colors.faint, "·") for text in texts[move.beat :]]
         if move.beat == LANDING:
             rest = brief_rest = []

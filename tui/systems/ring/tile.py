@@ -61,6 +61,8 @@ PLAIN = (104, 22)
 STRIP = 51
 """The width that shows all chunks of the built-in sample file."""
 
+_GUTTER = 3
+"""The columns between the key panel and the sentences beside it, which would otherwise read as one line."""
 _STRIP_ROWS = 2
 """The height of the strip of machines and messages."""
 _MIN_STRIP_WIDTH = 16
@@ -180,6 +182,7 @@ class _TileLayout:
         self._spread = spread
         self._key = key_in_full(scene, spread, needs_key)
         self._ring_and_bars = RingAndBars(scene, spread, self._key)
+        self._shows_change = bool(spread.moves) and self._ring_and_bars.move.is_shown
         # Reserve a row for one more bar, so that the ring stays in place when a new user first adds a node.
         self._spare_rows = 1 if len(spread.stored) == _DEFAULT_NODE_COUNT else 0
 
@@ -208,7 +211,7 @@ class _TileLayout:
         if self._key is not None:
             key_width = width * 2 // 5
             self._draw_key(text_area.part(0, 0, key_width, text_area.height))
-            text_area = text_area.part(key_width + 1, 0, width, text_area.height)
+            text_area = text_area.part(key_width + _GUTTER, 0, width, text_area.height)
         self._draw_sentences(text_area, with_headline=False)
 
         self._draw_machines(canvas.part(0, canvas.height - _STRIP_ROWS, width, _STRIP_ROWS))
@@ -366,7 +369,7 @@ class _TileLayout:
         scene = self._scene
         spread = self._spread
         has_picked_key = scene.chosen or (scene.followed and scene.followed.key)
-        if not has_picked_key and spread.moves and scene.shows("statistics"):
+        if not has_picked_key and self._shows_change and scene.shows("statistics"):
             draw_headline(row, spread)
         elif self._key is not None:
             draw_key_row(row, self._key, has_walk=spread.settings.placement == "ring")
@@ -374,7 +377,7 @@ class _TileLayout:
     def _draw_bars_and_text(self, canvas: Canvas) -> None:
         """Draw the bars, and in the remaining rows the key panel and the sentences."""
         width = canvas.width
-        change_rows = CHANGE_ROWS if self._spread.moves else 0
+        change_rows = CHANGE_ROWS if self._shows_change else 0
         key_rows = rows_of_key(self._key)
         node_count = len(self._spread.stored)
 
@@ -410,7 +413,8 @@ class _TileLayout:
         if not self._scene.shows("notes"):
             return
 
-        change_rows = draw_change(canvas, spread, self._ring_and_bars.move, with_headline)
+        move = self._ring_and_bars.move
+        change_rows = draw_change(canvas, spread, move, with_headline) if move.is_shown else 0
         top = change_rows + 1 if change_rows else 0
         flow = Flow(canvas.part(0, top, canvas.width, canvas.height))
         if not spread.is_moving:

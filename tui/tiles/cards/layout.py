@@ -38,7 +38,7 @@ HIGH = 15
 """A picture with so many rows can spare one between the clients and the cards."""
 
 WALLS = (3, 1)
-"""The columns between two sides: the wall with a margin, or else without."""
+"""The columns between two sides: the wall with margins, or without them if even the smallest cards do not fit."""
 
 Names = tuple[str, ...]
 
@@ -89,9 +89,9 @@ def lay_out(width: int, height: int, topology: Topology, clients: Names = (), ma
     The largest side of a partition is on the left, unless the picture `may_swap` them so that no card moves.
     """
     for shown in dict.fromkeys((clients, ())):
-        for shape in _shapes(width):
-            for layout in _arrangements(Box(0, 0, width, height), topology, shown, shape, may_swap):
-                if layout is not None and _is_clear(layout, width, height):
+        for wall, shape in product(WALLS, _shapes(width)):
+            for layout in _arrangements(Box(0, 0, width, height), topology, shown, shape, may_swap, wall):
+                if layout is not None and _is_clear(layout, width, height, margin=wall // 2):
                     return layout
     return None
 
@@ -108,7 +108,7 @@ def _shapes(width: int) -> Iterator[Shape]:
 
 
 def _arrangements(
-    room: Box, topology: Topology, clients: Names, shape: Shape, may_swap: bool
+    room: Box, topology: Topology, clients: Names, shape: Shape, may_swap: bool, wall: int
 ) -> Iterator[Layout | None]:
     """The ways to place cards of one shape, the best first. Each has yet to be checked."""
     sides = topology.sides
@@ -121,18 +121,17 @@ def _arrangements(
             circle = _side_by_side(room, (Side(topology.servers),), [room.width], shown, shape)
             if circle is not None:
                 yield _cut_through(circle, *order)
-    for wall in WALLS:
-        for widths in _widths(room.width - wall * (len(sides) - 1), sides, shape):
-            yield _side_by_side(room, sides, widths, clients, shape, wall)
+    for widths in _widths(room.width - wall * (len(sides) - 1), sides, shape):
+        yield _side_by_side(room, sides, widths, clients, shape, wall)
 
 
-def _is_clear(layout: Layout, width: int, height: int) -> bool:
+def _is_clear(layout: Layout, width: int, height: int, margin: int) -> bool:
     """Whether all boxes are inside the picture, and clear of each other and of the walls."""
     boxes = layout.boxes.values()
     for box in boxes:
         if box.x < 0 or box.y < 0 or box.x + box.width > width or box.y + box.height > height:
             return False
-        if any(box.x <= wall < box.x + box.width for wall in layout.walls):
+        if any(box.x - margin <= wall < box.x + box.width + margin for wall in layout.walls):
             return False
     return not any(one.touches(other) for one, other in combinations(boxes, 2))
 

@@ -240,13 +240,23 @@ def test_rows_that_take_down_from_the_servers_instead_of_the_meter_are_noticed(m
 
 def marks(board, size, kind="n"):
     """By partition: the former and the present leader, or with the `kind` c the readers."""
-    pair = re.compile(rf"({kind}\d+) ?▸ ?({kind}\d+)")
+    pair = re.compile(rf"({kind}\d+) ?→ ?({kind}\d+)")
     found = {number: pair.search(row.words) for number, row in rows_of(board, size).items()}
     return {number: each.groups() for number, each in found.items() if each}
 
 
 def changes(before, after):
     return {number: (before[number], after[number]) for number in before if before[number] != after[number]}
+
+
+@pytest.mark.slow
+def test_a_second_line_is_connected_to_its_partition():
+    with alone("broker") as board:
+        board.do("partition n1 n2 n3 app1 c1 c2 | n4 n5 app2", then=1_500 * MS)
+        lines = drawn(board, "broker", USUAL, is_calm=True).page.plain().splitlines()
+        second_lines = [y for y, line in enumerate(lines) if "→" in line and not line.startswith("p")]
+        assert second_lines
+        assert all(lines[y - 1].startswith("p") and lines[y].startswith("└") for y in second_lines)
 
 
 def test_the_rows_have_headed_columns_and_records_move_along_them():
@@ -257,7 +267,7 @@ def test_the_rows_have_headed_columns_and_records_move_along_them():
             pictures.append(drawn(board, "broker", USUAL, is_calm=True).page.plain())
         assert re.search("leader +followers +consumer", pictures[0])
         assert re.search(r"p0 +n1 +●n2 +●n3 .* c1", pictures[0])
-        assert "▸" not in pictures[0]
+        assert "→" not in pictures[0]
         assert len(set(pictures)) > 2
 
 

@@ -61,6 +61,13 @@ def test_no_two_machines_share_a_cell_and_each_side_has_its_walls():
     check_drawn_cases(400)
 
 
+@pytest.mark.parametrize("size", [(25, 9), (36, 10), (36, 11), (36, 13), (63, 18)])
+def test_cards_keep_clear_of_the_wall_at_the_usual_sizes(size):
+    found = lay_out(*size, split(servers(5), ("n4", "n5")))
+    (wall,) = found.walls
+    assert all(box.x + box.width < wall or box.x > wall + 1 for box in found.boxes.values())
+
+
 def test_cards_that_overlap_are_noticed(monkeypatch):
     monkeypatch.setattr(layout.Shape, "pitch", 1)
     monkeypatch.setattr(layout.Box, "touches", lambda *_: False)
