@@ -319,6 +319,25 @@ async def test_the_diagram_has_help_and_goes_on_to_the_next_system() -> None:
         assert sheet.diagram.services == [main.selection.service] != [first]
 
 
+async def test_the_diagram_visits_the_visible_systems_first_and_then_every_other() -> None:
+    app = without_frames(newcomer())
+    async with app.run_test(size=(120, 36)) as pilot:
+        main = app.main
+        tiles = main.view.viewpoint.tiles
+        services = [service.name for service in main.run.session.spec.services]
+        assert 1 < len(tiles) < len(services)
+
+        main.selection.pick_service(tiles[-1])
+        await pilot.press("d")
+        visited = []
+        for _ in services:
+            visited += pilot.app.screen.diagram.services
+            await pilot.press("v")
+        assert set(visited[: len(tiles)]) == set(tiles)
+        assert sorted(visited) == sorted(services)
+        assert pilot.app.screen.diagram.services == [tiles[-1]]
+
+
 async def test_why_says_that_a_role_is_older_than_the_last_action_or_comes_from_a_boot() -> None:
     main = screen()
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:

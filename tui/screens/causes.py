@@ -73,6 +73,8 @@ class Causes(Sheet):
             stretch = Stretch(graph, max(graph.since, end - RECENT), end, controls.selection.service)
             excerpt = Excerpt(stretch, everything(stretch))
         self._show(None, excerpt)
+        self._service_order = self._order_services()
+        """The order in which `v` visits the services. It is fixed, since selecting a service can displace a tile."""
 
     @property
     def diagram(self) -> Stretch:
@@ -301,10 +303,18 @@ class Causes(Sheet):
         work = partial(reaction_in, run.session.recording(), run.branches.keyframes, service, since, until)
         self.work_out(TRACING, work, partial(self._show_reaction, at))
 
+    def _order_services(self) -> list[str]:
+        """List the service that is drawn, then the others that have a tile, and then the rest."""
+        names = [service.name for service in self.controls.run.session.spec.services]
+        place = names.index(self._service)
+        others = names[place + 1 :] + names[:place]
+        tiles = self.controls.view.viewpoint.tiles
+        return [self._service, *sorted(others, key=lambda name: name not in tiles)]
+
     def _next_service(self) -> None:
         """Select the next service, and draw its reaction to the last action."""
         run = self.controls.run
-        names = [service.name for service in run.session.spec.services]
+        names = self._service_order
         service = names[(names.index(self._service) + 1) % len(names)]
         self.controls.selection.select_service(service)
         work = partial(latest_reaction, run.session.recording(), run.branches.keyframes, service)
