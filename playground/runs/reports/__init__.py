@@ -10,7 +10,7 @@
 These modules provide its content:
 
     results         the measured part, which the dashboard also builds for the run `so_far`
-    incident        divides the run into steps, at the `step_times`; `moves_by_step` attributes the moves
+    incident        divides the run into steps, at the `step_times`; `moves_by_step` and `lingering` find the causes
     phases          the requests and outages of each step, which `phase_table` formats
     timeline        the causes in each step, with `step_labels`, `request_notes`, `leader_notes` and `moments`
     client_recovery when the clients were back to normal

@@ -1,7 +1,8 @@
 """Sums up what each service did in each step of a run. `step_times` says when steps begin, and `timeline` words them.
 
 A step begins with a fault or a repair. A service's *reaction* to it lasts until the next step that can affect that
-service. Standing under a step is no claim that its fault was the cause. Times are microseconds of true time.
+service. An effect stands under the step in which it began, unless `moves_by_step` or `lingering` finds that an earlier
+step has caused it. Times are microseconds of true time.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ from playground.figures.measure.summary import kind_of
 from playground.figures.record import Period, ServiceFigures
 from playground.runs.commands.fault_spans import FaultSpan
 from playground.runs.playing.overview import Overview
+from playground.runs.reports.lingering import GroupCauses, step_still_active, unassigned_by_step
 from playground.runs.reports.moves_by_step import moves_by_boundary, step_behind
 from playground.runs.reports.step_times import Boundary, boundaries_of, times_between
 from playground.status.backlog import LONG_UNREAD, Unread
@@ -59,6 +61,8 @@ class Reaction(NamedTuple):
     back_at: int | None = None
     """When the outages that the step found have all ended; None if there were none, or if one outlasts its time."""
     load: StepLoad = StepLoad()
+    unassigned: int = 0
+    """The partitions that its moves took from their consumers, and that no consumer has been assigned since."""
 
     @property
     def unexplained(self) -> int:
@@ -187,16 +191,51 @@ def _reactions_from(
         experience = _apart_from_start(experience, with_faults[0].faults[0].since)
     skipped = sum(number < first for number in touching)
     summaries = _Summaries(experience, own_boundaries, overview.until, skipped)
-    moves = moves_by_boundary(overview.figures[service].moves, own_boundaries)
+    figures = overview.figures[service]
+    causes = GroupCauses(own_boundaries, experience.figures.further_stoppages, _consumers_in(figures))
+    moves = causes.regrouped(moves_by_boundary(figures.moves, own_boundaries))
+    unassigned = unassigned_by_step(moves)
+
+    own_reactions = {}
+    for place in range(skipped, len(touching)):
+        reaction = summaries.reaction(place, lost_at)
+        own_reactions[place] = reaction._replace(moves=moves[place], unassigned=unassigned[place])
+    _attribute_stale_reads(own_reactions, own_boundaries)
+    _attribute_lags(own_reactions, causes)
 
     reactions = {}
     for number in range(first, len(boundaries)):
         if number in touching:
-            place = touching.index(number)
-            reactions[number] = summaries.reaction(place, lost_at)._replace(moves=moves[place])
+            reactions[number] = own_reactions[touching.index(number)]
         else:
             reactions[number] = _untouched(experience, boundaries[number].at)
     return reactions
+
+
+def _attribute_stale_reads(reactions: dict[int, Reaction], boundaries: Sequence[Boundary]) -> None:
+    """Move the stale reads of each step without a fault to the fault that was still active."""
+    for place, reaction in list(reactions.items()):
+        stale_reads = reaction.figures.stale_reads
+        if not stale_reads or (cause := step_still_active(place, boundaries)) is None:
+            continue
+        reactions[place] = reaction._replace(figures=replace(reaction.figures, stale_reads=0), is_harmed_already=True)
+        if earlier := reactions.get(cause):
+            total = (earlier.figures.stale_reads or 0) + stale_reads
+            reactions[cause] = earlier._replace(figures=replace(earlier.figures, stale_reads=total))
+
+
+def _attribute_lags(reactions: dict[int, Reaction], causes: GroupCauses) -> None:
+    """Move each consumer lag to the step that has caused it."""
+    for place, reaction in list(reactions.items()):
+        own = []
+        for lag in reaction.behind:
+            cause = causes.of_lag(lag, place)
+            if cause == place:
+                own.append(lag)
+            elif earlier := reactions.get(cause):
+                reactions[cause] = earlier._replace(behind=[*earlier.behind, lag])
+        if len(own) < len(reaction.behind):
+            reactions[place] = reaction._replace(behind=own, is_harmed_already=True)
 
 
 def _strangers_to(service: str, overview: Overview) -> set[str]:
