@@ -89,6 +89,9 @@ def answer_to(question: Question, spec: Spec, session: Session, branches: Branch
     longest = _longest_watch(question, fault, old, spec)
     known = _known_effect(question, since, longest)
     repetition = repeat()
+    # The threshold follows from a cluster's latency. With its own, a slower run would have fewer slow requests.
+    for name in services:
+        repetition.session.timelines[name].slow_threshold = session.timelines[name].slow_threshold
     other = PostFaultRun.from_start(repetition.session, repetition.play_to, services)
     runs = [other] if known else [PostFaultRun.of_branch(old, session.seed, since, services), other]
     # A scenario's step may wait for a condition, so only a trial tells when it comes under the new settings.

@@ -5,7 +5,7 @@ Any change of a setting also changes who happens to win an election, so a differ
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from enum import IntEnum
 from typing import NamedTuple
 
@@ -56,7 +56,9 @@ def differences(old: Effect, new: Effect, count: Count | None = None) -> list[Di
     """The gravest difference of each topic, the gravest first. A `count` that was asked about comes before all."""
     if count == SERVED_REQUESTS and old.load and new.load:
         return [_throughput(old.load, new.load)]  # Other counts would mislead: who serves fewer has fewer slow ones.
-    asked = _recovery(old, new, count) if count else ()
+    asked: Iterable[Difference] = _recovery(old, new, count) if count else ()
+    if count == MOVED_COPIES:
+        asked = (_moved(old, new),)
     others = (
         difference
         for kind in old.figures.recovery
@@ -189,6 +191,20 @@ def _latency(old: Effect, new: Effect) -> Iterator[Difference]:
     if before and after and _differ(before, after, LEAST_LATENCY):
         clause = f"median latency is {lasting(after)} instead of {lasting(before)}"
         yield Difference(Topic.LATENCY, clause, after > before, (f"{lasting(before)} each", f"{lasting(after)} each"))
+
+
+def _moved(old: Effect, new: Effect) -> Difference:
+    """Compare the replicas that move, even if they are as many. A move that a fault delays counts in full."""
+    before, _ = old.reassigned_replicas()
+    after, pending = new.reassigned_replicas()
+    verb = "have to move" if pending else "move"
+    if _differ(before, after, LEAST_COUNT):
+        clause = f"{after or 'no'} replicas {verb} instead of {before or 'none'}"
+    elif before or after:
+        clause = f"about as many replicas {verb}: {after} instead of {before}"
+    else:
+        clause = f"no replicas move within {lasting(new.length)} in either run"
+    return Difference(Topic.RECOVERY, clause, after > before, (counted(before, "replica"), counted(after, "replica")))
 
 
 def _recovery(old: Effect, new: Effect, count: Count) -> Iterator[Difference]:

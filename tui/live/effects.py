@@ -28,6 +28,7 @@ from playground.session.failure import crash_handler
 from playground.session.plugin.system import Watcher
 from playground.session.session import Session, play_again
 from playground.status.backlog import Unread
+from playground.status.holdings import MemberChange, Move
 from tui.systems.what_if import FULLEST, MOVED, STOPPED
 
 LOOK = 100_000
@@ -43,6 +44,8 @@ class Effect(Struct, frozen=True):
     figures: ServiceFigures
     unread: Sequence[Unread] = ()
     load: LoadWindow | None = None
+    all_moves: Sequence[Move] | None = None
+    """The moves of the whole run, including those in progress. `figures` has only the finished ones `since`."""
 
     @property
     def outage(self) -> Outage | None:
@@ -53,6 +56,19 @@ class Effect(Struct, frozen=True):
     def length(self) -> int:
         """For how long it was watched."""
         return self.history.until - self.since
+
+    def reassigned_replicas(self) -> tuple[int, int]:
+        """Return how many replicas the fault has given a new holder, and how many of those have not arrived.
+
+        If the user has changed the members, the automatic removal of a dead node is the effect of an earlier fault.
+        """
+        moves = self.figures.moves if self.all_moves is None else self.all_moves
+        changes = [change for move in moves for change in move.changes if change.since >= self.since]
+        requested = [change for change in changes if not change.is_automatic]
+        parts: list[Move | MemberChange] = [*(requested or changes)]
+        parts += (move for move in moves if move.kind.is_data and not move.changes and move.since >= self.since)
+        reassigned = sum(sum(part.gained.values()) for part in parts)
+        return reassigned, sum(part.pending for part in parts)
 
     def count(self, kind: str) -> int:
         """The number that a `Count` of this kind asks for. The imbalance is 0 until a move has ended."""
@@ -125,7 +141,8 @@ class EffectMeter:
         unread = [wait for wait in waits if wait.until > cost.since]
         log = self.meter.load_log(now)
         load = log.window(cost.since, now) if log else None
-        return Effect(cost.since, self._measurement.history(now), figures, unread, load)
+        all_moves = self._balance.fields()["moves"]
+        return Effect(cost.since, self._measurement.history(now), figures, unread, load, all_moves)
 
 
 class PostFaultRun:

@@ -24,8 +24,8 @@ ON_LINKS: dict[type, str] = {
     **dict.fromkeys(faults.kinds_that(Target.LINKS, Harm.SLOWS), "slowed"),
     **dict.fromkeys(faults.kinds_that(Target.LINKS, Harm.LOSES), "made lossy"),
 }
-OF_CONSUMERS = {"consume": "joined", "consume stop": "left"}
-"""By the verb of a request: what its client did."""
+OF_CONSUMERS = {"consume": "was added", "consume stop": "was removed"}
+"""By the verb of a request: what was done to its client. The group may not have accepted the change yet."""
 
 
 def last_fault(commands: Sequence[Intervention], spec: Spec) -> LastFault:

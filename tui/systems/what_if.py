@@ -72,7 +72,7 @@ class Count(Struct, frozen=True):
     verb: str = "are needed"
 
 
-MOVED_COPIES = Count(MOVED, "copies", "move")
+MOVED_COPIES = Count(MOVED, "replicas", "move")
 STOPPED_PARTITIONS = Count(STOPPED, "partitions", "stop")
 """To compare assignors by their times would be unfair, because only eager members pay `revoke_time`."""
 SERVED_REQUESTS = Count("served", "requests")

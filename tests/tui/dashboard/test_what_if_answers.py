@@ -168,6 +168,28 @@ def test_after_stale_reads_a_strict_quorum_comes_first_and_trades_those_of_the_t
     assert found.sentence == f"Stale reads drop from {old.stale_reads} to 0, but {failures}."
 
 
+@pytest.mark.slow
+def test_both_runs_count_slow_requests_by_the_same_threshold():
+    run = after("raft", "cut n1 -- n2")
+    found = asked(run, Question("the nodes were far apart", ("network.latency=20ms..40ms",)))
+    old, new = found.effects
+    assert new.figures.slow > old.figures.slow
+    assert found.repetition.session.timelines["raft"].slow_threshold == run.session.timelines["raft"].slow_threshold
+
+
+@pytest.mark.slow
+def test_hash_mod_n_is_compared_in_the_replicas_that_the_join_moves_even_while_a_node_is_down():
+    run = after("ring", "kill n3")
+    run.session.run_until(2 * SECOND)
+    run.session.do("add node n6")
+    run.update_branch()
+    question = next(question for question in offered(run) if "ring.placement=modulo" in question.settings)
+    found = asked(run, question)
+    old, new = (effect.reassigned_replicas()[0] for effect in found.effects)
+    assert old == found.effects[0].figures.moves[0].gained["n6"] < new
+    assert found.differences[0].amounts == (f"{old} replicas", f"{new} replicas")
+
+
 def counted_on_screen(recording, service, effect):
     """What a screen that shows the whole run from time 0 counts during the effect's time."""
     run = Replay(recording.spec, recording.seed)
